@@ -3,25 +3,20 @@
 use std::error::Error;
 use std::{fmt, io};
 
-use crate::bootstrap::BootstrapError;
-use crate::certificate::CertificateError;
-use crate::decommission::DecommissionError;
-use crate::files::RulesFileError;
-use crate::location::LocationError;
-use crate::mapping::AssignError;
-use crate::plan::{ApplyError, DiffError, RestError, VerifyError};
+use crate::mapping::{AssignError, JsonError};
+use crate::nouns::{
+    LocationError, PrefixError, RatioError, RulesError, ServiceListError, ToleranceError,
+    TopologyError,
+};
+use crate::operations::{
+    BootstrapError, DecommissionError, ReaddressError, ReplaceError, RulesFileError,
+};
+use crate::placement::Unsatisfiable;
+use crate::plan::{ApplyError, DiffError, PlanFileError, RestError, VerifyError};
 use crate::planner::RebalanceError;
-use crate::prefix::PrefixError;
-use crate::ratio::RatioError;
-use crate::readdress::ReaddressError;
-use crate::replace::ReplaceError;
-use crate::rules::RulesError;
-use crate::scenario::ScenarioError;
-use crate::tolerance::ToleranceError;
-use crate::topology::TopologyError;
-use crate::unsatisfiable::Unsatisfiable;
-use crate::wire::{JsonError, PlanFileError, ServiceListError};
-use crate::words::WordError;
+use crate::proof::CertificateError;
+use crate::questions::ScenarioError;
+use crate::util::WordError;
 
 /// Any error of this library.
 ///

@@ -138,100 +138,54 @@
 //! of the library.
 
 mod any_error;
-mod bootstrap;
-mod certificate;
 mod check;
-mod comparison;
-mod curve;
-mod decommission;
-mod explain;
-mod files;
-mod filling;
-mod goal;
 // The guide is text, for the documentation and its tests only.
 #[cfg(any(doc, doctest))]
 pub mod guide;
-mod imagine;
-mod impact;
-mod index;
-mod lists;
-mod location;
 mod mapping;
-mod outlive;
-mod padded;
+mod nouns;
+mod operations;
+mod placement;
 mod plan;
 mod planner;
-mod plural;
-mod prefix;
-mod prepared;
-mod ratio;
-mod readdress;
-mod rebalance;
-mod remedy;
-mod replace;
-mod room;
-mod rules;
-mod scenario;
-mod service;
-mod share;
-mod shown;
-mod tolerance;
-mod topology;
-mod unsatisfiable;
-mod wire;
-mod words;
+mod proof;
+mod questions;
+mod util;
 
 pub use any_error::AnyError;
-pub use bootstrap::{BootstrapError, BootstrapOptions};
-pub use certificate::{Budget, Certificate, CertificateError};
 pub use check::{
     Breach, BreachKind, BrokenRule, CheckOptions, CheckReport, CheckSummary, DomainLoad, OverCap,
     ServiceLoad,
 };
-pub use comparison::{Comparison, Outlook};
-pub use curve::{Curve, CurvePoint};
-pub use decommission::{DecommissionError, Stuck};
-pub use explain::{
-    Alternative, Cost, ExplainedBase, ExplainedLoad, Obstacle, Partner, Portion, Replica,
-    ServiceState,
+pub use mapping::{
+    AssignError, JsonError, PrefixMapping, Rows, ServicesOf, SyntaxError, with_digits,
 };
-pub use files::{
-    Degradation, ExpectedNumber, ExpectedOutcome, FilePart, RoundFile, RoundRebalance, RulesFile,
-    RulesFileError, ScenarioFile,
+pub use nouns::{
+    Base, Digits, Domain, Level, Location, LocationError, MinDist, MissingLocation, PREFIXES,
+    Prefix, PrefixError, Ratio, RatioError, Rules, RulesError, Service, ServiceIndex, ServiceList,
+    ServiceListError, Tolerance, ToleranceError, Topology, TopologyError, count_prefixes,
+    generate_prefixes, generate_short_prefixes, prefix_siblings, prefix_to_base, read_services,
 };
-pub use goal::{DecommissionOptions, Goal, RebalanceOptions, Strategy};
-pub use impact::{
-    DomainsLost, Harm, Loss, LossOptions, RollingRestart, WeakenedBase, WorstLosses, WorstOptions,
+pub use operations::{
+    BootstrapError, BootstrapOptions, DecommissionError, Degradation, Prepared, ReaddressError,
+    ReplaceError, RulesFile, RulesFileError, Stuck,
 };
-pub use location::{Level, Location, LocationError, MinDist};
-pub use mapping::{AssignError, PrefixMapping, Rows, ServicesOf};
-pub use outlive::Way;
+pub use placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 pub use plan::{
-    ApplyError, Change, DiffError, Otherwise, Partial, Plan, Progress, RestError, Shortfall, Step,
-    StepKind, Verified, VerifyError, Wave, WavePartial, WithoutSteps,
+    ApplyError, Change, DiffError, Otherwise, Partial, Plan, PlanFileError, Progress, RestError,
+    Shortfall, Step, StepKind, Verified, VerifyError, Wave, WavePartial, WithoutSteps,
 };
 pub use planner::{Candidate, Freed, RebalanceError};
-pub use prefix::{
-    Base, Digits, PREFIXES, Prefix, PrefixError, count_prefixes, generate_prefixes,
-    generate_short_prefixes, prefix_siblings, prefix_to_base,
+pub use proof::{
+    Budget, Certificate, CertificateError, DecommissionOptions, Goal, RebalanceOptions, Strategy,
 };
-pub use prepared::Prepared;
-pub use ratio::{Ratio, RatioError};
-pub use readdress::ReaddressError;
-pub use remedy::{Addition, Remedy};
-pub use replace::ReplaceError;
-pub use rules::{Rules, RulesError};
-pub use scenario::{Outcome, Round, Scenario, ScenarioError};
-pub use service::{Service, ServiceIndex};
-pub use share::{Band, Shares};
-pub use tolerance::{Tolerance, ToleranceError};
-pub use topology::{Domain, Topology, TopologyError};
-pub use unsatisfiable::{FullDomain, Unsatisfiable};
-pub use wire::{
-    JsonError, MissingLocation, PlanFileError, ServiceList, ServiceListError, SyntaxError,
-    read_services, with_digits,
+pub use questions::{
+    Alternative, Comparison, Cost, Curve, CurvePoint, DomainsLost, ExpectedNumber, ExpectedOutcome,
+    ExplainedBase, ExplainedLoad, FilePart, Harm, Loss, LossOptions, Obstacle, Outcome, Outlook,
+    Partner, Portion, Replica, RollingRestart, Round, RoundFile, RoundRebalance, Scenario,
+    ScenarioError, ScenarioFile, ServiceState, Way, WeakenedBase, WorstLosses, WorstOptions,
 };
-pub use words::WordError;
+pub use util::WordError;
 
 /// Runs the examples of the README.
 #[cfg(doctest)]

@@ -5,10 +5,8 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::location::{Level, MinDist};
-use crate::prefix::Base;
-use crate::shown::Shown;
-use crate::words::{self, Listed, WordError};
+use crate::nouns::{Base, Level, MinDist};
+use crate::util::{Listed, Shown, WordError, read_word};
 
 /// A kind of problem that a base can have.
 ///
@@ -97,7 +95,7 @@ impl FromStr for BreachKind {
     type Err = WordError;
 
     fn from_str(text: &str) -> Result<Self, WordError> {
-        words::read(text, &Self::ALL)
+        read_word(text, &Self::ALL)
     }
 }
 

@@ -7,13 +7,9 @@ use super::pass_limits::PassLimits;
 use super::path::{Path, by_domain};
 use super::shape::{Shape, Shapes, Spot};
 use super::tally::Tally;
-use crate::index::Name;
-use crate::location::Level;
 use crate::mapping::PrefixMapping;
-use crate::prefix::Base;
-use crate::rules::{Cap, CapRule, Rules};
-use crate::service::ServiceIndex;
-use crate::topology::Topology;
+use crate::nouns::{Base, Cap, CapRule, Level, Rules, ServiceIndex, Topology};
+use crate::util::Name;
 
 /// The service that a name in the mapping stands for. Known services come first, ascending by
 /// address.

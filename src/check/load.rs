@@ -6,14 +6,9 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use crate::location::{Level, Location};
-use crate::padded::padded;
-use crate::ratio::Ratio;
-use crate::service::{Service, ServiceIndex};
-use crate::share::Band;
-use crate::shown::Shown;
-use crate::topology::Domain;
-use crate::wire::serialize_object;
+use crate::nouns::{Domain, Level, Location, Ratio, Service, ServiceIndex};
+use crate::placement::Band;
+use crate::util::{Shown, padded, serialize_object};
 
 /// The load of a service and its band, in bases.
 ///

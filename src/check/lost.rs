@@ -1,10 +1,8 @@
 //! How many domains can fail while every base keeps its quorum.
 
-use crate::index::Place;
-use crate::location::Level;
 use crate::mapping::{PrefixMapping, distinct};
-use crate::prefix::Base;
-use crate::topology::Topology;
+use crate::nouns::{Base, Level, Topology};
+use crate::util::Place;
 
 impl PrefixMapping {
     /// The bases that can lose their quorum if `losses` domains of a level fail, ascending.

@@ -51,10 +51,8 @@ pub use summary::CheckSummary;
 use serde::{Deserialize, Serialize};
 
 use crate::mapping::PrefixMapping;
-use crate::rules::Rules;
-use crate::share::Shares;
-use crate::tolerance::Tolerance;
-use crate::topology::Topology;
+use crate::nouns::{Rules, Tolerance, Topology};
+use crate::placement::Shares;
 use inspection::Inspection;
 
 /// The options of a check: the rules, the tolerance, and the number of examples.

@@ -1,7 +1,6 @@
 //! Limits that make sure that a base keeps every rule and need not be examined.
 
-use crate::location::Level;
-use crate::rules::Rules;
+use crate::nouns::{Level, Rules};
 
 /// Limits for the replicas of a base. Within them, it keeps every cap, and can lose as many domains
 /// as the bases before it.

@@ -9,13 +9,9 @@ use super::breach::{Breach, BreachKind, Breaches};
 use super::inspection::Findings;
 use super::load::{DomainLoad, ServiceLoad};
 use super::summary::CheckSummary;
-use crate::location::Level;
-use crate::plural::plural;
-use crate::service::ServiceIndex;
-use crate::share::{Band, Shares};
-use crate::topology::Topology;
-use crate::unsatisfiable::Unsatisfiable;
-use crate::wire::serialize_object;
+use crate::nouns::{Level, ServiceIndex, Topology};
+use crate::placement::{Band, Shares, Unsatisfiable};
+use crate::util::{plural, serialize_object};
 
 /// The result of [`PrefixMapping::check`](crate::PrefixMapping::check).
 ///

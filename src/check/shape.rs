@@ -5,10 +5,8 @@
 //! been examined before, and the base is only counted.
 
 use super::breach::{BaseBreaches, Breaches};
-use crate::index::Name;
-use crate::location::Level;
-use crate::service::{Service, ServiceIndex};
-use crate::topology::Topology;
+use crate::nouns::{Level, Service, ServiceIndex, Topology};
+use crate::util::Name;
 
 /// The maximum number of replicas of a base with a shape.
 pub(super) const SHAPE_WIDTH: usize = 8;

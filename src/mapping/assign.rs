@@ -12,9 +12,8 @@ use std::error::Error;
 use std::fmt;
 
 use super::{PrefixMapping, TABLE_LIMIT, write_other_digits};
-use crate::index::{LIMIT, Name, renumbered};
-use crate::prefix::{Base, Digits};
-use crate::shown::Shown;
+use crate::nouns::{Base, Digits};
+use crate::util::{LIMIT, Name, Shown, renumbered};
 
 /// Up to this number of new names, one pass for each is faster than one pass for all.
 const FEW_NAMES: usize = 8;

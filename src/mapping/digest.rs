@@ -8,8 +8,8 @@
 use super::PrefixMapping;
 use super::change::RawChange;
 use super::rows::by_width;
-use crate::index::{Name, PlanName, renumbered};
-use crate::prefix::Digits;
+use crate::nouns::Digits;
+use crate::util::{Name, PlanName, renumbered};
 
 impl PrefixMapping {
     /// A number that identifies the mapping.

@@ -5,8 +5,8 @@
 
 use super::change::RawChange;
 use super::{PrefixMapping, TABLE_LIMIT, by_width};
-use crate::index::{LIMIT, Name, PlanName, renumbered};
-use crate::prefix::Base;
+use crate::nouns::Base;
+use crate::util::{LIMIT, Name, PlanName, renumbered};
 
 impl PrefixMapping {
     /// The mapping after some changes, which refer to `names`. `None` if a change removes a replica
@@ -119,7 +119,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::prefix::Digits;
+    use crate::nouns::Digits;
 
     #[test]
     fn what_a_base_does_not_have_is_not_taken_from_a_hole() {

@@ -7,8 +7,8 @@
 use super::{
     AssignError, Declined, GatheredRows, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT,
 };
-use crate::index::{LIMIT, Name};
-use crate::prefix::{Base, Digits};
+use crate::nouns::{Base, Digits};
+use crate::util::{LIMIT, Name};
 
 impl PrefixMapping {
     /// Creates a mapping from bases, each with the names of its services.

@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use super::TABLE_LIMIT;
-use crate::index::Name;
+use crate::util::Name;
 
 /// The rows of a new table by their place. The cells are numbers of names.
 pub(crate) struct GatheredRows {

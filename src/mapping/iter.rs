@@ -5,8 +5,8 @@ use std::iter::FusedIterator;
 use std::ops::Range;
 
 use super::PrefixMapping;
-use crate::index::Name;
-use crate::prefix::Base;
+use crate::nouns::Base;
+use crate::util::Name;
 
 impl PrefixMapping {
     /// All bases, ascending, each with its services, ascending by name.

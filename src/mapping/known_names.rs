@@ -14,7 +14,7 @@
 use std::collections::HashMap;
 
 use super::packed_name::{LONG, PackedName};
-use crate::index::{LIMIT, Name};
+use crate::util::{LIMIT, Name};
 
 /// The number of slots that a name can have.
 const PROBES: usize = 32;

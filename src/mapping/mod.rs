@@ -12,6 +12,7 @@ mod edit;
 mod from_rows;
 mod gathered;
 mod iter;
+mod json;
 mod known_names;
 mod packed_name;
 mod resolve;
@@ -19,11 +20,13 @@ mod rows;
 mod tally;
 mod up;
 mod width;
+pub mod with_digits;
 
 pub use assign::AssignError;
 pub(crate) use digest::{digest_of_base, hash_of_name};
 pub(crate) use gathered::GatheredRows;
 pub use iter::{Rows, ServicesOf};
+pub use json::{JsonError, SyntaxError};
 pub(crate) use known_names::{Declined, KnownNames};
 pub(crate) use packed_name::PackedName;
 pub(crate) use resolve::{Alias, merge};
@@ -34,9 +37,9 @@ pub(crate) use up::{is_to_revive, least_up, moves_to_quorum};
 use std::fmt;
 use std::sync::OnceLock;
 
-use crate::index::{Name, renumbered};
 use crate::mapping::rows::{sort_rows, without_holes};
-use crate::prefix::{Base, Digits};
+use crate::nouns::{Base, Digits};
+use crate::util::{Name, renumbered};
 
 /// The maximum number of cells of a table, including empty ones: 2^28, which take 512 MiB.
 pub(crate) const TABLE_LIMIT: usize = 1 << 28;

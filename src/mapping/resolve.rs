@@ -11,9 +11,8 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use super::PrefixMapping;
-use crate::index::{Name, Place, renumbered};
-use crate::lists::distinct_sorted;
-use crate::topology::Topology;
+use crate::nouns::Topology;
+use crate::util::{Name, Place, distinct_sorted, renumbered};
 
 /// A name, and the address of its service.
 pub(crate) type Alias = (Box<str>, Box<str>);

@@ -5,7 +5,7 @@
 //! rows are sorted without branches. The width is mostly the number of replicas, so it is small.
 //! [`by_width`] turns the usual widths into constants, and is the only list of them.
 
-use crate::index::Name;
+use crate::util::Name;
 
 /// Evaluates the first expression with the width as a constant if it is from 1 to 8. Otherwise
 /// evaluates the second expression.

@@ -5,7 +5,7 @@
 
 use super::PrefixMapping;
 use super::rows::by_width;
-use crate::index::Name;
+use crate::util::Name;
 
 /// The result of one pass over a table.
 pub(crate) struct Tally {
@@ -62,7 +62,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::prefix::Digits;
+    use crate::nouns::Digits;
 
     proptest! {
         #[test]

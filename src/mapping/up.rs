@@ -1,9 +1,8 @@
 //! Finds bases without a quorum, and bases that can't be copied, from the services that are up.
 
 use super::{PrefixMapping, distinct};
-use crate::index::Name;
-use crate::prefix::Base;
-use crate::topology::Topology;
+use crate::nouns::{Base, Topology};
+use crate::util::Name;
 
 /// Whether a base has no quorum, but still has a replica up from which the others can be copied.
 pub(crate) const fn is_to_revive(replicas: usize, up: usize) -> bool {

@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 
 use super::PrefixMapping;
-use crate::index::Name;
+use crate::util::Name;
 
 impl PrefixMapping {
     /// Drops the cells that no row uses.
@@ -50,7 +50,7 @@ impl PrefixMapping {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::prefix::Digits;
+    use crate::nouns::Digits;
 
     #[test]
     fn a_table_is_narrow_again_after_an_undone_plan() {

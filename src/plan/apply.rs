@@ -8,11 +8,11 @@ use std::borrow::Cow;
 use std::error::Error;
 use std::fmt;
 
-use crate::index::PlanName;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::Topology;
 use crate::plan::{Origin, Plan};
-use crate::topology::Topology;
+use crate::util::PlanName;
 
 impl PrefixMapping {
     /// Returns the mapping after a plan.

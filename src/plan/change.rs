@@ -4,9 +4,8 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::padded::padded;
-use crate::prefix::Base;
-use crate::shown::Shown;
+use crate::nouns::Base;
+use crate::util::{Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.
 ///

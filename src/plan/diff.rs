@@ -9,11 +9,11 @@ use std::error::Error;
 use std::fmt;
 use std::ops::Range;
 
-use crate::index::{LIMIT, Name, PlanName, renumbered};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::Digits;
 use crate::plan::Plan;
-use crate::prefix::Digits;
+use crate::util::{LIMIT, Name, PlanName, renumbered};
 
 impl PrefixMapping {
     /// Returns the plan that changes this mapping into another.

@@ -6,6 +6,7 @@
 mod apply;
 mod change;
 mod diff;
+mod file;
 mod partial;
 mod position;
 mod progress;
@@ -26,6 +27,7 @@ mod weights;
 pub use apply::ApplyError;
 pub use change::Change;
 pub use diff::DiffError;
+pub use file::PlanFileError;
 pub use partial::{Partial, WavePartial};
 pub use progress::Progress;
 pub use rest::RestError;
@@ -39,15 +41,11 @@ pub(crate) use weights::Weights;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::certificate::Certificate;
-use crate::goal::Goal;
-use crate::index::PlanName;
-use crate::lists::distinct_sorted;
 use crate::mapping::change::RawChange;
 use crate::mapping::{Alias, PrefixMapping};
-use crate::padded::padded;
-use crate::plural::plural;
-use crate::prefix::{Base, Digits};
+use crate::nouns::{Base, Digits};
+use crate::proof::{Certificate, Goal};
+use crate::util::{PlanName, distinct_sorted, padded, plural};
 
 /// A plan: waves of changes that turn one mapping into another.
 ///

@@ -5,9 +5,9 @@
 //! writes nothing.
 
 use crate::mapping::PrefixMapping;
+use crate::nouns::Base;
 use crate::plan::rows::{Object, Rows, quoted};
 use crate::plan::{ApplyError, Plan};
-use crate::prefix::Base;
 
 /// A JSON object for meta0 to merge, and the bases that no object can express.
 ///

@@ -23,10 +23,10 @@
 
 use std::ops::Range;
 
-use crate::index::{Name, PlanName, renumbered};
 use crate::mapping::change::RawChange;
 use crate::mapping::{PrefixMapping, digest_of_base, hash_of_name};
 use crate::plan::Plan;
+use crate::util::{Name, PlanName, renumbered};
 
 /// The progress of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

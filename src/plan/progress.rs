@@ -5,11 +5,10 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::mapping::PrefixMapping;
+use crate::nouns::Base;
 use crate::plan::Plan;
 use crate::plan::position::{Position, Stage};
-use crate::plural::{grouped, plural};
-use crate::prefix::Base;
-use crate::words::first_few;
+use crate::util::{first_few, grouped, plural};
 
 /// How much of a plan is done. [`Plan::progress`] returns it, and has an example.
 ///

@@ -25,17 +25,14 @@
 use std::error::Error;
 use std::fmt;
 
-use crate::goal::Goal;
-use crate::index::PlanName;
-use crate::lists::distinct_sorted;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::{Base, Digits, Topology};
 use crate::plan::position::Position;
 use crate::plan::progress::{CHANGED_ELSEWHERE, write_foreign};
 use crate::plan::{ApplyError, Change, Origin, Plan};
-use crate::plural::plural;
-use crate::prefix::{Base, Digits};
-use crate::topology::Topology;
+use crate::proof::Goal;
+use crate::util::{PlanName, distinct_sorted, plural};
 
 impl Plan {
     /// Splits the plan after the first `waves` waves. `mapping` is the one before the plan.

@@ -4,12 +4,11 @@ use std::fmt::Write;
 
 use serde_json::Value;
 
-use crate::index::PlanName;
-use crate::lists::distinct_sorted;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::Base;
 use crate::plan::Plan;
-use crate::prefix::Base;
+use crate::util::{PlanName, distinct_sorted};
 
 /// The rows of the bases that a plan changes. They begin as in the mapping.
 #[derive(Debug, Clone)]

@@ -15,13 +15,11 @@
 //! counted.
 
 use super::{Plan, VerifyError};
-use crate::goal::Goal;
-use crate::index::{Name, Place, PlanName};
-use crate::lists::Lists;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::rules::Rules;
-use crate::topology::Topology;
+use crate::nouns::{Rules, Topology};
+use crate::proof::Goal;
+use crate::util::{Lists, Name, Place, PlanName};
 
 impl Plan {
     /// Rejects the plan if a base is worse between two waves than before and after the plan. If

@@ -3,13 +3,11 @@
 //! The old service sends its replica if it is up. Otherwise, one of those that stay does. Bases
 //! choose different ones, so that no service sends all copies after a host has failed.
 
-use crate::index::PlanName;
-use crate::lists::distinct_sorted;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::{Base, Topology};
 use crate::plan::Plan;
-use crate::prefix::Base;
-use crate::topology::Topology;
+use crate::util::{PlanName, distinct_sorted};
 
 /// Puts the services that can send a base in the order in which they are tried. They ascend before.
 pub(super) fn spread<T>(stay: &mut [T], base: Base) {

@@ -4,12 +4,10 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::certificate::Budget;
 use crate::check::CheckReport;
-use crate::plural::plural;
-use crate::prefix::Base;
-use crate::shown::Shown;
-use crate::words::first_few;
+use crate::nouns::Base;
+use crate::proof::Budget;
+use crate::util::{Shown, first_few, plural};
 
 /// The problems that a plan leaves because of its restrictions.
 ///

@@ -4,9 +4,8 @@
 //! over the old one.
 
 use crate::mapping::PrefixMapping;
+use crate::nouns::{Base, Topology};
 use crate::plan::Plan;
-use crate::prefix::Base;
-use crate::topology::Topology;
 
 impl Plan {
     /// Dead bases of the plan, which start empty on their new services; ascending.

@@ -1,11 +1,10 @@
 //! Some changes of a plan as a plan of their own.
 
-use crate::index::{PlanName, renumbered};
-use crate::lists::distinct_sorted;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::Base;
 use crate::plan::{ApplyError, Origin, Plan};
-use crate::prefix::Base;
+use crate::util::{PlanName, distinct_sorted, renumbered};
 
 impl Plan {
     /// Returns the plan without the changes of some bases. `mapping` is the one before the plan.

@@ -4,10 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::index::PlanName;
-use crate::lists::Lists;
 use crate::mapping::change::RawChange;
 use crate::plan::senders::Senders;
+use crate::util::{Lists, PlanName};
 
 /// Divides changes into waves. A wave has at most one change per base, and the limits of `turns`.
 /// Changes of a base stay in order. Each change takes the first wave with room for it.

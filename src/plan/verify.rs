@@ -12,14 +12,13 @@ use serde::Serialize;
 
 use super::rest::without_gone;
 use super::{Origin, Plan, Proof, VerifyError};
-use crate::certificate::{Budget, CertificateError, DOMAIN_WEIGHT, Terms};
 use crate::check::{BreachKind, CheckOptions, CheckReport};
-use crate::goal::{Goal, RebalanceOptions};
-use crate::index::{Name, PlanName};
 use crate::mapping::change::RawChange;
 use crate::mapping::{Alias, PrefixMapping};
-use crate::share::Shares;
-use crate::topology::Topology;
+use crate::nouns::Topology;
+use crate::placement::Shares;
+use crate::proof::{Budget, CertificateError, DOMAIN_WEIGHT, Goal, RebalanceOptions, Terms};
+use crate::util::{Name, PlanName};
 
 /// The verified facts about a plan. [`Plan::verify`] returns them, and has an example.
 ///

@@ -5,10 +5,10 @@ use std::fmt;
 use std::num::NonZeroU16;
 
 use super::ApplyError;
-use crate::certificate::{CertificateError, WrongResult};
 use crate::check::CheckReport;
-use crate::prefix::Base;
-use crate::shown::Shown;
+use crate::nouns::Base;
+use crate::proof::{CertificateError, WrongResult};
+use crate::util::Shown;
 
 /// The first claim of a plan that isn't true.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,14 +4,13 @@
 //! other. So a wave has at most one change per base, and no more per service than the caller
 //! allows.
 
-use crate::index::PlanName;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::{Base, Topology};
 use crate::plan::senders::Senders;
 use crate::plan::turns::{AllTurns, arrange};
 use crate::plan::{Change, Plan};
-use crate::prefix::Base;
-use crate::topology::Topology;
+use crate::util::PlanName;
 
 /// Changes that can run at the same time: at most one per base.
 ///

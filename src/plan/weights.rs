@@ -4,9 +4,8 @@
 use std::borrow::Cow;
 use std::num::NonZeroU16;
 
+use crate::nouns::{Service, Topology};
 use crate::plan::{Plan, VerifyError};
-use crate::service::Service;
-use crate::topology::Topology;
 
 /// The services with a weight other than 1, by address, ascending. Empty if all services have the
 /// same weight, since only proportions count.

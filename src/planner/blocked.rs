@@ -2,7 +2,7 @@
 
 use super::caps::{Caps, Tier};
 use super::waiver::Waiver;
-use crate::index::Place;
+use crate::util::Place;
 
 /// Up to this number of intervals, a linear search is as fast as a binary one.
 const FEW: usize = 8;
@@ -100,7 +100,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::location::Level;
+    use crate::nouns::Level;
     use crate::planner::caps::tests::{caps_of, twelve};
     use crate::planner::tests::capped;
 

@@ -10,10 +10,8 @@
 
 use std::cmp::Reverse;
 
-use crate::index::{Id, Place};
-use crate::location::Level;
-use crate::rules::{Cap, CapRule, Rules};
-use crate::topology::Topology;
+use crate::nouns::{Cap, CapRule, Level, Rules, Topology};
+use crate::util::{Id, Place};
 
 /// The domains of one level, as intervals of places, with their cap.
 #[derive(Debug, Clone)]

@@ -4,10 +4,9 @@ use std::error::Error;
 use std::fmt;
 
 use crate::mapping::{write_other_digits, write_too_many_replicas};
-use crate::prefix::{Base, Digits};
-use crate::service::ServiceIndex;
-use crate::shown::Shown;
-use crate::unsatisfiable::Unsatisfiable;
+use crate::nouns::{Base, Digits, ServiceIndex};
+use crate::placement::Unsatisfiable;
+use crate::util::Shown;
 
 /// The reason why there is no plan.
 ///

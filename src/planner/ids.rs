@@ -3,9 +3,8 @@
 //! The ID of a service in the topology is its place in location order. Names that only the mapping
 //! has follow.
 
-use crate::index::{Id, LIMIT, Name, Place};
-use crate::service::ServiceIndex;
-use crate::topology::Topology;
+use crate::nouns::{ServiceIndex, Topology};
+use crate::util::{Id, LIMIT, Name, Place};
 
 /// The IDs for a mapping and a topology.
 #[derive(Debug)]

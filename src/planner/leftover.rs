@@ -9,9 +9,9 @@
 use super::flow::{Bases, Replicas};
 use super::roles::{Counts, Role};
 use super::task::Task;
-use crate::index::{Id, Place};
 use crate::mapping::{distinct, moves_to_quorum};
-use crate::service::Service;
+use crate::nouns::Service;
+use crate::util::{Id, Place};
 
 impl Task<'_> {
     /// The services of a base with a role, without repeats.

@@ -9,8 +9,8 @@ use super::flow::{Bases, Bounds, Limited, Milestone, MoveLimits, Solver, widen};
 use super::load_nodes::Network;
 use super::solution::{Solution, count_moves};
 use super::task::Task;
-use crate::certificate::Certificate;
-use crate::index::Place;
+use crate::proof::Certificate;
+use crate::util::Place;
 
 /// How far loads may get from their bands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

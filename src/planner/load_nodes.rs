@@ -8,10 +8,9 @@ use std::ops::Range;
 
 use super::caps::Caps;
 use super::flow::{Node, NodeSpec};
-use crate::certificate::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
-use crate::location::Level;
-use crate::share::{Band, Shares};
-use crate::topology::{Domain, Topology};
+use crate::nouns::{Domain, Level, Topology};
+use crate::placement::{Band, Shares};
+use crate::proof::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
 
 /// The nodes of the flow: the services by place, then the domains, then the root.
 #[derive(Debug)]

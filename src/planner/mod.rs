@@ -4,7 +4,7 @@
 //! A [`Task`] is the common input of a rebalance and a decommission: a mapping and a topology with
 //! resolved names, the fair shares, and the role of each service and base. [`survey`] finds the
 //! state of each base. [`flow`] solves the problem and uses only integers. [`sequence`] puts the
-//! changes of each base in order. The code for the proof, [`certificate`](crate::certificate), uses
+//! changes of each base in order. The code for the proof, [`certificate`](crate::proof::certificate), uses
 //! none of these.
 //!
 //! If moves are limited, the flow stops early ([`limited`]). [`one_by_one`] places freed replicas
@@ -44,13 +44,12 @@ use load_nodes::Network;
 use sequence::Sequencer;
 use survey::Intact;
 
-use crate::certificate::{Certificate, Terms};
-use crate::index::{Id, Name};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
+use crate::nouns::{Rules, ServiceIndex};
 use crate::plan::Proof;
-use crate::rules::Rules;
-use crate::service::ServiceIndex;
+use crate::proof::{Certificate, Terms};
+use crate::util::{Id, Name};
 
 impl Task<'_> {
     /// The state of each base before the plan.
@@ -203,13 +202,9 @@ pub(crate) mod tests {
     use proptest::collection::{btree_set, vec};
     use proptest::prelude::*;
 
-    use crate::goal::RebalanceOptions;
-    use crate::location::Level;
     use crate::mapping::PrefixMapping;
-    use crate::prefix::{Base, Digits};
-    use crate::rules::Rules;
-    use crate::service::Service;
-    use crate::topology::Topology;
+    use crate::nouns::{Base, Digits, Level, Rules, Service, Topology};
+    use crate::proof::RebalanceOptions;
 
     /// 16 bases on a few services. Some services are unavailable.
     #[derive(Debug, Clone)]

@@ -8,11 +8,10 @@ use super::blocked::Blocked;
 use super::roles::Role;
 use super::survey::{Broken, Survey};
 use super::task::Task;
-use crate::index::{Id, Place};
 use crate::mapping::change::RawChange;
-use crate::prefix::Base;
-use crate::service::Service;
-use crate::share::Band;
+use crate::nouns::{Base, Service};
+use crate::placement::Band;
+use crate::util::{Id, Place};
 
 /// A service that can take a freed replica. [`Freed`] has an example.
 #[derive(Debug, Clone, Copy)]

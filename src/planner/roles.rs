@@ -1,8 +1,8 @@
 //! The role of each replica and base in a plan.
 
 use super::ids::Ids;
-use crate::index::{Id, Place};
 use crate::mapping::least_up;
+use crate::util::{Id, Place};
 
 /// The role of a replica in a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

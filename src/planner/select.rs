@@ -11,10 +11,9 @@ use std::borrow::Cow;
 
 use super::error::RebalanceError;
 use super::ids::Ids;
-use crate::index::{Id, Name};
 use crate::mapping::PrefixMapping;
-use crate::service::ServiceIndex;
-use crate::topology::Topology;
+use crate::nouns::{ServiceIndex, Topology};
+use crate::util::{Id, Name};
 
 /// The services that some names stand for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -36,9 +36,9 @@
 //! it.
 
 use super::caps::{Caps, Tier};
-use crate::index::{Id, Place};
 use crate::mapping::change::RawChange;
 use crate::mapping::is_to_revive;
+use crate::util::{Id, Place};
 
 /// Puts the changes of bases in order, one base after the other.
 #[derive(Debug)]
@@ -226,11 +226,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::location::Level;
+    use crate::nouns::{Level, Rules, Service, Topology};
     use crate::planner::tests::{cluster, rules};
-    use crate::rules::Rules;
-    use crate::service::Service;
-    use crate::topology::Topology;
 
     /// The steps on services at these locations, which ascend. Higher numbers are unknown names.
     #[track_caller]

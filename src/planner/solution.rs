@@ -1,8 +1,8 @@
 //! The solution of a planning task: the changes, and what their proof needs.
 
-use crate::certificate::Numbers;
-use crate::index::Id;
 use crate::mapping::change::RawChange;
+use crate::proof::Numbers;
+use crate::util::Id;
 
 /// The solution of a flow.
 #[derive(Debug)]

@@ -9,16 +9,13 @@ use super::ids::Ids;
 use super::roles::{Role, Roles};
 use super::select::Selection;
 use super::survey::Intact;
-use crate::goal::Goal;
-use crate::index::{Id, Place, PlanName};
 use crate::mapping::change::RawChange;
 use crate::mapping::{Alias, PrefixMapping, TABLE_LIMIT};
+use crate::nouns::{Base, Digits, Rules, Service, Topology};
+use crate::placement::Shares;
 use crate::plan::{Origin, Plan, Proof, Weights};
-use crate::prefix::{Base, Digits};
-use crate::rules::Rules;
-use crate::service::Service;
-use crate::share::Shares;
-use crate::topology::Topology;
+use crate::proof::Goal;
+use crate::util::{Id, Place, PlanName};
 
 /// Results that all plans for a mapping, a topology and rules can share.
 #[derive(Debug)]

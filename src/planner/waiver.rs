@@ -6,8 +6,8 @@
 //! those of other bases. The [`survey`](super::survey) chooses the rules, and describes the problem.
 
 use super::caps::{Caps, Tier};
-use crate::index::Place;
-use crate::rules::{CapRule, RuleSet};
+use crate::nouns::{CapRule, RuleSet};
+use crate::util::Place;
 
 /// The rules that these places break: some domain has more replicas than its cap.
 pub(crate) fn broken_by(places: &[Place], caps: &Caps) -> RuleSet {

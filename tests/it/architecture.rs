@@ -23,7 +23,7 @@ fn tables() -> [Vec<String>; 2] {
     let text = fs::read_to_string(root().join("docs/architecture.md")).unwrap();
     let text = text.split("## Modules").nth(1).unwrap();
     let (library, planner) = text.split_once("In `src/planner/`").unwrap();
-    let planner = planner.split("Exceptions").next().unwrap();
+    let planner = planner.split("\n## ").next().unwrap();
     [modules(library, ""), modules(planner, "src/planner/")]
 }
 

@@ -19,12 +19,12 @@ mod openio_words;
 mod output;
 mod page;
 mod planning;
-#[path = "../../plural.rs"]
+#[path = "../../util/plural.rs"]
 mod plural;
 mod questions;
 mod report;
 mod rounds;
-#[path = "../../shown.rs"]
+#[path = "../../util/shown.rs"]
 mod shown;
 
 mod styles;

@@ -7,8 +7,8 @@
 
 use super::requests::Requests;
 use super::step::Step;
+use crate::nouns::Base;
 use crate::plan::senders::spread;
-use crate::prefix::Base;
 
 /// How the replicas of a base change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

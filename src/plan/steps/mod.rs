@@ -21,11 +21,10 @@ pub use step::{Otherwise, Step, StepKind};
 use wave_state::WaveState;
 
 use crate::mapping::PrefixMapping;
+use crate::nouns::{Base, Topology};
 use crate::plan::rows::Object;
 use crate::plan::{ApplyError, Plan};
-use crate::prefix::Base;
-use crate::shown::Shown;
-use crate::topology::Topology;
+use crate::util::Shown;
 
 /// The status of a peer that has done what the request says.
 const DONE: &[u16] = &[200];

@@ -6,10 +6,8 @@ use serde_json::Value;
 
 use super::DONE;
 use super::step::{Otherwise, Step, StepKind};
+use crate::nouns::{Base, Service, Topology};
 use crate::plan::rows::quoted;
-use crate::prefix::Base;
-use crate::service::Service;
-use crate::topology::Topology;
 
 /// The statuses of an elected base: one master, all others slaves.
 const ONE_MASTER: &[u16] = &[200, 303];

@@ -6,8 +6,8 @@ use std::str::FromStr;
 
 use serde::ser::{Serialize, SerializeMap, Serializer};
 
-use crate::prefix::Base;
-use crate::words::{self, WordError};
+use crate::nouns::Base;
+use crate::util::{WordError, read_word};
 
 /// The kind of a step. Prints, and reads and writes with serde, as words, such as `set peers`.
 /// [`Plan::steps`](crate::Plan::steps) has an example.
@@ -81,7 +81,7 @@ impl FromStr for StepKind {
     type Err = WordError;
 
     fn from_str(text: &str) -> Result<Self, WordError> {
-        words::read(text, Self::ALL)
+        read_word(text, Self::ALL)
     }
 }
 

@@ -17,9 +17,9 @@ use super::WithoutSteps;
 use super::base_change::{BaseChange, Way, without};
 use super::requests::Requests;
 use crate::mapping::PrefixMapping;
+use crate::nouns::Base;
 use crate::plan::Plan;
 use crate::plan::rows::Rows;
-use crate::prefix::Base;
 
 /// The state of a base in the cluster.
 #[derive(Debug, Clone)]

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use super::before::Before;
 use super::changed::Changed;
-use crate::index::{Name, Place};
 use crate::planner::blocked::Blocked;
 use crate::planner::caps::Caps;
 use crate::planner::waiver::Waiver;
+use crate::util::{Name, Place};
 
 /// The replicas of all bases, current and before the plan.
 ///

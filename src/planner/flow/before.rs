@@ -3,7 +3,7 @@
 //! The *own* services of a base held it before and may lose it. Returning it to an own service
 //! isn't a move. *Fixed* services held it before and have to keep it.
 
-use crate::index::{Name, Place};
+use crate::util::{Name, Place};
 
 /// The services of all bases before the plan: a table of names, with a row for each base. Repeated
 /// names are adjacent.

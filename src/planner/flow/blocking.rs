@@ -10,7 +10,7 @@ use super::layer::Layer;
 use super::offers::Asked;
 use super::path::{Cursor, Hop, Stage};
 use super::solve::Solver;
-use crate::index::Place;
+use crate::util::Place;
 
 impl Solver<'_> {
     /// Takes paths along the layers. Without a gate, it takes at least one if the layers reach a

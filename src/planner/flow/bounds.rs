@@ -8,7 +8,7 @@ use std::iter;
 use std::ops::Range;
 
 use super::{LoadTree, Node, NodeSpec};
-use crate::index::Place;
+use crate::util::Place;
 
 /// The current loads, and their bounds.
 #[derive(Debug, Clone)]

@@ -34,7 +34,7 @@
 //! And since costs ascend, a plan can't use the moves that are left if they are too few for the
 //! next path.
 //!
-//! `src/certificate/budget.rs` proves the same with the numbers of a certificate.
+//! `src/proof/certificate/budget.rs` proves the same with the numbers of a certificate.
 //!
 //! # Why the start is optimal
 //!

@@ -28,9 +28,9 @@
 
 use super::changed::Changed;
 use super::solve::Solver;
-use crate::index::Place;
 use crate::mapping::by_width;
 use crate::planner::caps::Tier;
+use crate::util::Place;
 
 /// The maximum number of services that are tried for one replica. The search does the rest.
 const RING_TRIES: usize = 16;

@@ -9,8 +9,8 @@ use super::bounds::Bounds;
 use super::load_tree::LoadTree;
 use super::path::Hop;
 use super::{Node, NodeSpec};
-use crate::index::Place;
 use crate::planner::caps::Caps;
+use crate::util::Place;
 
 /// A change of a base, from one service to another.
 pub(super) type Swap = (u32, Place, Place);

@@ -1,7 +1,7 @@
 //! The bases that hold each service.
 
 use super::bases::Bases;
-use crate::index::Place;
+use crate::util::Place;
 
 /// The bases by service.
 #[derive(Debug, Default)]

@@ -37,7 +37,7 @@ use super::gate::{Gate, take_back};
 use super::load_tree::LoadTree;
 use super::repairs::Replicas;
 use super::solve::Solver;
-use crate::index::Place;
+use crate::util::Place;
 
 /// The maximum number of services that are tried in a domain for one replica.
 const TRIES: usize = 4;

@@ -1,7 +1,7 @@
 //! The load tree: services, the domains above them, and the root.
 
 use super::Node;
-use crate::lists::Lists;
+use crate::util::Lists;
 
 /// A node: its parent, its band, and the cost of each replica outside the band.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -123,7 +123,7 @@
 //! none, since it may be smaller than the lowest reduced cost. So between two rounds, there is at
 //! most one raise more than there are nodes.
 //!
-//! Users need not trust this text: the [`certificate`](crate::certificate) proves the result of each
+//! Users need not trust this text: the [`certificate`](crate::proof::certificate) proves the result of each
 //! plan.
 //!
 //! # Complexity
@@ -168,4 +168,4 @@ pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use repairs::Replicas;
 pub(crate) use solve::Solver;
 
-pub(crate) use crate::index::Node;
+pub(crate) use crate::util::Node;

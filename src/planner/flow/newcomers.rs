@@ -4,9 +4,9 @@ use super::layer::Layer;
 use super::repairs::{Choices, Repairs, Wanted};
 use super::solve::Solver;
 use super::unreached::{Key, SortedServices};
-use crate::index::Place;
+use crate::nouns::RuleSet;
 use crate::planner::waiver::Waiver;
-use crate::rules::RuleSet;
+use crate::util::Place;
 
 /// The only sort key here, so that any service can be picked.
 const ANY: Key = (Layer::NONE, 0);

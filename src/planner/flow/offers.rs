@@ -9,7 +9,7 @@ use super::holders::Holders;
 use super::layer::Layer;
 use super::path::{Cursor, Stage};
 use super::solve::Solver;
-use crate::index::Place;
+use crate::util::Place;
 
 /// A question: which services could this base get?
 #[derive(Debug, Clone, Copy)]

@@ -1,7 +1,7 @@
 //! An unfinished path: how it reached each node, and which arcs it can still try.
 
 use super::Node;
-use crate::index::Place;
+use crate::util::Place;
 
 /// How a path reached a node.
 #[derive(Debug, Clone, Copy)]

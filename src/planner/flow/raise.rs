@@ -4,7 +4,7 @@ use super::Node;
 use super::layer::Layer;
 use super::offers::Asked;
 use super::solve::Solver;
-use crate::index::Place;
+use crate::util::Place;
 
 impl Solver<'_> {
     /// Raises the potentials of all unreached nodes.

@@ -31,8 +31,8 @@ use super::bounds::Bounds;
 use super::newcomers::State;
 use super::repairs::{Choices, Repair, Repairs, Replicas, Wanted};
 use super::solve::Solver;
-use crate::index::Place;
 use crate::planner::waiver::Waiver;
+use crate::util::Place;
 
 /// The number of refused bases that are tried again after a base was repaired.
 const ASKED_AGAIN: usize = 16;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::unreached::SortedServices;
-use crate::index::Place;
 use crate::planner::roles::Counts;
 use crate::planner::waiver::Waiver;
+use crate::util::Place;
 
 /// Facts that the flow doesn't have: the replicas of bases on services that may not receive any.
 pub(crate) trait Replicas {

@@ -5,7 +5,7 @@ use super::layer::Layer;
 use super::offers::Asked;
 use super::path::{Cursor, Stage};
 use super::solve::Solver;
-use crate::index::Place;
+use crate::util::Place;
 
 impl Solver<'_> {
     /// Finds the layer of each node that tight arcs lead to. Stops after the first step that

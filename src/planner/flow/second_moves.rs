@@ -8,7 +8,7 @@
 
 use super::changed::Changed;
 use super::solve::Solver;
-use crate::index::Place;
+use crate::util::Place;
 
 /// The maximum number of bases with several moves that a base without one looks at, for each of its
 /// services.
@@ -99,10 +99,10 @@ impl Solver<'_> {
 mod tests {
     use super::super::{Bases, Before, LoadTree, Node, NodeSpec};
     use super::*;
-    use crate::index::Name;
+    use crate::nouns::Rules;
     use crate::planner::caps::Caps;
     use crate::planner::tests::cluster;
-    use crate::rules::Rules;
+    use crate::util::Name;
 
     /// The services of each base after the pass. Each base has two services before the plan, and
     /// two after the flow. Services are on the given hosts, which ascend.

@@ -8,9 +8,9 @@ use super::layer::Layer;
 use super::load_tree::LoadTree;
 use super::path::{Cursor, Hop};
 use super::unreached::SortedServices;
-use crate::index::Place;
 use crate::planner::blocked::Blocked;
 use crate::planner::caps::Caps;
+use crate::util::Place;
 
 /// An unfinished flow. The text of the module `flow` describes the algorithm.
 #[derive(Debug)]

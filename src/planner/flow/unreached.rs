@@ -2,9 +2,9 @@
 //! in one step.
 
 use super::layer::Layer;
-use crate::index::Place;
 use crate::planner::blocked::Blocked;
 use crate::planner::caps::Caps;
+use crate::util::Place;
 
 /// The sort key of services: the layer in which they have to be found, and their potential.
 pub(super) type Key = (Layer, i64);

@@ -3,11 +3,11 @@
 
 use super::capacity::Capacity;
 use super::{Broken, Survey};
-use crate::index::{Id, Name, Place};
 use crate::mapping::{PrefixMapping, Tally};
 use crate::planner::caps::Caps;
 use crate::planner::ids::Ids;
 use crate::planner::roles::{Counts, Role, Roles};
+use crate::util::{Id, Name, Place};
 
 /// Adds broken bases to a survey.
 #[derive(Debug)]

@@ -3,10 +3,10 @@
 //! It is found by placing them. The sets of services that a base can have are the independent sets
 //! of a matroid, so any order gives the same number. Full domains are skipped in one step.
 
-use crate::index::Place;
 use crate::planner::blocked::Blocked;
 use crate::planner::caps::Caps;
 use crate::planner::waiver::Waiver;
+use crate::util::Place;
 
 /// The services that may receive replicas, and the rules.
 #[derive(Debug)]
@@ -49,8 +49,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::nouns::RuleSet;
     use crate::planner::tests::{capped, cluster};
-    use crate::rules::RuleSet;
 
     const PLACES: usize = 12;
 

@@ -2,10 +2,9 @@
 //! bases are intact, so the time of a survey depends on this code.
 
 use super::Survey;
-use crate::index::{Name, Place};
-use crate::lists::Lists;
 use crate::mapping::{PrefixMapping, by_width, map_row};
 use crate::planner::caps::{Caps, Tier};
+use crate::util::{Lists, Name, Place};
 
 /// Lets each base keep all its own services, if they keep the rules and there are at least `least`.
 ///

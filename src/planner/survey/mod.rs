@@ -18,8 +18,8 @@ use super::caps::Caps;
 use super::flow::{Bases, Before};
 use super::ids::Ids;
 use super::roles::Roles;
-use crate::index::{Name, Place};
 use crate::mapping::PrefixMapping;
+use crate::util::{Name, Place};
 
 /// The state of all bases before a plan.
 #[derive(Debug)]
@@ -159,10 +159,10 @@ mod tests {
 
     use super::super::tests::{Instance, instance};
     use super::*;
-    use crate::goal::Goal;
-    use crate::index::Id;
     use crate::planner::Task;
     use crate::planner::roles::Role;
+    use crate::proof::Goal;
+    use crate::util::Id;
 
     /// The number of services that may receive a replica of a base beside `held`.
     fn room(caps: &Caps, held: &[Place]) -> usize {

@@ -40,11 +40,11 @@
 //! independent sets of several matroids don't form a matroid together.
 
 use super::broken::{BrokenBases, Part};
-use crate::index::{Name, Place};
 use crate::mapping::distinct;
+use crate::nouns::RuleSet;
 use crate::planner::roles::{Counts, Role};
 use crate::planner::waiver::{Waiver, broken_by};
-use crate::rules::RuleSet;
+use crate::util::{Name, Place};
 
 impl BrokenBases<'_> {
     /// Returns the number of replicas that a base places, and the rules that it waives. `row` has

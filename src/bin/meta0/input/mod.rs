@@ -2,7 +2,7 @@
 //! a maximum size, and is JSON. If it isn't JSON of the right kind, the error says what it is
 //! instead.
 
-#[path = "../../../wire/byte_offset.rs"]
+#[path = "../../../util/byte_offset.rs"]
 mod byte_offset;
 mod kind;
 mod naming;

@@ -1,0 +1,272 @@
+//! Errors of reading a mapping, with their positions.
+
+use std::error::Error;
+use std::fmt;
+use std::io;
+
+use crate::mapping::TABLE_LIMIT;
+use crate::nouns::{Base, Digits, Prefix};
+use crate::util::{LIMIT, Shown};
+
+/// Why a text can't be read as a mapping.
+///
+/// This is the first error in the text. Offsets are in bytes from the start of the text, including
+/// the byte order mark.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum JsonError {
+    /// The input can't be read. Only [`PrefixMapping::read_json`](crate::PrefixMapping::read_json)
+    /// and `read_json_resolved` return this.
+    Io {
+        /// The error of the input.
+        source: io::Error,
+    },
+    /// The text is not UTF-8.
+    Encoding {
+        /// The offset of the first invalid byte.
+        offset: usize,
+    },
+    /// The text is not JSON.
+    Syntax {
+        /// The offset of the error.
+        offset: usize,
+        /// The last key before it, if there is one.
+        key: Option<String>,
+        /// The error of the JSON reader.
+        source: SyntaxError,
+    },
+    /// The text is JSON, but not an object.
+    NotAnObject {
+        /// The offset of the value.
+        offset: usize,
+    },
+    /// A key is not 4 hex digits.
+    Key {
+        /// The offset of the key.
+        offset: usize,
+        /// The key.
+        key: String,
+    },
+    /// Two keys are for one prefix.
+    RepeatedKey {
+        /// The offset of the second key.
+        offset: usize,
+        /// The second key.
+        key: String,
+        /// The offset of the first key.
+        first_offset: usize,
+        /// The first key.
+        first: String,
+    },
+    /// The value of a key is not an array.
+    NotAnArray {
+        /// The offset of the value.
+        offset: usize,
+        /// The key.
+        key: String,
+        /// The kind of the value, such as `a number`.
+        found: &'static str,
+    },
+    /// An array has an element that is not a string.
+    NotAnAddress {
+        /// The offset of the element.
+        offset: usize,
+        /// The key of the array.
+        key: String,
+        /// The kind of the element, such as `a number`.
+        found: &'static str,
+    },
+    /// An array has an empty string.
+    EmptyAddress {
+        /// The offset of the string.
+        offset: usize,
+        /// The key of the array.
+        key: String,
+    },
+    /// An array has an address twice.
+    RepeatedAddress {
+        /// The offset of the second one.
+        offset: usize,
+        /// The key of the array.
+        key: String,
+        /// The address.
+        address: String,
+    },
+    /// There is more text after the object.
+    Trailing {
+        /// The offset of this text.
+        offset: usize,
+    },
+    /// The text has more distinct addresses than a mapping can have.
+    TooManyServices {
+        /// The offset of the first address that is too many.
+        offset: usize,
+        /// The key of its array.
+        key: String,
+    },
+    /// An array is so long that the table of the mapping would be too large.
+    TooManyReplicas {
+        /// The length of the longest array.
+        replicas: usize,
+        /// The number of digits of the mapping.
+        digits: Digits,
+    },
+    /// Prefixes of one base have different services.
+    Siblings {
+        /// The base.
+        base: Base,
+        /// The first of its prefixes that has services.
+        first: Prefix,
+        /// The first prefix after it that has other services.
+        second: Prefix,
+    },
+}
+
+impl JsonError {
+    /// The position of the error, in bytes from the start of the text.
+    ///
+    /// `None` if there is no single position: the input fails, prefixes disagree, or an array is
+    /// too long. [`PrefixMapping::from_json`](crate::PrefixMapping::from_json) has an example.
+    #[must_use]
+    pub const fn offset(&self) -> Option<usize> {
+        match self {
+            Self::Encoding { offset }
+            | Self::Syntax { offset, .. }
+            | Self::NotAnObject { offset }
+            | Self::Key { offset, .. }
+            | Self::RepeatedKey { offset, .. }
+            | Self::NotAnArray { offset, .. }
+            | Self::NotAnAddress { offset, .. }
+            | Self::EmptyAddress { offset, .. }
+            | Self::RepeatedAddress { offset, .. }
+            | Self::Trailing { offset }
+            | Self::TooManyServices { offset, .. } => Some(*offset),
+            Self::Io { .. } | Self::TooManyReplicas { .. } | Self::Siblings { .. } => None,
+        }
+    }
+
+    /// The key of the error, as it is written in the text.
+    ///
+    /// This is the wrong key, the key of the wrong array, or the last key before invalid JSON.
+    #[must_use]
+    pub fn key(&self) -> Option<&str> {
+        match self {
+            Self::Syntax { key, .. } => key.as_deref(),
+            Self::Key { key, .. }
+            | Self::RepeatedKey { key, .. }
+            | Self::NotAnArray { key, .. }
+            | Self::NotAnAddress { key, .. }
+            | Self::EmptyAddress { key, .. }
+            | Self::RepeatedAddress { key, .. }
+            | Self::TooManyServices { key, .. } => Some(key),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for JsonError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Io { .. } => f.write_str("the mapping can't be read"),
+            Self::Encoding { offset } => {
+                write!(f, "the mapping is not UTF-8 at byte {offset}")
+            }
+            Self::Syntax { offset, key: None, .. } => {
+                write!(f, "the mapping is not JSON at byte {offset}, before the first key")
+            }
+            Self::Syntax { offset, key: Some(key), .. } => {
+                write!(f, "the mapping is not JSON at byte {offset}, after key {key:?}")
+            }
+            Self::NotAnObject { offset } => {
+                write!(f, "the mapping is not a JSON object at byte {offset}")
+            }
+            Self::Key { offset, key } => {
+                write!(f, "key {key:?} at byte {offset} is not a prefix: expected 4 hex digits")
+            }
+            Self::RepeatedKey { offset, key, first_offset, first } => write!(
+                f,
+                "key {key:?} at byte {offset} repeats key {first:?} at byte {first_offset}: expected each \
+                 prefix once"
+            ),
+            Self::NotAnArray { offset, key, found } => {
+                write!(
+                    f,
+                    "key {key:?} has {found} at byte {offset}: expected an array of addresses"
+                )
+            }
+            Self::NotAnAddress { offset, key, found } => write!(
+                f,
+                "the array of key {key:?} has {found} at byte {offset}: expected only addresses"
+            ),
+            Self::EmptyAddress { offset, key } => {
+                write!(f, "the array of key {key:?} has an empty address at byte {offset}")
+            }
+            Self::RepeatedAddress { offset, key, address } => write!(
+                f,
+                "the array of key {key:?} repeats {address:?} at byte {offset}: a service has at most \
+                 one replica of a base"
+            ),
+            Self::Trailing { offset } => {
+                write!(f, "the mapping has text after its object at byte {offset}")
+            }
+            Self::TooManyServices { offset, key } => write!(
+                f,
+                "the address at byte {offset}, of key {key:?}, is one too many: a mapping can have at \
+                 most {LIMIT} services"
+            ),
+            Self::TooManyReplicas { replicas, digits } => write!(
+                f,
+                "an array of {replicas} addresses is too long: with {digits} digits, a base can have \
+                 {}",
+                TABLE_LIMIT / digits.count()
+            ),
+            Self::Siblings { base, first, second } => write!(
+                f,
+                "prefixes {first} and {second} of base {:?} have different services: expected the \
+                 same for all prefixes of a base, or more digits than {}",
+                base.to_string(),
+                base.digits()
+            ),
+        }
+    }
+}
+
+impl Error for JsonError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        match self {
+            Self::Io { source } => Some(source),
+            Self::Syntax { source, .. } => Some(source),
+            _ => None,
+        }
+    }
+}
+
+impl From<io::Error> for JsonError {
+    fn from(source: io::Error) -> Self {
+        Self::Io { source }
+    }
+}
+
+/// The reason why a text is not JSON, as the JSON reader describes it. [`JsonError::Syntax`] has
+/// the position.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SyntaxError {
+    message: Box<str>,
+}
+
+impl SyntaxError {
+    /// The error without its line and column, which refer to a part of the text.
+    pub(super) fn of(error: &serde_json::Error) -> Self {
+        let text = error.to_string();
+        let message = text.rsplit_once(" at line ").map_or(&*text, |(message, _)| message);
+        Self { message: message.into() }
+    }
+}
+
+impl fmt::Display for SyntaxError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        Shown(&self.message).fmt(f)
+    }
+}
+
+impl Error for SyntaxError {}

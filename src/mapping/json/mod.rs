@@ -1,0 +1,267 @@
+//! The JSON format of meta0, which its request `meta0_list` returns and `meta0_force` accepts.
+//!
+//! A document is one JSON object. Each key is a prefix of 4 hex digits, and its value is the array
+//! of services of this prefix. A document can have only some prefixes.
+//!
+//! meta0 itself reads this format loosely: a wrong key changes prefix `0000`, keys that differ only
+//! in case are added up, and a repeated address makes the whole upload fail. So reading rejects
+//! everything that meta0 would misunderstand, with the key and the byte offset. Writing is strict:
+//! 4 upper-case digits, ascending, without empty arrays or repeated addresses.
+//!
+//! There are two readers:
+//!
+//! 1. `quick` reads documents without escapes, empty arrays or errors. Those of meta0, its proxy,
+//!    Python and this library have none.
+//! 2. `thorough` reads what `quick` declines, with `serde_json`. It finds errors and their
+//!    positions, and accepts what is only unusual, such as an escape in a name.
+//!
+//! `quick` reads a document in pieces, which `stream` takes from an input. `thorough` continues
+//! where `quick` stopped.
+//!
+//! Both fill the same entries, one for each prefix. Then the entries of each base are compared as
+//! sets. If a topology is given, names of the same service are equal. Everything takes linear time
+//! in the length of the text, and the order of the keys does not matter.
+
+mod cursor;
+mod entries;
+mod error;
+pub(super) mod quick;
+mod seen_keys;
+mod serialize;
+mod stream;
+mod thorough;
+mod write;
+
+use std::io;
+
+use entries::Document;
+pub use error::{JsonError, SyntaxError};
+use quick::QuickReader;
+use seen_keys::SeenKeys;
+
+use crate::mapping::PrefixMapping;
+use crate::nouns::{Base, Digits, Topology};
+use crate::util::distinct_sorted;
+
+/// The number of bytes that are read or written at once.
+const PIECE: usize = 64 << 10;
+
+impl PrefixMapping {
+    /// Reads a mapping from the JSON object of meta0 or its proxy, as text or as bytes.
+    ///
+    /// Keys can be in any order, with digits in upper or lower case. White space and a byte order
+    /// mark are accepted. Prefixes that are absent or have an empty array say nothing: a base has
+    /// the services of its other prefixes, and is missing if none has any.
+    ///
+    /// Takes `O(t + n log n)` for a text of `t` bytes with `n` distinct addresses. Besides the
+    /// mapping, it allocates 4 bytes for each address in the text, 512 KiB for the prefixes, and
+    /// about 100 bytes for each distinct address. If the text has anything unusual, such as an
+    /// escape, it allocates 1.5 MiB more, and 16 bytes for each address of the longest array.
+    ///
+    /// # Errors
+    ///
+    /// [`JsonError`] for the first error in the text. Prefixes of one base that disagree are an
+    /// error. This also happens if the text was made for more digits.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0001": ["10.0.0.2:6001"], "00af": ["10.0.0.2:6001", "10.0.0.1:6001"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::MAX)?;
+    /// assert_eq!(mapping.missing_bases().count(), 65_534);
+    ///
+    /// let error = PrefixMapping::from_json(text, Digits::try_from(2)?).unwrap_err();
+    /// assert!(error.to_string().starts_with("prefixes 0001 and 00AF of base \"00\" have "));
+    /// let error = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": 7}"#, Digits::MAX).unwrap_err();
+    /// assert_eq!((error.offset(), error.key()), (Some(24), Some("0001")));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
+        read(text.as_ref())?.into_mapping(digits, None)
+    }
+
+    /// Like [`PrefixMapping::from_json`], and names every service that a topology knows by its
+    /// address.
+    ///
+    /// The names are replaced as by [`PrefixMapping::resolve`], but before the prefixes of a base
+    /// are compared. So the prefixes agree even if one names a service by its address and another
+    /// by its ID.
+    ///
+    /// # Errors
+    ///
+    /// The errors of `from_json`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let service = Service::new("10.0.0.1:6001", "rack1.host1.disk1".parse()?).with_id("meta1-a");
+    /// let topology = Topology::new(vec![service])?;
+    /// let text = r#"{"0000": ["meta1-a"], "0001": ["10.0.0.1:6001"]}"#;
+    /// let digits = Digits::try_from(3)?;
+    /// assert!(PrefixMapping::from_json(text, digits).is_err());
+    /// let mapping = PrefixMapping::from_json_resolved(text, digits, &topology)?;
+    /// assert!(mapping.names().eq(["10.0.0.1:6001"]));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn from_json_resolved(
+        text: impl AsRef<[u8]>,
+        digits: Digits,
+        topology: &Topology,
+    ) -> Result<Self, JsonError> {
+        read(text.as_ref())?.into_mapping(digits, Some(topology))
+    }
+
+    /// Like [`PrefixMapping::from_json`], but reads a file, a pipe or a socket until its end.
+    ///
+    /// It reads pieces of 64 KiB, so the text of an ordinary document is never in memory as a
+    /// whole. `input` needs no buffer.
+    ///
+    /// Besides the mapping, this allocates as much as `from_json`, 512 KiB for the keys, and one
+    /// piece, which grows to the length of the longest entry. If the text has anything unusual, or
+    /// an entry of more than 1 MiB, the rest of the text from there on is in memory.
+    /// [`io::Read::take`] limits an input of unknown length.
+    ///
+    /// # Errors
+    ///
+    /// The errors of `from_json`, with the same offsets, and [`JsonError::Io`] for the errors of
+    /// `input`.
+    ///
+    /// # Examples
+    ///
+    /// ```no_run
+    /// use std::fs::File;
+    ///
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let mapping = PrefixMapping::read_json(File::open("mapping.json")?, Digits::MAX)?;
+    /// mapping.write_json(File::create("copy.json")?)?;
+    /// let piped = PrefixMapping::read_json(std::io::stdin(), Digits::MAX)?;
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn read_json(input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
+        stream::read(input, PIECE)?.into_mapping(digits, None)
+    }
+
+    /// Like [`PrefixMapping::read_json`], and names every service that a topology knows by its
+    /// address.
+    ///
+    /// [`PrefixMapping::from_json_resolved`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// The errors of `read_json`.
+    pub fn read_json_resolved(
+        input: impl io::Read,
+        digits: Digits,
+        topology: &Topology,
+    ) -> Result<Self, JsonError> {
+        stream::read(input, PIECE)?.into_mapping(digits, Some(topology))
+    }
+
+    /// The mapping as the JSON object that meta0 accepts, with ascending prefixes.
+    ///
+    /// It has no newline, not even at the end, since meta0 rejects a body with any control
+    /// character. Missing bases are left out, so meta0 keeps their services.
+    ///
+    /// Takes `O(t)` for a text of `t` bytes. It allocates the text once, and at most 100 bytes and
+    /// twice the name for each name of the mapping.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let mut mapping = PrefixMapping::new(Digits::MAX);
+    /// assert_eq!(mapping.to_json(), "{}");
+    /// let [first, second] = [0xAF, 0xB0].map(|index| mapping.digits().base(index).unwrap());
+    /// mapping.assign_services(first, ["10.0.0.2:6001", "10.0.0.1:6001"])?;
+    /// mapping.assign_services(second, ["10.0.0.2:6001"])?;
+    /// let text = r#"{"00AF":["10.0.0.1:6001","10.0.0.2:6001"],"00B0":["10.0.0.2:6001"]}"#;
+    /// assert_eq!(mapping.to_json(), text);
+    /// assert_eq!(mapping.to_json_of([second]), r#"{"00B0":["10.0.0.2:6001"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn to_json(&self) -> String {
+        self.text(self.digits().bases())
+    }
+
+    /// Like [`PrefixMapping::to_json`], for some bases only.
+    ///
+    /// meta0 merges such a partial object into its table. Bases that are missing or have another
+    /// number of digits are left out, and repeated bases are written once.
+    /// [`PrefixMapping::to_json`] has an example.
+    #[must_use]
+    pub fn to_json_of(&self, bases: impl IntoIterator<Item = Base>) -> String {
+        self.text(self.own(bases).into_iter())
+    }
+
+    /// Writes the text of [`PrefixMapping::to_json`], in pieces of about 64 KiB.
+    ///
+    /// This allocates one piece, which grows to the length of the entries of one base if these are
+    /// longer. It also allocates at most 100 bytes and twice the name for each name of the mapping.
+    /// [`PrefixMapping::read_json`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// The errors of `out`.
+    pub fn write_json(&self, out: impl io::Write) -> io::Result<()> {
+        self.stream(self.digits().bases(), out)
+    }
+
+    /// Writes the text of [`PrefixMapping::to_json_of`], in pieces of about 64 KiB.
+    ///
+    /// `to_json` has an example.
+    ///
+    /// # Errors
+    ///
+    /// The errors of `out`.
+    pub fn write_json_of(
+        &self,
+        bases: impl IntoIterator<Item = Base>,
+        out: impl io::Write,
+    ) -> io::Result<()> {
+        self.stream(self.own(bases).into_iter(), out)
+    }
+
+    /// The bases with as many digits as the mapping, ascending, each once.
+    fn own(&self, bases: impl IntoIterator<Item = Base>) -> Vec<Base> {
+        distinct_sorted(bases.into_iter().filter(|base| base.digits() == self.digits()))
+    }
+
+    fn text(&self, bases: impl Iterator<Item = Base> + Clone) -> String {
+        let writer = write::Writer::new(self);
+        let mut out = Vec::with_capacity(writer.length(bases.clone()));
+        writer.write(bases, &mut out, |_| Ok(())).expect("a vector takes whatever is written");
+        String::from_utf8(out).expect("keys are digits, and names were strings")
+    }
+
+    fn stream(&self, bases: impl Iterator<Item = Base>, mut out: impl io::Write) -> io::Result<()> {
+        let mut piece = Vec::with_capacity(2 * PIECE);
+        let flush = |piece: &mut Vec<u8>| {
+            if piece.len() < PIECE {
+                return Ok(());
+            }
+            out.write_all(piece)?;
+            piece.clear();
+            Ok(())
+        };
+        write::Writer::new(self).write(bases, &mut piece, flush)?;
+        out.write_all(&piece)
+    }
+}
+
+/// Reads a document.
+fn read(text: &[u8]) -> Result<Document, JsonError> {
+    let mut reader = QuickReader::new(SeenKeys::none());
+    let is_whole = reader.feed(text) == text.len();
+    if is_whole && reader.is_done() {
+        return Ok(reader.document);
+    }
+    let refused = |error: std::str::Utf8Error| JsonError::Encoding { offset: error.valid_up_to() };
+    thorough::read(str::from_utf8(text).map_err(refused)?)
+}

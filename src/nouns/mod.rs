@@ -1,0 +1,26 @@
+//! The terms of all other modules: bases, locations, services, their topology, and rules.
+
+mod location;
+mod prefix;
+mod ratio;
+mod rules;
+mod service;
+mod service_list;
+mod tolerance;
+mod topology;
+
+pub use location::{Level, Location, LocationError, MinDist};
+pub use prefix::{
+    Base, Digits, PREFIXES, Prefix, PrefixError, count_prefixes, generate_prefixes,
+    generate_short_prefixes, prefix_siblings, prefix_to_base,
+};
+pub use ratio::{Ratio, RatioError};
+pub use rules::{Rules, RulesError};
+pub use service::{Service, ServiceIndex};
+pub use service_list::{MissingLocation, ServiceList, ServiceListError, read_services};
+pub use tolerance::{Tolerance, ToleranceError};
+pub use topology::{Domain, Topology, TopologyError};
+
+pub(crate) use prefix::short_names;
+pub(crate) use rules::{AtMost, Cap, CapRule, RuleSet, RulesObject};
+pub(crate) use service::weight;

@@ -1,0 +1,329 @@
+//! Exact fractions, such as the fair share of a load.
+
+use std::cmp::Ordering;
+use std::error::Error;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use crate::util::padded;
+
+/// An exact fraction, at least 0.
+///
+/// Fractions are compared and printed by value: `6/4` is `3/2`. With serde and `parse`, they are
+/// read from the text that they print as: `7/2` or `3`. Numerators and denominators of more than 64
+/// bits can't be read.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::Ratio;
+///
+/// let share = Ratio::new(7, 2);
+/// assert_eq!((share.floor(), share.ceil()), (3, 4));
+/// assert_eq!(share.to_f64(), 3.5);
+/// assert_eq!(share.to_string(), "7/2");
+/// assert_eq!("14/4".parse(), Ok(share));
+/// assert!("7/0".parse::<Ratio>().is_err());
+/// ```
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Ratio {
+    numerator: u128,
+    denominator: u128,
+}
+
+impl Ratio {
+    /// Zero.
+    pub const ZERO: Self = Self::whole(0);
+
+    /// Creates the fraction `numerator / denominator`.
+    ///
+    /// # Panics
+    ///
+    /// If the denominator is 0.
+    #[must_use]
+    pub const fn new(numerator: u64, denominator: u64) -> Self {
+        assert!(denominator != 0, "a fraction has a denominator");
+        Self { numerator: numerator as u128, denominator: denominator as u128 }
+    }
+
+    /// Creates a whole number.
+    #[must_use]
+    pub const fn whole(number: u64) -> Self {
+        Self { numerator: number as u128, denominator: 1 }
+    }
+
+    /// Rounds down to a whole number; `u64::MAX` if the result has more than 64 bits.
+    #[must_use]
+    pub fn floor(self) -> u64 {
+        u64::try_from(self.numerator / self.denominator).unwrap_or(u64::MAX)
+    }
+
+    /// Rounds up to a whole number; `u64::MAX` if the result has more than 64 bits.
+    #[must_use]
+    pub fn ceil(self) -> u64 {
+        u64::try_from(self.numerator.div_ceil(self.denominator)).unwrap_or(u64::MAX)
+    }
+
+    /// The nearest floating-point number, for display and statistics. Different fractions can have
+    /// the same one, so compare the fractions themselves. [`Ratio`] has an example.
+    #[must_use]
+    #[expect(clippy::cast_precision_loss, reason = "the result is rounded")]
+    pub fn to_f64(self) -> f64 {
+        let (numerator, denominator) = self.parts();
+        numerator as f64 / denominator as f64
+    }
+
+    /// The numerator and the denominator in lowest terms.
+    #[must_use]
+    pub fn parts(self) -> (u128, u128) {
+        let lowest = self.reduced();
+        (lowest.numerator, lowest.denominator)
+    }
+
+    /// The same fraction in lowest terms.
+    pub(crate) fn reduced(self) -> Self {
+        let Self { numerator, denominator } = self;
+        let divisor = common_divisor(numerator, denominator);
+        Self { numerator: numerator / divisor, denominator: denominator / divisor }
+    }
+
+    /// Rounds down, and returns the remainder too.
+    pub(crate) fn split(self) -> (u64, Self) {
+        let whole = self.floor();
+        (whole, Self { numerator: self.numerator - u128::from(whole) * self.denominator, ..self })
+    }
+
+    /// Whether the denominator has more than `bits` bits, without reducing the fraction.
+    pub(crate) const fn has_denominator_beyond(self, bits: u32) -> bool {
+        self.denominator >> bits > 0
+    }
+
+    /// The sum. If the denominators are equal, as in the sums of a domain, this needs no division.
+    #[inline]
+    pub(crate) fn plus(self, other: Self) -> Self {
+        if self.numerator == 0 {
+            return other;
+        }
+        if self.denominator == other.denominator {
+            return Self { numerator: self.numerator + other.numerator, ..self };
+        }
+        self.plus_unlike(other)
+    }
+
+    /// The sum of fractions with different denominators. If the result in lowest terms has more
+    /// than 128 bits, it is rounded to a multiple of 1 / 2^32.
+    fn plus_unlike(self, other: Self) -> Self {
+        let (a, b) = (self.reduced(), other.reduced());
+        let sum = |divisor: u128| {
+            let [of_a, of_b] = [b.denominator / divisor, a.denominator / divisor];
+            let terms = (a.numerator.checked_mul(of_a)?, b.numerator.checked_mul(of_b)?);
+            let numerator = terms.0.checked_add(terms.1)?;
+            Some(Self { numerator, denominator: a.denominator.checked_mul(of_a)? }.reduced())
+        };
+        let exact = sum(1).or_else(|| sum(common_divisor(a.denominator, b.denominator)));
+        exact.unwrap_or_else(|| a.rounded().plus(b.rounded()))
+    }
+
+    /// Rounds down to a multiple of 1 / 2^32.
+    fn rounded(self) -> Self {
+        let (whole, rest) = self.split();
+        let spare = (128 - rest.denominator.leading_zeros()).saturating_sub(96);
+        let part = ((rest.numerator >> spare) << 32) / (rest.denominator >> spare);
+        Self { numerator: (u128::from(whole) << 32) + part, denominator: 1 << 32 }
+    }
+
+    /// Compares two fractions whose products have more than 128 bits: first the whole parts, then
+    /// the inverses of the remainders.
+    fn cmp_by_parts(self, other: Self) -> Ordering {
+        let split = |it: Self| (it.numerator / it.denominator, it.numerator % it.denominator);
+        let [(whole, rest), (other_whole, other_rest)] = [self, other].map(split);
+        match whole.cmp(&other_whole) {
+            Ordering::Equal if rest == 0 || other_rest == 0 => rest.cmp(&other_rest),
+            Ordering::Equal => {
+                let inverse = Self { numerator: self.denominator, denominator: rest };
+                let other = Self { numerator: other.denominator, denominator: other_rest };
+                other.cmp_by_parts(inverse)
+            }
+            unequal => unequal,
+        }
+    }
+
+    /// The product with a whole number.
+    pub(crate) fn times(self, factor: u16) -> Self {
+        Self { numerator: self.numerator * u128::from(factor), ..self }.reduced()
+    }
+
+    /// `self * (1 - part)` and `self * (1 + part)`, for a part of at most 1.
+    pub(crate) fn around(self, part: Self) -> [Self; 2] {
+        let denominator = self.denominator * part.denominator;
+        [part.denominator - part.numerator, part.denominator + part.numerator]
+            .map(|factor| Self { numerator: self.numerator * factor, denominator })
+    }
+
+    /// The quotient. A `divisor` of 0 counts as 1.
+    pub(crate) fn over(self, divisor: u64) -> Self {
+        Self { denominator: self.denominator * u128::from(divisor.max(1)), ..self }.reduced()
+    }
+}
+
+const fn common_divisor(a: u128, b: u128) -> u128 {
+    let (mut divisor, mut rest) = (a, b);
+    while rest != 0 {
+        (divisor, rest) = (rest, divisor % rest);
+    }
+    divisor
+}
+
+impl Hash for Ratio {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.parts().hash(state);
+    }
+}
+
+impl PartialEq for Ratio {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for Ratio {}
+
+impl PartialOrd for Ratio {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Ratio {
+    fn cmp(&self, other: &Self) -> Ordering {
+        if self.denominator == other.denominator {
+            return self.numerator.cmp(&other.numerator);
+        }
+        let (a, b) = (self.reduced(), other.reduced());
+        let products = [(a.numerator, b.denominator), (b.numerator, a.denominator)];
+        match products.map(|(a, b)| a.checked_mul(b)) {
+            [Some(a), Some(b)] => a.cmp(&b),
+            _ => a.cmp_by_parts(b),
+        }
+    }
+}
+
+impl fmt::Display for Ratio {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.parts() {
+            (numerator, 1) => padded(f, format_args!("{numerator}")),
+            (numerator, denominator) => padded(f, format_args!("{numerator}/{denominator}")),
+        }
+    }
+}
+
+impl From<Ratio> for String {
+    fn from(ratio: Ratio) -> Self {
+        ratio.to_string()
+    }
+}
+
+impl TryFrom<String> for Ratio {
+    type Error = RatioError;
+
+    fn try_from(text: String) -> Result<Self, RatioError> {
+        text.parse()
+    }
+}
+
+impl FromStr for Ratio {
+    type Err = RatioError;
+
+    fn from_str(text: &str) -> Result<Self, RatioError> {
+        let (numerator, denominator) = text.split_once('/').unwrap_or((text, "1"));
+        match (whole(numerator), whole(denominator)) {
+            (Some(numerator), Some(denominator)) if denominator > 0 => {
+                Ok(Self::new(numerator, denominator))
+            }
+            _ => Err(RatioError { text: text.to_owned() }),
+        }
+    }
+}
+
+/// Reads a number that has only digits.
+pub(crate) fn whole<T: FromStr>(text: &str) -> Option<T> {
+    text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?
+}
+
+/// The text is not a fraction.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RatioError {
+    text: String,
+}
+
+impl RatioError {
+    /// The text that was read.
+    #[must_use]
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+}
+
+impl fmt::Display for RatioError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?} is not a fraction: expected 7 or 7/2", self.text)
+    }
+}
+
+impl Error for RatioError {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sums_are_exact() {
+        let third = Ratio::new(1, 3);
+        assert_eq!(third.plus(third).plus(third), Ratio::whole(1));
+        assert_eq!(third.plus(Ratio::new(1, 6)).to_string(), "1/2");
+        assert_eq!(Ratio::new(7, 3).over(7), third);
+        assert!(Ratio::new(2, 3) > Ratio::new(3, 5));
+        assert_ne!(third, Ratio::new(1, 2));
+    }
+
+    #[test]
+    fn terms_of_more_than_64_bits_are_as_exact() {
+        let sixth = Ratio::new(u64::MAX, 6);
+        let half = sixth.plus(sixth).plus(sixth);
+        assert_eq!((half.floor(), half.ceil()), (u64::MAX / 2, u64::MAX / 2 + 1));
+        assert_eq!(half.parts(), (u128::from(u64::MAX), 2));
+        assert_eq!(half.plus(half), Ratio::whole(u64::MAX));
+    }
+
+    #[test]
+    fn what_128_bits_do_not_hold_is_ordered_and_rounded() {
+        let long = |numerator, denominator| Ratio { numerator, denominator };
+        let [low, high] =
+            [long(u128::MAX / 3, u128::MAX / 2), long(u128::MAX / 3 + 1, u128::MAX / 2)];
+        assert_eq!((low.cmp(&high), high.cmp(&low)), (Ordering::Less, Ordering::Greater));
+        assert_eq!(low, low.plus(Ratio::ZERO));
+        assert!(Ratio::new(2, 3) < low && low > Ratio::new(u64::MAX / 2, u64::MAX));
+        let (sum, rest) = low.plus(long(1, u128::MAX - 1)).plus(Ratio::whole(7)).split();
+        assert_eq!((sum, (rest.to_f64() * 1e6).round()), (7, 666_667.0));
+    }
+
+    #[test]
+    fn fractions_go_through_text() {
+        for (text, parts) in [("0", (0, 1)), ("6/4", (3, 2)), ("7", (7, 1)), ("007/14", (1, 2))] {
+            let ratio: Ratio = text.parse().unwrap();
+            assert_eq!(ratio.parts(), parts);
+            let json = serde_json::to_string(&ratio).unwrap();
+            assert_eq!(json, format!("{:?}", ratio.to_string()));
+            assert_eq!(serde_json::from_str::<Ratio>(&json).unwrap(), ratio);
+        }
+        for text in ["", "/", "1/", "/1", "1/0", "-1", "+1", "1/-1", "1.5", "1/2/3", " 1"] {
+            let error = text.parse::<Ratio>().unwrap_err();
+            let wanted = "is not a fraction: expected 7 or 7/2";
+            assert_eq!(error.to_string(), format!("{text:?} {wanted}"));
+        }
+    }
+}

@@ -1,0 +1,282 @@
+//! Services: the meta1 servers that hold the bases.
+
+use std::fmt;
+use std::num::NonZeroU16;
+use std::sync::Arc;
+
+use serde::de::{Deserializer, Error, Unexpected, Visitor};
+use serde::{Deserialize, Serialize};
+
+use crate::nouns::location::Location;
+use crate::util::{Shown, padded};
+
+/// A meta1 server: its address, location, score and state.
+///
+/// An *available* service is up and has a score above 0. Only available services should hold bases.
+/// If a service is *down*, nothing can be copied from it either. If it is *put-locked*, it keeps
+/// its bases and gets no new ones.
+///
+/// [`Service::with_weight`] gives larger services more bases.
+///
+/// With serde, a service is an object: `{"address": …, "id": …, "location":
+/// "site.rack.host.volume", "score": …, "up": …, "put_locked": …, "weight": …}`. Only `address` and
+/// `location` are required. Absent keys have the defaults of [`Service::new`], and keys with
+/// default values are not written, except `score`. An empty address is an error.
+///
+/// To read the lists of the conscience or of OpenIO's command line, use
+/// [`read_services`](crate::read_services).
+///
+/// Clones share their strings, so cloning is cheap.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::Service;
+///
+/// let service = Service::new("10.0.0.1:6001", "paris.rack1.host1.disk1".parse()?);
+/// assert!(service.is_available() && service.is_up());
+/// assert!(!service.clone().with_score(0).is_available());
+///
+/// let down = service.with_id("meta1-a").with_up(false);
+/// assert!(!down.is_available());
+/// let json = serde_json::to_string(&down)?;
+/// assert_eq!(
+///     json,
+///     r#"{"address":"10.0.0.1:6001","id":"meta1-a","location":"paris.rack1.host1.disk1","score":100,"up":false}"#
+/// );
+/// assert_eq!(serde_json::from_str::<Service>(&json)?, down);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[doc(alias = "node")]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Service {
+    #[serde(deserialize_with = "not_empty")]
+    address: Arc<str>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    id: Option<Arc<str>>,
+    location: Location,
+    #[serde(default = "default_score")]
+    score: i64,
+    #[serde(default = "default_up", skip_serializing_if = "Clone::clone")]
+    up: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    put_locked: bool,
+    #[serde(default = "default_weight", deserialize_with = "weight")]
+    #[serde(skip_serializing_if = "is_one")]
+    weight: NonZeroU16,
+}
+
+const fn default_score() -> i64 {
+    Service::DEFAULT_SCORE
+}
+
+const fn default_up() -> bool {
+    true
+}
+
+const fn default_weight() -> NonZeroU16 {
+    NonZeroU16::MIN
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde hands out references")]
+const fn is_one(weight: &NonZeroU16) -> bool {
+    weight.get() == 1
+}
+
+/// Reads a weight. If it is invalid, the error says what is expected.
+pub(crate) fn weight<'de, D: Deserializer<'de>>(reader: D) -> Result<NonZeroU16, D::Error> {
+    reader.deserialize_u64(WeightVisitor)
+}
+
+struct WeightVisitor;
+
+impl Visitor<'_> for WeightVisitor {
+    type Value = NonZeroU16;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the weight of a service, a whole number from 1 to 65535")
+    }
+
+    fn visit_u64<E: Error>(self, number: u64) -> Result<NonZeroU16, E> {
+        let weight = u16::try_from(number).ok().and_then(NonZeroU16::new);
+        weight.ok_or_else(|| E::invalid_value(Unexpected::Unsigned(number), &self))
+    }
+}
+
+fn not_empty<'de, D: Deserializer<'de>>(reader: D) -> Result<Arc<str>, D::Error> {
+    let address = Arc::<str>::deserialize(reader)?;
+    match &*address {
+        "" => Err(D::Error::invalid_value(Unexpected::Str(""), &"the address of a service")),
+        _ => Ok(address),
+    }
+}
+
+impl Service {
+    /// The score of a service if none is given: 100, the maximum.
+    pub const DEFAULT_SCORE: i64 = 100;
+
+    /// Creates a service that is up, with the score [`Service::DEFAULT_SCORE`], the weight 1 and no
+    /// ID.
+    ///
+    /// The address can be any text. To carry out plans, it must be `ip:port`. An empty address is
+    /// accepted here, but [`Topology::new`] rejects it.
+    ///
+    /// [`Topology::new`]: crate::Topology::new
+    #[must_use]
+    pub fn new(address: impl Into<String>, location: Location) -> Self {
+        let address = address.into().into();
+        let (score, up, put_locked) = (Self::DEFAULT_SCORE, true, false);
+        Self { address, id: None, location, score, up, put_locked, weight: default_weight() }
+    }
+
+    /// Sets the service ID.
+    #[must_use]
+    pub fn with_id(mut self, id: impl Into<String>) -> Self {
+        self.id = Some(id.into().into());
+        self
+    }
+
+    /// Sets the score. A service with a score of 0 or less is unavailable.
+    #[must_use]
+    pub fn with_score(mut self, score: i64) -> Self {
+        self.score = score;
+        self
+    }
+
+    /// Sets whether the service is up.
+    #[must_use]
+    pub fn with_up(mut self, up: bool) -> Self {
+        self.up = up;
+        self
+    }
+
+    /// Sets whether the service is put-locked: see [`Service::is_put_locked`].
+    #[must_use]
+    pub fn with_put_locked(mut self, put_locked: bool) -> Self {
+        self.put_locked = put_locked;
+        self
+    }
+
+    /// Sets the weight: how much the service holds beside others. Defaults to 1.
+    ///
+    /// Within a domain of the rules' [level](crate::Rules::level), loads are proportional to
+    /// weights, as far as the rules allow ([`Shares`](crate::Shares)). Only proportions count: 7
+    /// for all services is the same as 1 for all. The domains of the level get equal loads,
+    /// whatever the weights of their services.
+    /// [`Topology::with_weight_named`](crate::Topology::with_weight_named) has an example.
+    #[must_use]
+    pub const fn with_weight(mut self, weight: NonZeroU16) -> Self {
+        self.weight = weight;
+        self
+    }
+
+    /// The address, usually `ip:port`.
+    #[must_use]
+    pub fn address(&self) -> &str {
+        &self.address
+    }
+
+    pub(crate) fn shared_address(&self) -> Arc<str> {
+        Arc::clone(&self.address)
+    }
+
+    /// The service ID, if the service has one.
+    #[must_use]
+    pub fn id(&self) -> Option<&str> {
+        self.id.as_deref()
+    }
+
+    /// The location.
+    #[must_use]
+    pub const fn location(&self) -> &Location {
+        &self.location
+    }
+
+    /// The score. 0 or less means unavailable.
+    #[must_use]
+    pub const fn score(&self) -> i64 {
+        self.score
+    }
+
+    /// The weight: see [`Service::with_weight`].
+    #[must_use]
+    pub const fn weight(&self) -> NonZeroU16 {
+        self.weight
+    }
+
+    /// Whether the service is up. Bases can be copied only from services that are up.
+    #[must_use]
+    pub const fn is_up(&self) -> bool {
+        self.up
+    }
+
+    /// Whether the service may hold bases: it is up and its score is above 0.
+    #[must_use]
+    pub const fn is_available(&self) -> bool {
+        self.up && self.score > 0
+    }
+
+    /// Whether the service keeps its bases and gets no new ones. Plans treat it as held.
+    ///
+    /// Only an available service is put-locked: `false` if it is unavailable, whatever
+    /// [`Service::with_put_locked`] has set. A put-locked service still has its fair share.
+    /// [`Topology::with`](crate::Topology::with) has an example.
+    #[must_use]
+    pub const fn is_put_locked(&self) -> bool {
+        self.put_locked && self.is_available()
+    }
+}
+
+/// Prints the address and the location: `10.0.0.1:6001 (rack1.host1.disk1)`.
+impl fmt::Display for Service {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let location = self.location.to_string();
+        padded(f, format_args!("{} ({})", Shown(&self.address), Shown(&location)))
+    }
+}
+
+/// The position of a service in a [`Topology`](crate::Topology): 0 to 65,534.
+///
+/// Services are sorted by address. [`Topology::find`](crate::Topology::find) and similar methods
+/// return an index.
+///
+/// # Valid for one topology
+///
+/// Use an index only with the topology that it comes from. A topology with other services numbers
+/// them differently, and the same index then means another service, or none. This gives no error.
+/// After you add or remove services, look up the name again, or edit by name:
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Service, Topology};
+///
+/// let service = |name: &str| Service::new(name, format!("host-{name}.d0").parse().unwrap());
+/// let topology = Topology::new(["a", "b", "c"].map(service))?;
+/// let b = topology.find("b").ok_or("no such service")?;
+/// assert_eq!((b.index(), topology.service(b).map(Service::address)), (1, Some("b")));
+///
+/// let smaller = topology.without_named(["a"])?;
+/// assert_eq!(smaller.service(b).map(Service::address), Some("c")); // not "b"
+/// assert_eq!(smaller.without_named(["b"])?.services()[0].address(), "c");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ServiceIndex(u16);
+
+impl ServiceIndex {
+    /// The maximum number of services in a topology: 65,535. A mapping can name as many.
+    pub const LIMIT: usize = crate::util::LIMIT;
+
+    pub(crate) fn new(index: usize) -> Self {
+        assert!(index < Self::LIMIT, "a topology has at most 65,535 services");
+        #[expect(clippy::cast_possible_truncation, reason = "below the limit")]
+        Self(index as u16)
+    }
+
+    /// The position as a number, from 0.
+    #[must_use]
+    pub const fn index(self) -> usize {
+        self.0 as usize
+    }
+}

@@ -1,0 +1,182 @@
+//! The tolerance, which widens the bands of fair loads.
+
+use std::error::Error;
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use crate::nouns::ratio::{Ratio, whole};
+
+/// How far a load may be outside its fair share, as a fraction of the share. Defaults to 0.
+///
+/// Reads `0.05`, `5%` and `1/20`, with serde too, and writes `1/20`.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::Tolerance;
+///
+/// let tolerance: Tolerance = "5%".parse()?;
+/// assert_eq!(tolerance, "0.05".parse()?);
+/// assert_eq!(tolerance, Tolerance::new(1, 20)?);
+/// assert_eq!(tolerance.to_string(), "1/20");
+/// # Ok::<(), meta0::ToleranceError>(())
+/// ```
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Tolerance(Ratio);
+
+impl Tolerance {
+    /// No tolerance: bands are only as wide as rounding makes them.
+    pub const ZERO: Self = Self(Ratio::ZERO);
+
+    /// Creates the tolerance `numerator / denominator`.
+    ///
+    /// # Errors
+    ///
+    /// [`ToleranceError`] if the denominator is 0, or if the tolerance is above 1. A load that may
+    /// differ by more than its whole share is never balanced.
+    pub fn new(numerator: u32, denominator: u32) -> Result<Self, ToleranceError> {
+        if numerator > denominator || denominator == 0 {
+            return Err(ToleranceError { text: format!("{numerator}/{denominator}") });
+        }
+        Ok(Self(Ratio::new(numerator.into(), denominator.into()).reduced()))
+    }
+
+    /// The tolerance as a fraction of the share, in lowest terms.
+    #[must_use]
+    pub const fn get(self) -> Ratio {
+        self.0
+    }
+
+    /// `share * (1 - tolerance)` rounded down, and `share * (1 + tolerance)` rounded up.
+    pub(crate) fn widen(self, share: Ratio) -> (u64, u64) {
+        if self == Self::ZERO {
+            return (share.floor(), share.ceil());
+        }
+        let [low, high] = share.around(self.0);
+        (low.floor(), high.ceil())
+    }
+}
+
+/// [`Tolerance::ZERO`].
+impl Default for Tolerance {
+    fn default() -> Self {
+        Self::ZERO
+    }
+}
+
+impl From<Tolerance> for String {
+    fn from(tolerance: Tolerance) -> Self {
+        tolerance.to_string()
+    }
+}
+
+impl TryFrom<String> for Tolerance {
+    type Error = ToleranceError;
+
+    fn try_from(text: String) -> Result<Self, ToleranceError> {
+        text.parse()
+    }
+}
+
+impl fmt::Display for Tolerance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl FromStr for Tolerance {
+    type Err = ToleranceError;
+
+    fn from_str(text: &str) -> Result<Self, ToleranceError> {
+        let refused = || ToleranceError { text: text.to_owned() };
+        let read = || {
+            if let Some((numerator, denominator)) = text.split_once('/') {
+                return Some((whole(numerator)?, whole(denominator)?));
+            }
+            let (number, scale) = match text.strip_suffix('%') {
+                Some(percent) => (percent, 100),
+                None => (text, 1),
+            };
+            let (ones, decimals) = number.split_once('.').unwrap_or((number, ""));
+            let places = u32::try_from(decimals.len()).ok()?;
+            let denominator = 10_u32.checked_pow(places)?;
+            let decimals = if decimals.is_empty() { 0 } else { whole(decimals)? };
+            let ones: u32 = whole(ones)?;
+            let numerator = ones.checked_mul(denominator)?.checked_add(decimals)?;
+            Some((numerator, denominator.checked_mul(scale)?))
+        };
+        let (numerator, denominator) = read().ok_or_else(refused)?;
+        Self::new(numerator, denominator).map_err(|_| refused())
+    }
+}
+
+/// The text is not a tolerance, or the tolerance is above 1.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ToleranceError {
+    text: String,
+}
+
+impl ToleranceError {
+    /// The text that was read.
+    #[must_use]
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+}
+
+impl fmt::Display for ToleranceError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = &self.text;
+        match text.parse::<u32>() {
+            Ok(number @ 2..=100) => {
+                write!(f, "{text:?} is {number} times the fair share: did you mean {text}%?")
+            }
+            _ => write!(f, "{text:?} is not a tolerance: expected 0 to 1, like 0.05, 5% or 1/20"),
+        }
+    }
+}
+
+impl Error for ToleranceError {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tolerance_widens_both_ways() {
+        let widen = |text: &str| text.parse::<Tolerance>().unwrap().widen(Ratio::new(201, 2));
+        assert_eq!(widen("0"), (100, 101));
+        assert_eq!(widen("1%"), (99, 102));
+        assert_eq!(widen("0.5"), (50, 151));
+        assert_eq!(widen("1"), (0, 201));
+        assert_eq!("5%".parse::<Tolerance>().unwrap().to_string(), "1/20");
+    }
+
+    #[test]
+    fn a_tolerance_goes_through_text() {
+        let json = serde_json::to_string(&Tolerance::new(2, 40).unwrap()).unwrap();
+        assert_eq!(json, r#""1/20""#);
+        assert_eq!(
+            serde_json::from_str::<Tolerance>(r#""5%""#).unwrap(),
+            Tolerance::new(1, 20).unwrap()
+        );
+        assert!(serde_json::from_str::<Tolerance>(r#""x""#).is_err());
+    }
+
+    #[test]
+    fn what_is_no_tolerance_is_refused() {
+        let none = ["", "x", "-1", "+1", "1/0", "1e3", "%", ".5%%", "9999999999", "0.00000000001"];
+        for text in none.into_iter().chain(["3/2", "101%", "1.01", "101"]) {
+            let error = text.parse::<Tolerance>().unwrap_err();
+            let wanted = "is not a tolerance: expected 0 to 1, like 0.05, 5% or 1/20";
+            assert_eq!(error.to_string(), format!("{text:?} {wanted}"));
+        }
+        assert_eq!(
+            "5".parse::<Tolerance>().unwrap_err().to_string(),
+            "\"5\" is 5 times the fair share: did you mean 5%?"
+        );
+    }
+}

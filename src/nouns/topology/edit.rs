@@ -1,0 +1,198 @@
+//! Edits of a topology. Each returns a new one.
+
+use super::{Topology, TopologyError};
+use crate::nouns::service::{Service, ServiceIndex};
+
+impl Topology {
+    /// The same topology with some services drained.
+    ///
+    /// Their score becomes 0, so no plan gives them replicas. Services that are up stay up, so
+    /// bases can be copied from them.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Service, Topology};
+    ///
+    /// let service = |n: u8| Service::new(format!("s{n}"), format!("h{}.d{n}", n / 2).parse().unwrap());
+    /// let topology = Topology::new((0..6).map(service))?;
+    /// let host = topology.select_all(["h0"])?;
+    /// assert_eq!(topology.drained(&host).available(), 4);
+    /// assert_eq!(topology.without(&host).services().len(), 4);
+    /// let rest = topology.with_down(&host);
+    /// assert!(rest.services().iter().map(Service::is_up).eq([false, false, true, true, true, true]));
+    ///
+    /// // The same services by name.
+    /// assert_eq!(topology.drained_named(["h0"])?, topology.drained(&host));
+    /// assert_eq!(topology.without_named(["s0", "s1"])?, topology.without(&host));
+    /// assert_eq!(topology.with_down_named(["h0"])?, rest);
+    /// assert!(topology.without_named(["h7"]).is_err());
+    /// # Ok::<(), meta0::TopologyError>(())
+    /// ```
+    #[doc(alias = "evacuate")]
+    #[must_use]
+    pub fn drained(&self, services: &[ServiceIndex]) -> Self {
+        self.with_each(services, |service| service.with_score(0))
+    }
+
+    /// The same topology with some services down.
+    ///
+    /// They get no replicas, and nothing can be copied from them.
+    ///
+    /// [`Topology::drained`] has an example.
+    #[must_use]
+    pub fn with_down(&self, services: &[ServiceIndex]) -> Self {
+        self.with_each(services, |service| service.with_up(false))
+    }
+
+    /// Like [`Topology::drained`], for services given by address, ID or location.
+    /// [`Topology::drained`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::NotFound`] with all names that stand for no service.
+    pub fn drained_named(
+        &self,
+        names: impl IntoIterator<Item: AsRef<str>>,
+    ) -> Result<Self, TopologyError> {
+        Ok(self.drained(&self.select_all(names)?))
+    }
+
+    /// Like [`Topology::with_down`], for services given by address, ID or location.
+    ///
+    /// [`Topology::drained`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::NotFound`] with all names that stand for no service.
+    pub fn with_down_named(
+        &self,
+        names: impl IntoIterator<Item: AsRef<str>>,
+    ) -> Result<Self, TopologyError> {
+        Ok(self.with_down(&self.select_all(names)?))
+    }
+
+    /// Like [`Topology::without`], for services given by address, ID or location.
+    ///
+    /// [`Topology::drained`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::NotFound`] with all names that stand for no service.
+    pub fn without_named(
+        &self,
+        names: impl IntoIterator<Item: AsRef<str>>,
+    ) -> Result<Self, TopologyError> {
+        Ok(self.without(&self.select_all(names)?))
+    }
+
+    /// The topology with some services replaced, at the same locations and with the same names.
+    pub(crate) fn with_each(
+        &self,
+        services: &[ServiceIndex],
+        edit: impl Fn(Service) -> Service,
+    ) -> Self {
+        let mut edited = self.clone();
+        for index in services {
+            if let Some(service) = edited.services.get_mut(index.index()) {
+                *service = edit(service.clone());
+            }
+        }
+        edited
+    }
+
+    /// The same topology with one more service.
+    ///
+    /// Takes `O(services * log(services))`, since the domains are computed again.
+    ///
+    /// # Errors
+    ///
+    /// The errors of [`Topology::new`], for example if another service has the same address or ID.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Service, Topology};
+    ///
+    /// let topology = Topology::new([Service::new("a", "host1.d0".parse()?)])?;
+    /// let larger = topology.with(Service::new("b", "host2.d0".parse()?))?;
+    /// assert_eq!(larger.available(), 2);
+    /// assert!(larger.with(Service::new("a", "host3.d0".parse()?)).is_err());
+    ///
+    /// assert_eq!(larger.with_score("a", 0)?.available(), 1);
+    /// assert_eq!(larger.with_up("a", false)?.available(), 1);
+    /// let locked = larger.with_put_locked("a", true)?;
+    /// assert_eq!((locked.available(), locked.put_locked().count()), (2, 1));
+    /// // Draining overrides the lock.
+    /// assert_eq!(locked.drained_named(["a"])?.put_locked().count(), 0);
+    /// let refused = larger.with_score("c", 0).unwrap_err();
+    /// assert_eq!(refused.to_string(), "no service has the address or ID \"c\"");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn with(&self, service: Service) -> Result<Self, TopologyError> {
+        Self::new(self.services.iter().cloned().chain([service]))
+    }
+
+    /// The same topology without some services, as if they had never been listed.
+    ///
+    /// To keep services in the list, [drain](Topology::drained) them instead.
+    ///
+    /// Takes `O(services * log(services))`. [`Topology::drained`] has an example.
+    #[must_use]
+    pub fn without(&self, services: &[ServiceIndex]) -> Self {
+        let mut is_gone = vec![false; self.services.len()];
+        for index in services {
+            if let Some(is_gone) = is_gone.get_mut(index.index()) {
+                *is_gone = true;
+            }
+        }
+        let rest = self.services.iter().zip(is_gone).filter(|(_, is_gone)| !is_gone);
+        Self::of_distinct(rest.map(|(service, _)| service.clone()).collect())
+    }
+
+    /// The same topology with another score for one service, given by address or ID.
+    ///
+    /// [`Topology::with`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::UnknownService`] if no service has this name.
+    pub fn with_score(&self, name: &str, score: i64) -> Result<Self, TopologyError> {
+        self.edited(name, |service| service.with_score(score))
+    }
+
+    /// The same topology with one service up or down, given by address or ID.
+    ///
+    /// [`Topology::with`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::UnknownService`] if no service has this name.
+    pub fn with_up(&self, name: &str, up: bool) -> Result<Self, TopologyError> {
+        self.edited(name, |service| service.with_up(up))
+    }
+
+    /// The same topology with one service put-locked or not, given by address or ID.
+    ///
+    /// A [put-locked](Service::is_put_locked) service keeps its replicas and gets no new ones.
+    ///
+    /// [`Topology::with`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::UnknownService`] if no service has this name.
+    pub fn with_put_locked(&self, name: &str, put_locked: bool) -> Result<Self, TopologyError> {
+        self.edited(name, |service| service.with_put_locked(put_locked))
+    }
+
+    /// The topology with one service replaced, at the same location and with the same names.
+    pub(super) fn edited(
+        &self,
+        name: &str,
+        edit: impl Fn(Service) -> Service,
+    ) -> Result<Self, TopologyError> {
+        let unknown = || TopologyError::UnknownService { name: name.to_owned() };
+        let index = self.find(name).ok_or_else(unknown)?;
+        Ok(self.with_each(&[index], edit))
+    }
+}

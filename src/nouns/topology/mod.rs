@@ -1,0 +1,424 @@
+//! The topology: the services of a cluster, and the domains that they form.
+
+mod domain;
+mod edit;
+mod error;
+mod weights;
+
+pub use domain::Domain;
+pub use error::TopologyError;
+
+use std::cmp::Ordering;
+use std::collections::HashMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+use serde::{Serialize, Serializer};
+
+use crate::nouns::location::Level;
+use crate::nouns::service::{Service, ServiceIndex};
+use crate::util::{Place, distinct_sorted};
+
+/// The services of a cluster, by address and by location.
+///
+/// A topology is a value: each edit returns a new one. A clone takes `O(services)`, and shares all
+/// strings and domains.
+///
+/// With serde, it is written as the list of its services, which
+/// [`read_services`](crate::read_services) reads.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Level, Service, Topology};
+///
+/// let topology = Topology::new([
+///     Service::new("10.0.0.2:6001", "paris.rack2.host1.disk1".parse()?),
+///     Service::new("10.0.0.1:6001", "paris.rack1.host1.disk1".parse()?),
+/// ])?;
+/// assert_eq!(topology.services()[0].address(), "10.0.0.1:6001");
+/// assert_eq!(topology.domains(Level::Site).len(), 1);
+/// assert_eq!(topology.domains(Level::Host)[1].name(), "paris.rack2.host1");
+///
+/// let count = |name| topology.select(name).len();
+/// assert_eq!([count("10.0.0.2:6001"), count("paris"), count("paris.rack3")], [1, 2, 0]);
+/// assert_eq!(topology.select_all(["paris", "10.0.0.2:6001"])?.len(), 2);
+/// let error = topology.select_all(["paris.rack1", "paris.rack7"]).unwrap_err();
+/// assert_eq!(error.to_string(), "no service or location is named \"paris.rack7\"");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Topology {
+    // Invariants:
+    // 1. `services` are ascending by address. No two have the same address or ID, and no ID is the
+    //    address of another service.
+    // 2. `by_location` has each service once, ascending by location, then by address.
+    // 3. The domains of each level divide `by_location` into ranges, in this order.
+    services: Vec<Service>,
+    /// Shared with all topologies that differ only in the state of services, as after a drain.
+    places: Arc<Places>,
+}
+
+/// The order of the services by location, and their domains.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Places {
+    by_location: Vec<ServiceIndex>,
+    /// The place of each service in `by_location`.
+    place_of: Vec<Place>,
+    /// The services that have an ID, ascending by it.
+    by_id: Vec<ServiceIndex>,
+    domains: [Vec<Domain>; 4],
+    domain_of: [Vec<u16>; 4],
+}
+
+impl Places {
+    fn find_domains(&mut self, services: &[Service], level: Level) {
+        let location = |index: &ServiceIndex| services[index.index()].location();
+        let mut domain_of = vec![0; services.len()];
+        let mut domains = Vec::new();
+        let mut start = 0;
+        let alike = |a: &ServiceIndex, b: &ServiceIndex| location(a).shares(location(b), level);
+        for members in self.by_location.chunk_by(alike) {
+            let domain =
+                u16::try_from(domains.len()).expect("each domain has a service of its own");
+            for member in members {
+                domain_of[member.index()] = domain;
+            }
+            let tokens: Vec<_> = Level::ALL[..=level.index()]
+                .iter()
+                .filter_map(|&l| location(&members[0]).token(l))
+                .collect();
+            let name = if tokens.is_empty() { "-".to_owned() } else { tokens.join(".") };
+            let name = name.into();
+            domains.push(Domain { level, name, members: start..start + members.len() });
+            start += members.len();
+        }
+        self.domains[level.index()] = domains;
+        self.domain_of[level.index()] = domain_of;
+    }
+}
+
+impl Serialize for Topology {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.services.serialize(serializer)
+    }
+}
+
+impl Topology {
+    /// Creates a topology from services in any order. There can be none.
+    ///
+    /// [`Topology`] has an example. Takes `O(services * log(services))`.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError`] if an address is empty, if two services have the same address or ID, or if
+    /// there are more than [`ServiceIndex::LIMIT`] services.
+    pub fn new(services: impl IntoIterator<Item = Service>) -> Result<Self, TopologyError> {
+        Self::of_all(services.into_iter().collect())
+    }
+
+    // Not generic, so it is compiled once.
+    fn of_all(mut services: Vec<Service>) -> Result<Self, TopologyError> {
+        if services.len() > ServiceIndex::LIMIT {
+            return Err(TopologyError::TooManyServices { count: services.len() });
+        }
+        services.sort_by(|a, b| {
+            (a.address(), a.id(), a.location()).cmp(&(b.address(), b.id(), b.location()))
+        });
+        refuse_repeats(&services)?;
+        Ok(Self::of_distinct(services))
+    }
+
+    /// Creates a topology from services with distinct names, ascending by address.
+    fn of_distinct(services: Vec<Service>) -> Self {
+        let mut by_location: Vec<_> = (0..services.len()).map(ServiceIndex::new).collect();
+        by_location.sort_by_key(|index| (services[index.index()].location(), *index));
+        let mut by_id: Vec<_> = by_location.clone();
+        by_id.retain(|index| services[index.index()].id().is_some());
+        by_id.sort_by_key(|index| services[index.index()].id());
+        let mut place_of = vec![Place::NONE; services.len()];
+        for (place, service) in Place::all(services.len()).zip(&by_location) {
+            place_of[service.index()] = place;
+        }
+        let mut places = Places {
+            by_location,
+            place_of,
+            by_id,
+            domains: [const { Vec::new() }; 4],
+            domain_of: [const { Vec::new() }; 4],
+        };
+        for level in Level::ALL {
+            places.find_domains(&services, level);
+        }
+        Self { services, places: Arc::new(places) }
+    }
+
+    /// All services, ascending by address. A [`ServiceIndex`] is an index into this slice.
+    #[must_use]
+    pub fn services(&self) -> &[Service] {
+        &self.services
+    }
+
+    /// The service with this index. `O(1)`.
+    ///
+    /// `None` if the index belongs to another topology and is out of range here.
+    #[must_use]
+    pub fn service(&self, index: ServiceIndex) -> Option<&Service> {
+        self.services.get(index.index())
+    }
+
+    /// The service with this index, which belongs to this topology.
+    #[inline]
+    pub(crate) fn at(&self, index: ServiceIndex) -> &Service {
+        self.service(index).expect("a service of this topology")
+    }
+
+    /// All services, ascending by location, then by address. A shorter location comes first.
+    #[must_use]
+    pub fn by_location(&self) -> &[ServiceIndex] {
+        &self.places.by_location
+    }
+
+    /// All services in the order of [`Topology::by_location`], which is that of their places.
+    pub(crate) fn by_place(&self) -> impl ExactSizeIterator<Item = &Service> + Clone {
+        self.places.by_location.iter().map(|&service| self.at(service))
+    }
+
+    /// The place of a service of this topology.
+    #[inline]
+    pub(crate) fn place(&self, service: ServiceIndex) -> Place {
+        self.places.place_of[service.index()]
+    }
+
+    /// The service at a place. `None` for [`Place::NONE`].
+    #[inline]
+    pub(crate) fn index_at(&self, place: Place) -> Option<ServiceIndex> {
+        self.places.by_location.get(place.index()).copied()
+    }
+
+    /// The domains of a level, ascending by location. Each has at least one service, available or
+    /// not.
+    #[must_use]
+    pub fn domains(&self, level: Level) -> &[Domain] {
+        &self.places.domains[level.index()]
+    }
+
+    /// The domain of a service, as an index into [`Topology::domains`]. `O(1)`.
+    ///
+    /// `None` if the service belongs to another topology and is out of range here.
+    #[must_use]
+    pub fn domain_of(&self, level: Level, service: ServiceIndex) -> Option<usize> {
+        self.places.domain_of[level.index()].get(service.index()).map(|&domain| usize::from(domain))
+    }
+
+    /// The domain of a service of this topology, as an index into [`Topology::domains`].
+    #[inline]
+    pub(crate) fn domain_at(&self, level: Level, service: ServiceIndex) -> usize {
+        self.domain_of(level, service).expect("a service of this topology has a domain")
+    }
+
+    /// The parts of a domain, which are its domains of the next finer level, as a range of
+    /// [`Topology::domains`]. Empty for a volume.
+    pub(crate) fn parts(&self, domain: &Domain) -> Range<usize> {
+        let Some(finer) = domain.level().finer() else { return 0..0 };
+        let members = self.members(domain);
+        let [Some(&first), Some(&last)] = [members.first(), members.last()] else { return 0..0 };
+        self.domain_at(finer, first)..self.domain_at(finer, last) + 1
+    }
+
+    /// The services of a domain, ascending by location, then by address.
+    #[must_use]
+    pub fn members(&self, domain: &Domain) -> &[ServiceIndex] {
+        self.places.by_location.get(domain.members()).unwrap_or(&[])
+    }
+
+    /// Finds a service by its address, or else by its service ID. `O(log(services))`.
+    #[must_use]
+    pub fn find(&self, name: &str) -> Option<ServiceIndex> {
+        let by_address = self.services.binary_search_by(|service| service.address().cmp(name));
+        by_address.ok().map(ServiceIndex::new).or_else(|| self.find_id(name))
+    }
+
+    fn find_id(&self, id: &str) -> Option<ServiceIndex> {
+        let at = self.places.by_id.binary_search_by(|index| {
+            self.services[index.index()].id().expect("by_id has those with an id").cmp(id)
+        });
+        at.ok().map(|at| self.places.by_id[at])
+    }
+
+    /// For each name, the place of the service with this address, or else with this service ID.
+    /// [`Place::NONE`] if there is none. The names must be ascending.
+    pub(crate) fn locate(&self, names: &[Box<str>]) -> Vec<Place> {
+        let mut next = 0;
+        let mut find = |name: &str| loop {
+            match self.services.get(next).map(|service| service.address().cmp(name)) {
+                Some(Ordering::Less) => next += 1,
+                Some(Ordering::Equal) => return Some(ServiceIndex::new(next)),
+                Some(Ordering::Greater) | None => return self.find_id(name),
+            }
+        };
+        names.iter().map(|name| find(name).map_or(Place::NONE, |it| self.place(it))).collect()
+    }
+
+    /// For each place, whether it has a service that is up.
+    pub(crate) fn are_up(&self, places: &[Place]) -> Vec<bool> {
+        let is_up = |&place: &Place| self.index_at(place).is_some_and(|it| self.at(it).is_up());
+        places.iter().map(is_up).collect()
+    }
+
+    /// The services whose location starts with these tokens, such as `paris.rack1`.
+    ///
+    /// They are ascending by location, then by address. Takes `O(log(services))`, and a copy of the
+    /// result.
+    #[must_use]
+    pub fn in_location(&self, tokens: &str) -> Vec<ServiceIndex> {
+        let wanted: Vec<_> = tokens.split('.').collect();
+        let places = &self.places.by_location;
+        let mut found = Vec::new();
+        // Shorter locations come first. Those of the same length are ascending by token.
+        for length in wanted.len()..=Level::ALL.len() {
+            let order = |place: &ServiceIndex| {
+                let location = self.services[place.index()].location();
+                let start = location.tokens().take(wanted.len());
+                location
+                    .tokens()
+                    .count()
+                    .cmp(&length)
+                    .then_with(|| start.cmp(wanted.iter().copied()))
+            };
+            let rest = &places[places.partition_point(|place| order(place).is_lt())..];
+            found.extend_from_slice(&rest[..rest.partition_point(|place| order(place).is_eq())]);
+        }
+        found
+    }
+
+    /// The services that a name stands for.
+    ///
+    /// This is the service with this address or service ID, or else all services whose location
+    /// starts with this name. There can be none: [`Topology::select_all`] returns an error instead.
+    ///
+    /// Operations that plan also look up names in the mapping, and reject names with two meanings.
+    /// [`Plan::drained`] and [`Plan::held`] show the services that they found.
+    ///
+    /// [`Plan::drained`]: crate::Plan::drained
+    /// [`Plan::held`]: crate::Plan::held
+    ///
+    /// [`Topology`] has an example.
+    #[must_use]
+    pub fn select(&self, name: &str) -> Vec<ServiceIndex> {
+        self.find(name).map_or_else(|| self.in_location(name), |service| vec![service])
+    }
+
+    /// The services that some names stand for, ascending by address, each once.
+    ///
+    /// [`Topology::select`] describes the names. [`Topology`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::NotFound`] with all names that stand for no service.
+    pub fn select_all(
+        &self,
+        names: impl IntoIterator<Item: AsRef<str>>,
+    ) -> Result<Vec<ServiceIndex>, TopologyError> {
+        let (mut found, mut unknown) = (Vec::new(), Vec::new());
+        for name in names {
+            let services = self.select(name.as_ref());
+            if services.is_empty() {
+                unknown.push(name.as_ref().to_owned());
+            }
+            found.extend(services);
+        }
+        if !unknown.is_empty() {
+            return Err(TopologyError::NotFound { names: unknown });
+        }
+        Ok(distinct_sorted(found))
+    }
+
+    /// The [put-locked](Service::is_put_locked) services, ascending by address.
+    ///
+    /// [`Topology::with`] has an example.
+    pub fn put_locked(&self) -> impl Iterator<Item = ServiceIndex> + '_ {
+        let services = self.services.iter().enumerate();
+        let locked = services.filter(|(_, service)| service.is_put_locked());
+        locked.map(|(index, _)| ServiceIndex::new(index))
+    }
+
+    /// Whether both topologies share their places. Then they have the same services at the same
+    /// locations, since one was made from the other by edits such as drains. `O(1)`.
+    pub(crate) fn has_places_of(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.places, &other.places)
+    }
+
+    /// The number of available services: those that are up and have a score above 0. `O(services)`.
+    #[must_use]
+    pub fn available(&self) -> usize {
+        self.services.iter().filter(|service| service.is_available()).count()
+    }
+}
+
+/// Rejects services without an address, and names that stand for two services.
+///
+/// Addresses and IDs are compared as one set. A mapping can name a service by either, so an ID that
+/// is the address of another service would stand for both.
+fn refuse_repeats(services: &[Service]) -> Result<(), TopologyError> {
+    let mut owner: HashMap<&str, usize> = HashMap::with_capacity(services.len());
+    for (index, service) in services.iter().enumerate() {
+        if service.address().is_empty() {
+            return Err(TopologyError::EmptyAddress { location: service.location().to_string() });
+        }
+        if owner.insert(service.address(), index).is_some() {
+            return Err(TopologyError::RepeatedAddress { address: service.address().to_owned() });
+        }
+    }
+    for (index, service) in services.iter().enumerate() {
+        let Some(id) = service.id() else { continue };
+        if let Some(other) = owner.insert(id, index).filter(|other| *other != index) {
+            let addresses = [other.min(index), other.max(index)]
+                .map(|index| services[index].address().to_owned());
+            return Err(TopologyError::RepeatedId { id: id.to_owned(), addresses });
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_location_is_found_whatever_the_length_of_those_in_it() {
+        let tokens =
+            ["a", "ab", "b", "a.a", "a.ab", "ab.a", "b.a.a", "a.a.a", "a.a.a.a", "a.b.a.a"];
+        let service = |at: usize, text: &&str| Service::new(at.to_string(), text.parse().unwrap());
+        let services = tokens.iter().enumerate().map(|(at, text)| service(at, text));
+        let topology = Topology::new(services).unwrap();
+        for wanted in ["a", "a.a", "a.a.a", "ab", "b", "c", "a.", "", ".", "a.a.a.a.a"] {
+            let is_in = |place: &&ServiceIndex| {
+                let location = topology.services()[place.index()].location().to_string();
+                location == *wanted || location.starts_with(&format!("{wanted}."))
+            };
+            let slow: Vec<_> = topology.by_location().iter().filter(is_in).copied().collect();
+            assert_eq!(topology.in_location(wanted), slow, "{wanted:?}");
+        }
+    }
+
+    #[test]
+    fn names_that_stand_for_nothing_are_an_error() {
+        let service =
+            |n: u8| Service::new(format!("s{n}"), format!("h{}.d{n}", n / 2).parse().unwrap());
+        let topology = Topology::new((0..6).map(service)).unwrap();
+        let places = |names: &[&str]| {
+            let found = topology.select_all(names)?;
+            Ok(found.into_iter().map(ServiceIndex::index).collect::<Vec<_>>())
+        };
+        assert_eq!(places(&["h2", "s1", "h0", "s4"]), Ok(vec![0, 1, 4, 5]));
+        assert_eq!(places(&[]), Ok(vec![]));
+        let names = ["h9".to_owned(), String::new()].to_vec();
+        let error = TopologyError::NotFound { names };
+        assert_eq!(error.to_string(), "no service or location is named \"h9\" or \"\"");
+        assert_eq!(places(&["h9", "h0", ""]), Err(error.clone()));
+        assert_eq!(topology.drained_named(["h9", ""]), Err(error.clone()));
+        assert_eq!(topology.with_down_named(["h9", ""]), Err(error.clone()));
+        assert_eq!(topology.without_named(["h9", ""]), Err(error));
+    }
+}

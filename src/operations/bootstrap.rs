@@ -1,0 +1,433 @@
+//! Bootstrap: creates a valid, balanced and mixed mapping.
+//!
+//! # The problem
+//!
+//! Place `B` bases with `R` replicas each, so that:
+//!
+//! - the load of every service and domain is in its band;
+//! - every base has `floor` or `ceil` of each domain's share of a base in this domain, at every
+//!   level;
+//! - the bases of a service are spread over about as many partner services as in a random
+//!   placement.
+//!
+//! # Algorithm
+//!
+//! 1. *Layout.* The services lie on a line in the order of their locations, each as long as its
+//!    share. The whole numbers on the line are *positions*, `B * R` in total. A position belongs to
+//!    the service at this point of the line. A domain is an interval, so it has `floor` or `ceil`
+//!    of its share of positions.
+//! 2. *Blocks.* The bases are divided into `m` blocks of `B / m`. Position `p` goes to block
+//!    `p mod m`. An interval of `n` positions has `floor(n/m)` or `ceil(n/m)` of them in each
+//!    block.
+//! 3. *Order.* Each block gets its own random order of its positions. The *parts* are the largest
+//!    domains with at most `B` positions. The children of each larger domain are put in random
+//!    order, down to the parts, so that every larger domain stays an interval. Consecutive parts of
+//!    a domain form a *run* as long as they have at most `B/m` positions in the block together. The
+//!    positions of a run are shuffled.
+//! 4. *Sampling.* Base `t` of a block takes the positions `t`, `t + B/m`, `t + 2B/m`, … of this
+//!    order: a systematic sample.
+//!
+//! # Why it keeps the rules
+//!
+//! A systematic sample with step `B/m` takes `floor` or `ceil` of `n / (B/m)` positions from an
+//! interval of `n`. An interval with `N` positions in total has between `floor(N/m)` and
+//! `ceil(N/m)` of them in the block. So each base gets between `floor(N/B)` and `ceil(N/B)` of
+//! them, since rounding twice can't pass a whole number. These are `floor` or `ceil` of the
+//! domain's share of a base. If a domain has a cap, its share of a base is at most this cap, so no
+//! base gets more replicas there.
+//!
+//! Within a run, the positions are shuffled, and each base gets at most one of them. This is enough
+//! for the domains in the run: each either has a share of less than one replica of a base, or is
+//! the whole run.
+//!
+//! Steps 1 and 2 don't depend on the seed. It changes only which services have bases in common.
+//!
+//! # Complexity
+//!
+//! `O(B * R + m * services)` time. Since `m` is at most the mean load, this is linear in the size
+//! of the table. The heap holds the table, and `O(services + B * R / m)` beside it.
+//!
+//! One order for all bases, shifted by one for each base, would be balanced too. But a service would
+//! share its bases with as few as four partners.
+
+use std::borrow::Cow;
+use std::error::Error;
+use std::fmt;
+use std::ops::Range;
+
+use rand_xoshiro::Xoshiro256PlusPlus;
+use rand_xoshiro::rand_core::{Rng, SeedableRng};
+use serde::{Deserialize, Serialize};
+
+use crate::mapping::{PrefixMapping, TABLE_LIMIT, by_width, write_too_many_replicas};
+use crate::nouns::{Digits, Level, Ratio, Rules, ServiceIndex, Topology};
+use crate::placement::{Shares, Unsatisfiable};
+use crate::util::Name;
+
+/// The maximum number of blocks. With this many random orders, two services have bases in common
+/// about as often as in a random placement. Each block costs a pass over the services.
+const MOST_BLOCKS: usize = 64;
+
+/// The number of positions of a service that are written at once.
+const STRIDE: usize = 4;
+
+/// Options of [`PrefixMapping::bootstrap`]: the rules and the seed.
+///
+/// With serde, the options are an object with a key for each setter: `rules` and `seed`. Absent
+/// keys have their defaults, and unknown keys are an error. [`PrefixMapping::bootstrap`] has an
+/// example.
+#[must_use]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct BootstrapOptions {
+    rules: Rules,
+    seed: u64,
+}
+
+impl BootstrapOptions {
+    /// Creates options with these rules and the seed 0.
+    pub const fn new(rules: Rules) -> Self {
+        Self { rules, seed: 0 }
+    }
+
+    /// Sets the seed. Another seed changes which services have bases in common, and nothing else.
+    /// Defaults to 0.
+    pub const fn seed(mut self, seed: u64) -> Self {
+        self.seed = seed;
+        self
+    }
+
+    /// The rules.
+    #[must_use]
+    pub const fn get_rules(&self) -> Rules {
+        self.rules
+    }
+
+    /// The seed.
+    #[must_use]
+    pub const fn get_seed(&self) -> u64 {
+        self.seed
+    }
+}
+
+impl PrefixMapping {
+    /// Creates a valid, balanced and mixed mapping. Unavailable and
+    /// [put-locked](crate::Service::is_put_locked) services get no replicas.
+    ///
+    /// - *Valid*: every base has the wanted number of replicas and keeps all caps.
+    /// - *Balanced*: the load of every service and every domain is in its [`Band`](crate::Band), with
+    ///   put-locked services counted as unavailable. A check of the mapping expects replicas on them.
+    /// - *Spread*: if the [share](Shares) of a domain is `f` replicas of each base, the domain
+    ///   holds `floor(f)` or `ceil(f)` replicas of each base. This holds at all levels at once.
+    /// - *Mixed*: a service shares its bases with about as many other services as in a random
+    ///   placement. So if it fails, many services each take over a few bases.
+    ///
+    /// The same topology, digits and options give the same mapping on every machine, and in every
+    /// version of this library unless its changelog says otherwise.
+    ///
+    /// This takes `O(bases * replicas + services * log(services))`. Beside the mapping, it
+    /// allocates at most 100 bytes for each service, one for each 16 replicas, and 4 KiB.
+    ///
+    /// # Errors
+    ///
+    /// [`BootstrapError`] if the topology can't satisfy the rules, or if a mapping has no room for
+    /// this many replicas.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{BootstrapError, BootstrapOptions, Digits, PrefixMapping, Rules, Service, Topology};
+    ///
+    /// let service = |n: u8| Service::new(format!("s{n}"), format!("rack{}.host{n}.d0", n % 3).parse().unwrap());
+    /// let topology = Topology::new((1..=6).map(service))?;
+    /// let options = BootstrapOptions::new(Rules::new(3)?.min_dist("3".parse()?));
+    /// let mapping = PrefixMapping::bootstrap(&topology, Digits::MAX, &options)?;
+    /// assert!(mapping.count_bases_by_service().all(|(_, bases)| bases == 32_768));
+    ///
+    /// // Another seed changes only which services have bases in common.
+    /// let other = PrefixMapping::bootstrap(&topology, Digits::MAX, &options.clone().seed(1))?;
+    /// assert_ne!(mapping, other);
+    /// assert!(mapping.count_bases_by_service().eq(other.count_bases_by_service()));
+    ///
+    /// let rest = topology.without_named(["rack0"])?;
+    /// let refused = PrefixMapping::bootstrap(&rest, Digits::MAX, &options).unwrap_err();
+    /// let BootstrapError::Unsatisfiable(proof) = refused else { return Err(refused.into()) };
+    /// assert_eq!((proof.capacity, proof.wanted), (2, 3));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[doc(alias = "placement")]
+    pub fn bootstrap(
+        topology: &Topology,
+        digits: Digits,
+        options: &BootstrapOptions,
+    ) -> Result<Self, BootstrapError> {
+        let locked: Vec<_> = topology.put_locked().collect();
+        let topology = &*match &locked[..] {
+            [] => Cow::Borrowed(topology),
+            locked => Cow::Owned(topology.drained(locked)),
+        };
+        let shares =
+            Shares::new(topology, digits, options.rules).map_err(BootstrapError::Unsatisfiable)?;
+        let replicas = usize::from(options.rules.replicas());
+        if replicas > TABLE_LIMIT / digits.count() {
+            return Err(BootstrapError::TooManyReplicas { replicas, digits });
+        }
+        let table = Mixer::new(topology, &shares, digits.count(), replicas, options.seed).run();
+        let names = topology.services().iter().map(|service| service.address().into()).collect();
+        Ok(Self::from_table(digits, names, replicas, table))
+    }
+}
+
+/// The reason why there is no mapping.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BootstrapError {
+    /// The topology can't satisfy the rules. The field has the proof.
+    Unsatisfiable(Unsatisfiable),
+    /// A mapping has no room for this many replicas of each base.
+    TooManyReplicas {
+        /// The number of replicas.
+        replicas: usize,
+        /// The digits of the mapping.
+        digits: Digits,
+    },
+}
+
+impl fmt::Display for BootstrapError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unsatisfiable(proof) => proof.fmt(f),
+            Self::TooManyReplicas { replicas, digits } => {
+                write_too_many_replicas(f, *replicas, *digits)
+            }
+        }
+    }
+}
+
+impl Error for BootstrapError {}
+
+/// A node of the tree of domains, down to the parts.
+enum Branch {
+    /// The children of a domain with more positions than bases, in the order of the last block.
+    Inner(Vec<Self>),
+    /// A part: the range of its services in the layout.
+    Part(Range<usize>),
+}
+
+/// The positions of a service in the layout: `start..end`.
+#[derive(Debug, Clone, Copy)]
+struct Segment {
+    /// The name of the service. Names have the order of the services in the topology.
+    name: Name,
+    start: usize,
+    end: usize,
+}
+
+struct Mixer {
+    bases: usize,
+    replicas: usize,
+    /// The binary logarithm of the number of blocks.
+    log_blocks: u32,
+    segments: Vec<Segment>,
+    root: Branch,
+    random: Xoshiro256PlusPlus,
+    /// The positions of the current block in its order, as names of services. It has room for one
+    /// extra stride.
+    order: Vec<Name>,
+    /// The number of positions in `order` that are written.
+    dealt: usize,
+    /// The start of the current run in `order`.
+    run_start: usize,
+}
+
+impl Mixer {
+    fn new(topology: &Topology, shares: &Shares, bases: usize, replicas: usize, seed: u64) -> Self {
+        let segments = lay_out(topology, shares);
+        let loaded = segments.iter().filter(|segment| segment.end > segment.start).count();
+        let mean = bases * replicas / loaded.max(1);
+        let log_blocks = mean.clamp(1, MOST_BLOCKS.min(bases)).ilog2();
+        Self {
+            bases,
+            replicas,
+            log_blocks,
+            root: grow(topology, &segments, bases, 0..segments.len(), &Level::ALL),
+            segments,
+            random: Xoshiro256PlusPlus::seed_from_u64(seed),
+            order: vec![Name::new(0); (bases >> log_blocks) * replicas + STRIDE],
+            dealt: 0,
+            run_start: 0,
+        }
+    }
+
+    fn run(mut self) -> Vec<Name> {
+        let mut table = vec![Name::new(0); self.bases * self.replicas];
+        let mut root = std::mem::replace(&mut self.root, Branch::Part(0..0));
+        let rows = table.chunks_exact_mut(self.block_bases() * self.replicas);
+        for (block, rows) in rows.enumerate() {
+            (self.dealt, self.run_start) = (0, 0);
+            self.arrange(&mut root, block);
+            self.end_run(self.dealt);
+            self.sample(rows);
+        }
+        table
+    }
+
+    const fn block_bases(&self) -> usize {
+        self.bases >> self.log_blocks
+    }
+
+    /// Writes the positions of a branch in this block, in a new random order.
+    fn arrange(&mut self, branch: &mut Branch, block: usize) {
+        match branch {
+            Branch::Inner(children) => {
+                self.end_run(self.dealt);
+                shuffle(children, &mut self.random);
+                for child in children {
+                    self.arrange(child, block);
+                }
+                self.end_run(self.dealt);
+            }
+            Branch::Part(places) => {
+                let start = self.dealt;
+                self.deal(places.clone(), block);
+                if self.dealt - self.run_start > self.block_bases() {
+                    self.end_run(start);
+                }
+            }
+        }
+    }
+
+    /// Writes the positions of some services in this block.
+    fn deal(&mut self, places: Range<usize>, block: usize) {
+        let before_block = (1 << self.log_blocks) - 1 - block;
+        let upto = |position: usize| (position + before_block) >> self.log_blocks;
+        let segments = &self.segments[places];
+        let skipped = segments.first().map_or(0, |first| upto(first.start));
+        let (start, mut dealt) = (self.dealt, self.dealt);
+        for segment in segments {
+            let end = start + upto(segment.end) - skipped;
+            // Whole strides are written, since a branch on whether a count was rounded up or down
+            // would be unpredictable. The next segment overwrites the excess.
+            while dealt < end {
+                let order = self.order[dealt..].first_chunk_mut();
+                *order.expect("room for one stride more") = [segment.name; STRIDE];
+                dealt += STRIDE;
+            }
+            dealt = end;
+        }
+        self.dealt = dealt;
+    }
+
+    fn end_run(&mut self, end: usize) {
+        shuffle(&mut self.order[self.run_start..end], &mut self.random);
+        self.run_start = end;
+    }
+
+    /// Gives each base of the block its systematic sample.
+    fn sample(&self, rows: &mut [Name]) {
+        let bases = self.block_bases();
+        let lap = |lap: usize| &self.order[lap * bases..][..bases];
+        by_width!(self.replicas, REPLICAS => {
+            let laps: [_; REPLICAS] = std::array::from_fn(lap);
+            let rows = &mut rows.as_chunks_mut::<REPLICAS>().0[..bases];
+            (0..bases).for_each(|base| rows[base] = laps.map(|lap| lap[base]));
+        }, else {
+            for (base, row) in rows.chunks_exact_mut(self.replicas).enumerate() {
+                row.iter_mut().enumerate().for_each(|(at, cell)| *cell = lap(at)[base]);
+            }
+        });
+    }
+}
+
+/// Lays out the services in the order of their locations.
+fn lay_out(topology: &Topology, shares: &Shares) -> Vec<Segment> {
+    let segments = Vec::with_capacity(topology.services().len());
+    let mut layout = Layout { topology, shares, segments, end: 0, rest: Ratio::ZERO };
+    layout.add(Level::Site, 0..topology.domains(Level::Site).len());
+    layout.segments
+}
+
+/// The part of the line that is already laid out.
+struct Layout<'a> {
+    topology: &'a Topology,
+    shares: &'a Shares,
+    segments: Vec<Segment>,
+    /// The line ends at `end + rest`, with `rest` below 1.
+    end: usize,
+    rest: Ratio,
+}
+
+impl Layout<'_> {
+    /// Adds the domains of a level, with all that they contain.
+    ///
+    /// All shares between the starts of two full domains have the same denominator, which is below
+    /// 2^48 (`src/placement/filling.rs`). If full domains are nested, the product of such denominators could
+    /// exceed 128 bits. But the share of a full domain is a whole number, so the domain has the
+    /// same number of positions wherever it starts. If the denominator gets too long, the domain is
+    /// laid out from a whole position.
+    fn add(&mut self, level: Level, domains: Range<usize>) {
+        for place in domains {
+            let domain = &self.topology.domains(level)[place];
+            let is_whole = || self.shares.domains(level)[place].parts().1 == 1;
+            let moved = (self.rest.has_denominator_beyond(60) && is_whole()).then_some(self.rest);
+            if moved.is_some() {
+                self.rest = Ratio::ZERO;
+            }
+            match level.finer() {
+                Some(finer) => self.add(finer, self.topology.parts(domain)),
+                None => self.topology.members(domain).iter().for_each(|&it| self.add_service(it)),
+            }
+            self.rest = moved.unwrap_or(self.rest);
+        }
+    }
+
+    fn add_service(&mut self, service: ServiceIndex) {
+        let start = self.end;
+        let (more, rest) = self.rest.plus(self.shares.services()[service.index()]).split();
+        self.end += usize::try_from(more).expect("the table has a cell for each");
+        self.rest = rest;
+        self.segments.push(Segment { name: Name::new(service.index()), start, end: self.end });
+    }
+}
+
+/// Builds the tree of the services at `places`, which are in the same domain above `levels`.
+fn grow(
+    topology: &Topology,
+    segments: &[Segment],
+    bases: usize,
+    places: Range<usize>,
+    levels: &[Level],
+) -> Branch {
+    let here = &segments[places.clone()];
+    let positions =
+        here.last().map_or(0, |last| last.end) - here.first().map_or(0, |first| first.start);
+    let Some((&level, finer)) = levels.split_first().filter(|_| positions > bases) else {
+        return Branch::Part(places);
+    };
+    let domain =
+        |segment: &Segment| topology.domain_at(level, ServiceIndex::new(segment.name.index()));
+    let mut start = places.start;
+    let children = here.chunk_by(|a, b| domain(a) == domain(b)).map(|members| {
+        start += members.len();
+        grow(topology, segments, bases, start - members.len()..start, finer)
+    });
+    Branch::Inner(children.collect())
+}
+
+/// The shuffle of Fisher and Yates. Each draw of 64 bits gives two steps.
+fn shuffle<T>(items: &mut [T], random: &mut Xoshiro256PlusPlus) {
+    let mut rest = items.len();
+    while rest > 1 {
+        let bits = random.next_u64();
+        items.swap(rest - 1, below(bits >> 32, rest));
+        rest -= 1;
+        items.swap(rest - 1, below(bits & u64::from(u32::MAX), rest));
+        rest -= 1;
+    }
+}
+
+/// A number below `bound` from 32 random bits. It is uniform up to a bias of `bound / 2^32` (Lemire
+/// 2019, without the rejection).
+fn below(bits: u64, bound: usize) -> usize {
+    usize::try_from((bits * bound as u64) >> 32).expect("below bound")
+}

@@ -1,0 +1,369 @@
+//! Decommission: takes bases off services and moves nothing else.
+//!
+//! [`Strategy::Optimal`] solves the flow of a rebalance in which all other replicas are fixed. The
+//! other strategies place one replica after another.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fmt;
+
+use crate::mapping::{PrefixMapping, write_other_digits, write_too_many_replicas};
+use crate::nouns::{Base, Digits, Topology};
+use crate::placement::{Band, Unsatisfiable};
+use crate::plan::Plan;
+use crate::planner::{
+    Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task, write_ambiguous,
+    write_nobody, write_too_many_names,
+};
+use crate::proof::{DecommissionOptions, Goal, Strategy};
+use crate::util::{Name, Shown, plural};
+
+impl PrefixMapping {
+    /// Plans to take bases off some services, and moves nothing else.
+    ///
+    /// The services are named by address, by ID, by a location that stands for all its services
+    /// (`paris.rack1`), or by a name that only the mapping has.
+    ///
+    /// These services get no replicas. Each freed replica goes to a service where the base stays
+    /// within all caps. The bands are those of the remaining services or, if only
+    /// [some bases](DecommissionOptions::bases) leave, of all available services. If a base has
+    /// more replicas than the rules want, the extra ones are not replaced. There is one exception: if
+    /// replicas that stay are down, a base may need an extra one that is up, to keep its quorum or as
+    /// many live replicas as the rules want.
+    ///
+    /// With [`Strategy::Optimal`], the total distance of all loads from their bands is minimal, and
+    /// [`Plan::certificate`] proves it. The other strategies place one replica after another, in
+    /// ascending order of bases, and have no proof. If all freed replicas have a place at the
+    /// start, no choice can leave a later one without a place: the sets of services that a base can
+    /// have are the independent sets of a matroid.
+    ///
+    /// This takes one pass over the table. The optimal strategy then searches like a
+    /// [rebalance](PrefixMapping::rebalance). The others take `O(replicas * log(services))` for
+    /// each freed replica. Beside the plan, this allocates at most 6 bytes for each replica, 24 for
+    /// each change, 1000 for each service, and 4 KiB.
+    ///
+    /// # Errors
+    ///
+    /// [`DecommissionError`] if no service can take a freed replica. This is found before anything
+    /// is planned, and the error has the bases and the reasons. It is also returned if the
+    /// remaining services can't satisfy the rules, or if a name is unknown or ambiguous.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{
+    ///     BootstrapOptions, DecommissionOptions, Digits, MinDist, PrefixMapping, Rules, Service,
+    ///     Topology,
+    /// };
+    ///
+    /// let service = |n: u8| Ok(Service::new(format!("10.0.0.{n}:6001"), format!("h{n}.d0").parse()?));
+    /// let services: Result<Vec<_>, meta0::LocationError> = (1..=4).map(service).collect();
+    /// let topology = Topology::new(services?)?;
+    /// let rules = Rules::new(3)?.min_dist(MinDist::HOST);
+    /// let digits = Digits::try_from(2)?;
+    /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
+    ///
+    /// let options = DecommissionOptions::new(rules);
+    /// let plan = mapping.decommission(&topology, ["10.0.0.4:6001"], &options)?;
+    /// assert_eq!(plan.moves(), 192);
+    /// // Without two of the hosts, there is no place for three replicas.
+    /// let refused = mapping.decommission(&topology, ["h3", "h4"], &options).unwrap_err();
+    /// assert!(refused.to_string().starts_with("a base can have at most 2 replicas, not 3"));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[doc(alias = "evacuate")]
+    pub fn decommission(
+        &self,
+        topology: &Topology,
+        services: impl IntoIterator<Item: AsRef<str>>,
+        options: &DecommissionOptions,
+    ) -> Result<Plan, DecommissionError> {
+        let work = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
+            Strategy::Optimal => Ok(task.solve(survey)),
+            Strategy::FewestBases => {
+                let bases = |bases: u64, _| bases.cast_signed();
+                Ok(Replacement::new(task, survey).run_least(bases).into())
+            }
+            Strategy::MostAvailability => {
+                let lack_of_room =
+                    |bases: u64, band: Band| bases.cast_signed().saturating_sub_unsigned(band.ceil);
+                Ok(Replacement::new(task, survey).run_least(lack_of_room).into())
+            }
+        };
+        self.decommission_by(topology, owned(services), options, work)
+    }
+
+    /// Like [`PrefixMapping::decommission`], but a closure chooses the new service of each freed
+    /// replica.
+    ///
+    /// `choose` is called for one freed replica after another, in ascending order of bases. It gets
+    /// the base, the services that the base leaves, those that it keeps, and those that the rules
+    /// allow. It returns an index into [`Freed::candidates`]. If it returns `None`, there is no
+    /// plan.
+    ///
+    /// The [`Strategy`] of the options has no effect. This takes `O(services * replicas)` for each
+    /// freed replica, and the time of the closure.
+    ///
+    /// # Errors
+    ///
+    /// Those of `decommission`, and [`DecommissionError::Declined`] if `choose` returns `None` or
+    /// an index beyond the candidates.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{DecommissionOptions, Freed, Rules};
+    /// # use meta0::{Digits, PrefixMapping, Service, Topology};
+    /// # let service = |n: u8| Service::new(format!("s{n}"), format!("h{n}.d0").parse().unwrap());
+    /// # let topology = Topology::new((1..=5).map(service))?;
+    /// # let rules = Rules::new(3)?;
+    /// # let mut mapping = PrefixMapping::new(Digits::try_from(0)?);
+    /// # mapping.assign_services(mapping.digits().base(0).unwrap(), ["s1", "s2", "s3"])?;
+    ///
+    /// // The last service by address, whatever its load.
+    /// let last = |freed: Freed<'_>| freed.candidates().len().checked_sub(1);
+    /// let options = DecommissionOptions::new(rules);
+    /// let plan = mapping.decommission_with(&topology, ["s1"], &options, last)?;
+    /// assert_eq!(plan.changes().next().and_then(|change| change.to), Some("s5"));
+    ///
+    /// let refused = mapping.decommission_with(&topology, ["s1"], &options, |_| None).unwrap_err();
+    /// assert_eq!(
+    ///     refused.to_string(),
+    ///     "the strategy chose none of 2 services for base 0000"
+    /// );
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn decommission_with(
+        &self,
+        topology: &Topology,
+        services: impl IntoIterator<Item: AsRef<str>>,
+        options: &DecommissionOptions,
+        mut choose: impl FnMut(Freed<'_>) -> Option<usize>,
+    ) -> Result<Plan, DecommissionError> {
+        let work = |task: &Task<'_>, survey: Survey<'_>| {
+            let changes = Replacement::new(task, survey).run(&mut choose);
+            let declined = |(base, candidates)| DecommissionError::Declined { base, candidates };
+            Ok(changes.map_err(declined)?.into())
+        };
+        self.decommission_by(topology, owned(services), options, work)
+    }
+
+    fn decommission_by(
+        &self,
+        topology: &Topology,
+        services: Vec<String>,
+        options: &DecommissionOptions,
+        work: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
+    ) -> Result<Plan, DecommissionError> {
+        let goal = Goal::Decommission { services, options: options.clone() };
+        let task = Task::new(self, topology, goal).map_err(DecommissionError::of_planner)?;
+        let is_leaving = |&name: &Name| task.roles.of(task.ids.of_name(name)) == Role::Leaving;
+        let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
+        if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
+            return Err(DecommissionError::NotHeld { base });
+        }
+        let survey = task.survey();
+        if survey.broken.iter().any(|broken| broken.stuck > 0) {
+            return Err(nowhere(&task, &survey));
+        }
+        let solution = work(&task, survey)?;
+        // Only the optimal strategy has numbers that prove its result.
+        let proof = solution.numbers.is_some().then(|| task.prove(&solution));
+        Ok(task.plan(solution.changes, proof))
+    }
+}
+
+fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> Vec<String> {
+    names.into_iter().map(|name| name.as_ref().to_owned()).collect()
+}
+
+/// The bases with a freed replica that no service can take, grouped by reason.
+fn nowhere(task: &Task<'_>, survey: &Survey<'_>) -> DecommissionError {
+    let mut reasons: BTreeMap<(u16, u16, Vec<&str>), Vec<Base>> = BTreeMap::new();
+    for &Broken { base, need: room, stuck } in survey.broken.iter().filter(|b| b.stuck > 0) {
+        let index = base as usize;
+        let stay = task.names_of(index, Role::Fixed);
+        let base = task.mapping.digits().base(index).expect("a base of the mapping");
+        reasons.entry((stuck, room, stay)).or_default().push(base);
+    }
+    let reason = |((lacking, room, stay), bases): ((u16, u16, Vec<&str>), Vec<Base>)| Stuck {
+        freed: lacking + room,
+        room,
+        beside: stay.into_iter().map(str::to_owned).collect(),
+        bases,
+    };
+    DecommissionError::NowhereToGo { stuck: reasons.into_iter().map(reason).collect() }
+}
+
+/// Bases with freed replicas that no service can take, all for the same reason.
+///
+/// [`DecommissionError`] has an example.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Stuck {
+    /// The number of freed replicas of each base.
+    pub freed: u16,
+    /// The number of freed replicas for which the rules leave room.
+    pub room: u16,
+    /// The services that keep a replica of each of these bases, in ascending order. All other
+    /// services are too close to them or in domains that they fill.
+    pub beside: Vec<String>,
+    /// The bases, in ascending order.
+    pub bases: Vec<Base>,
+}
+
+/// The reason why there is no plan.
+///
+/// # Examples
+///
+/// The cluster can satisfy the rules, but this base can't leave `a`:
+///
+/// ```
+/// use meta0::{
+///     DecommissionError, DecommissionOptions, Digits, MinDist, PrefixMapping, Rules, Service,
+///     Topology,
+/// };
+///
+/// let topology = Topology::new([
+///     Service::new("a", "h1.d1".parse()?),
+///     Service::new("b", "h2.d1".parse()?),
+///     Service::new("c", "h2.d2".parse()?),
+/// ])?;
+/// let mut mapping = PrefixMapping::new(Digits::try_from(1)?);
+/// let base = mapping.digits().base(10).ok_or("no such base")?;
+/// mapping.assign_services(base, ["a", "b"])?;
+///
+/// // `c` is on the same host as `b`, which stays.
+/// let options = DecommissionOptions::new(Rules::new(2)?.min_dist(MinDist::HOST)).bases([base]);
+/// let refused = mapping.decommission(&topology, ["a"], &options).unwrap_err();
+/// let DecommissionError::NowhereToGo { stuck } = &refused else { return Err(refused.into()) };
+/// assert_eq!((stuck[0].freed, stuck[0].room, &stuck[0].bases[..]), (1, 0, &[base][..]));
+/// assert_eq!(stuck[0].beside, ["b"]);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DecommissionError {
+    /// The remaining services can't satisfy the rules. The field has the proof.
+    Unsatisfiable(Unsatisfiable),
+    /// No service can take some of the freed replicas.
+    NowhereToGo {
+        /// The bases, grouped by reason.
+        stuck: Vec<Stuck>,
+    },
+    /// The closure chose none of the services that the rules allow.
+    Declined {
+        /// The base of the freed replica.
+        base: Base,
+        /// The number of services to choose from.
+        candidates: usize,
+    },
+    /// A service is neither in the topology nor in the mapping.
+    UnknownService {
+        /// The name, as the caller gave it.
+        service: String,
+    },
+    /// A name has two meanings: a service, or a name that only the mapping has, and a location of
+    /// other services.
+    AmbiguousService {
+        /// The name.
+        service: String,
+        /// The address of the service with this address or ID; `None` if only the mapping has the
+        /// name.
+        address: Option<String>,
+        /// The number of services at the location.
+        located: usize,
+    },
+    /// None of the services holds this base.
+    NotHeld {
+        /// The base.
+        base: Base,
+    },
+    /// A base has another number of digits than the mapping.
+    OtherDigits {
+        /// The base.
+        base: Base,
+        /// The digits of the mapping.
+        digits: Digits,
+    },
+    /// A mapping has no room for this many replicas of each base.
+    TooManyReplicas {
+        /// The number of replicas.
+        replicas: usize,
+        /// The digits of the mapping.
+        digits: Digits,
+    },
+    /// The mapping and the topology together have too many names.
+    TooManyNames {
+        /// The number of names.
+        count: usize,
+    },
+}
+
+impl DecommissionError {
+    /// The same error of the planner.
+    fn of_planner(error: RebalanceError) -> Self {
+        match error {
+            RebalanceError::Unsatisfiable(proof) => Self::Unsatisfiable(proof),
+            RebalanceError::UnknownService { service } => Self::UnknownService { service },
+            RebalanceError::AmbiguousService { service, address, located } => {
+                Self::AmbiguousService { service, address, located }
+            }
+            RebalanceError::OtherDigits { base, digits } => Self::OtherDigits { base, digits },
+            RebalanceError::TooManyReplicas { replicas, digits } => {
+                Self::TooManyReplicas { replicas, digits }
+            }
+            RebalanceError::TooManyNames { count } => Self::TooManyNames { count },
+            RebalanceError::HeldAndDrained { .. } => {
+                unreachable!("a decommission holds no services")
+            }
+        }
+    }
+}
+
+impl fmt::Display for DecommissionError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unsatisfiable(proof) => proof.fmt(f),
+            Self::NowhereToGo { stuck } => {
+                let count: usize = stuck.iter().map(|stuck| stuck.bases.len()).sum();
+                write!(f, "no service can take the replicas of {}", plural(count as u64, "base"))?;
+                for Stuck { freed, room, beside, bases } in stuck.iter().take(4) {
+                    let name = |base: &Base| base.first_prefix().to_string();
+                    let some: Vec<_> = bases.iter().take(4).map(name).collect();
+                    let more = if bases.len() > 4 { ", …" } else { "" };
+                    write!(
+                        f,
+                        "; {} ({}{more}): {freed} to move, room for {room} beside {}",
+                        bases.len(),
+                        some.join(", "),
+                        Shown(&beside.join(", "))
+                    )?;
+                }
+                if stuck.len() > 4 {
+                    write!(f, "; and {} more groups of bases", stuck.len() - 4)
+                } else {
+                    Ok(())
+                }
+            }
+            Self::Declined { base, candidates } => {
+                let (base, services) = (base.first_prefix(), plural(*candidates as u64, "service"));
+                write!(f, "the strategy chose none of {services} for base {base}")
+            }
+            Self::UnknownService { service } => write_nobody(f, service),
+            Self::AmbiguousService { service, address, located } => {
+                write_ambiguous(f, service, address.as_deref(), *located)
+            }
+            Self::NotHeld { base } => {
+                write!(f, "base {} is on none of the services to decommission", base.first_prefix())
+            }
+            Self::OtherDigits { base, digits } => write_other_digits(f, *base, *digits),
+            Self::TooManyReplicas { replicas, digits } => {
+                write_too_many_replicas(f, *replicas, *digits)
+            }
+            Self::TooManyNames { count } => write_too_many_names(f, *count),
+        }
+    }
+}
+
+impl Error for DecommissionError {}

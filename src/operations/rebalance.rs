@@ -1,0 +1,125 @@
+//! Rebalance: the plan with the fewest moves to a valid and balanced mapping.
+
+use crate::check::CheckOptions;
+use crate::mapping::PrefixMapping;
+use crate::nouns::Topology;
+use crate::plan::{Plan, Shortfall};
+use crate::planner::{MoveLimits, RebalanceError, Task, count_moves};
+use crate::proof::{Goal, RebalanceOptions};
+
+impl PrefixMapping {
+    /// Plans the fewest moves to a valid and balanced mapping.
+    ///
+    /// The plan repairs every [kind of breach](crate::BreachKind): missing bases, and bases with
+    /// too few, too many, duplicate, unknown, unavailable or too close replicas, or with a domain
+    /// over its cap. Among all possible results it chooses, in this order, the one with:
+    ///
+    /// 1. the fewest broken rules;
+    /// 2. the loads of services nearest to their bands;
+    /// 3. the loads of domains nearest to their bands;
+    /// 4. the fewest moves.
+    ///
+    /// Each of these is exact. Without restrictions, no rule is broken and all loads are in their
+    /// bands. [`Plan::certificate`] proves that the number of moves is minimal, and
+    /// [`Plan::verify`] checks the proof.
+    ///
+    /// Among minimal plans, those in which few bases have several moves are preferred; this is not
+    /// guaranteed. After each wave, no base breaks a rule that it kept before the plan.
+    ///
+    /// If the mapping names services by ID, the plan and the new mapping name them by address
+    /// ([`PrefixMapping::resolve`]).
+    ///
+    /// If services join, leave or are drained, this takes a few passes over the table:
+    /// `O(bases * replicas + services * log(services))`. If replicas have to move along chains of
+    /// services, there is one more pass for each length of these chains. Such a pass takes
+    /// `O(bases * replicas^2)` if one level has a cap.
+    ///
+    /// Beside the plan, this allocates at most 11 bytes for each replica, 24 for each change, 800
+    /// for each service, and 4 KiB. With a limit on moves, it is at most 72 bytes for each replica
+    /// and 1000 for each service.
+    ///
+    /// **Dead bases** get new services too, and start empty there. If their old services may return,
+    /// hold these bases: `options.hold_bases(mapping.dead_bases(&topology))`.
+    ///
+    /// # Errors
+    ///
+    /// [`RebalanceError`] if the topology can't satisfy the rules, if an option names an unknown
+    /// service or has an ambiguous name, or if a service is both held and drained.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+    ///
+    /// let cluster = |hosts: u8| {
+    ///     let service = |n| Ok(Service::new(format!("10.0.0.{n}:6001"), format!("host{n}.d0").parse()?));
+    ///     let services: Result<Vec<_>, meta0::LocationError> = (1..=hosts).map(service).collect();
+    ///     Topology::new(services.unwrap())
+    /// };
+    /// let rules = Rules::new(3)?.min_dist("2".parse()?);
+    /// let options = BootstrapOptions::new(rules);
+    /// let mapping = PrefixMapping::bootstrap(&cluster(9)?, Digits::MAX, &options)?;
+    ///
+    /// // Three hosts join: they get a quarter of the replicas, and nothing else moves.
+    /// let plan = mapping.rebalance(&cluster(12)?, &RebalanceOptions::new(rules))?;
+    /// assert_eq!(plan.moves(), 3 * 65_536 / 4);
+    /// assert!(plan.is_minimal());
+    /// let after = mapping.apply(&plan)?;
+    /// assert!(after.count_bases_by_service().all(|(_, bases)| bases == 16_384));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn rebalance(
+        &self,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Result<Plan, RebalanceError> {
+        let task = Task::new(self, topology, Goal::Rebalance(options.clone()))?;
+        Ok(task.rebalance())
+    }
+}
+
+impl Task<'_> {
+    /// Solves a rebalance, as far as the limits on moves allow, and proves it.
+    pub(crate) fn rebalance(&self) -> Plan {
+        let Goal::Rebalance(options) = &self.goal else { unreachable!("the task is a rebalance") };
+        let limits = MoveLimits {
+            all: options.get_max_moves().unwrap_or(usize::MAX),
+            per_base: options.get_max_moves_per_base().unwrap_or(usize::MAX),
+        };
+        let whole = self.solve(self.survey());
+        let part = (!whole.fits(limits)).then(|| self.solve_limited(&whole, limits));
+        let proof =
+            self.prove(part.as_ref().filter(|part| part.numbers.is_some()).unwrap_or(&whole));
+        let all = count_moves(&whole.changes);
+        let is_whole = part.is_none();
+        let plan = self.plan(part.unwrap_or(whole).changes, Some(proof));
+        // An unlimited plan without holds leaves nothing undone.
+        if is_whole && !self.is_soft {
+            return plan;
+        }
+        let shortfall = self.shortfall(&plan, all - plan.moves(), options);
+        shortfall.into_iter().fold(plan, Plan::with_shortfall)
+    }
+
+    /// The problems that a plan leaves, where `moves` more are needed; `None` if there are none.
+    fn shortfall(
+        &self,
+        plan: &Plan,
+        moves: usize,
+        options: &RebalanceOptions,
+    ) -> Option<Shortfall> {
+        let after = self.mapping.apply(plan).expect("the plan is for this mapping");
+        let judged = CheckOptions::new(options.rules).tolerance(options.tolerance);
+        let report = after.check(&self.topology, &judged);
+        if report.is_clean() {
+            return None;
+        }
+        let budget = options.get_max_moves().and_then(|most| {
+            let (certificate, bound) = (plan.certificate()?, plan.lower_bound()?);
+            let numbers = certificate.numbers(&self.topology).expect("they are of this topology");
+            self.terms().budget(&after, (&numbers, bound), most)
+        });
+        let (held, held_bases) = (options.hold.clone(), options.hold_bases.clone());
+        Some(Shortfall { report, held, held_bases, moves, budget })
+    }
+}

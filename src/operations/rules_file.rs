@@ -1,0 +1,336 @@
+//! The rules file.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fmt::{self, Display};
+use std::num::{NonZeroU16, NonZeroU64};
+use std::str::FromStr;
+
+use serde::de::{Deserializer, Error as _};
+use serde::{Deserialize, Serialize, Serializer};
+use serde_json::Value;
+
+use crate::nouns::{
+    Base, Digits, Level, MinDist, PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology,
+    TopologyError,
+};
+use crate::proof::RebalanceOptions;
+use crate::util::{Shown, distinct};
+
+/// A rules file of the command line: what `meta0 rules` prints and `--rules` reads.
+///
+/// Reads and writes with serde. Every key is optional, and unknown keys are rejected. Without a key, the
+/// default of the command line applies. `docs/formats.md` describes the keys.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Degradation, PrefixMapping, RulesFile, Service, Topology};
+///
+/// let text = r#"{"digits": 1, "min_dist": 2, "degradation": "auto", "drained": ["rack1.host3"], "weight": {"a": 2}}"#;
+/// let file: RulesFile = serde_json::from_str(text)?;
+/// assert_eq!(file.degradation, Some(Degradation::Auto));
+///
+/// let service = |(name, location): (&str, &str)| Ok(Service::new(name, location.parse()?));
+/// let services = [("a", "rack1.host1.d"), ("b", "rack1.host2.d"), ("c", "rack1.host3.d")];
+/// let services: Result<Vec<_>, meta0::LocationError> = services.into_iter().map(service).collect();
+/// let topology = file.weigh(&Topology::new(services?)?)?;
+/// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b", "c"]}"#, file.digits())?;
+/// let error = mapping.rebalance(&topology, &file.options()?).unwrap_err();
+/// assert!(error.to_string().contains("a base can have at most 2 replicas, not 3"), "{error}");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct RulesFile {
+    /// The maximum number of replicas of a base in a domain, by level. In a round of a scenario, an
+    /// empty map removes all of them.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "caps")]
+    pub at_most: Option<BTreeMap<Level, u16>>,
+    /// How many domains of the level can fail while every base keeps its quorum.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
+    pub degradation: Option<Degradation>,
+    /// The number of hex digits that name a base. Use [`RulesFile::digits`] for the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub digits: Option<Digits>,
+    /// Services that get no replicas and lose those that they have.
+    #[serde(alias = "drain", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
+    pub drained: Vec<String>,
+    /// Services that keep their replicas and get no new ones.
+    #[serde(alias = "hold", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
+    pub held: Vec<String>,
+    /// Bases that keep their services.
+    #[serde(
+        alias = "hold_base",
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "names"
+    )]
+    pub held_bases: Vec<String>,
+    /// The level whose domains get equal loads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub level: Option<Level>,
+    /// The smallest distance between two replicas of a base.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub min_dist: Option<MinDist>,
+    /// The number of replicas of each base.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<u16>,
+    /// How far a load may be outside its fair share.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
+    pub tolerance: Option<Tolerance>,
+    /// The weights of services and locations.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "weights")]
+    pub weight: BTreeMap<String, NonZeroU64>,
+    /// The number in a list of services that is their weight, such as `tag.capacity`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub weight_from: Option<String>,
+}
+
+impl RulesFile {
+    /// The digits of the namespace.
+    #[must_use]
+    pub fn digits(&self) -> Digits {
+        self.digits.unwrap_or_default()
+    }
+
+    /// The rules.
+    ///
+    /// # Errors
+    ///
+    /// [`RulesError`] if no base could ever satisfy them.
+    pub fn rules(&self) -> Result<Rules, RulesError> {
+        let replicas = self.replicas.unwrap_or(Rules::default().replicas());
+        let at_most = Level::ALL.map(|level| self.at_most.as_ref()?.get(&level).copied());
+        let rules = RulesObject {
+            replicas,
+            min_dist: self.min_dist.unwrap_or_default(),
+            level: self.level,
+            degradation: match self.degradation {
+                None => 0,
+                Some(Degradation::Auto) => replicas.saturating_sub(1) / 2,
+                Some(Degradation::Domains(domains)) => domains,
+            },
+            at_most: at_most.into(),
+        };
+        rules.try_into()
+    }
+
+    /// The options for a rebalance: the rules, the tolerance, and what is drained and held.
+    ///
+    /// # Errors
+    ///
+    /// [`RulesFileError`] if the rules or the names of bases are wrong.
+    pub fn options(&self) -> Result<RebalanceOptions, RulesFileError> {
+        let bases = self.held_bases.iter().map(|base| Base::parse(base, self.digits()));
+        let bases: Vec<_> = bases.collect::<Result<_, _>>().map_err(RulesFileError::HeldBase)?;
+        let options = RebalanceOptions::new(self.rules().map_err(RulesFileError::Rules)?);
+        let options = options.tolerance(self.tolerance.unwrap_or_default());
+        Ok(options.drain(&self.drained).hold(&self.held).hold_bases(bases))
+    }
+
+    /// The topology with the [weights](crate::Service::with_weight) of the file. If several names
+    /// stand for a service, the one for the fewest services counts. If several stand for equally
+    /// few, an address or ID counts before a location, and a longer location before a shorter one.
+    ///
+    /// # Errors
+    ///
+    /// [`RulesFileError`] if a name is unknown, a weight is above 65,535, or the file takes its
+    /// weights from the list of services, which a topology doesn't contain.
+    pub fn weigh(&self, topology: &Topology) -> Result<Topology, RulesFileError> {
+        if let Some(key) = &self.weight_from {
+            return Err(RulesFileError::WeightFrom { key: key.clone() });
+        }
+        let mut named = Vec::new();
+        for (name, &weight) in &self.weight {
+            let services = topology.select_all([name]).map_err(RulesFileError::Weight)?;
+            let weight = NonZeroU16::try_from(weight).map_err(|_| RulesFileError::LargeWeight {
+                name: name.clone(),
+                weight: weight.get(),
+            })?;
+            named.push((services.len(), name, weight));
+        }
+        let length = |name: &str| topology.find(name).map_or(name.len(), |_| usize::MAX);
+        named.sort_by_key(|&(services, name, _)| (Reverse(services), length(name)));
+        named.into_iter().try_fold(topology.clone(), |topology, (_, name, weight)| {
+            topology.with_weight_named([name], weight).map_err(RulesFileError::Weight)
+        })
+    }
+
+    /// Takes over the rules that another file has: `replicas`, `min_dist`, `level`, `degradation`,
+    /// `at_most`.
+    pub fn change_rules(&mut self, other: &Self) {
+        #[rustfmt::skip]
+        let Self {
+            replicas, min_dist, level, degradation, at_most,
+            digits: _, tolerance: _, drained: _, held: _, held_bases: _, weight: _, weight_from: _,
+        } = other;
+        self.replicas = replicas.or(self.replicas);
+        self.min_dist = min_dist.or(self.min_dist);
+        self.level = level.or(self.level);
+        self.degradation = degradation.or(self.degradation);
+        if at_most.is_some() {
+            self.at_most.clone_from(at_most);
+        }
+    }
+}
+
+/// How many domains of a level can fail while every base keeps its quorum, as a [`RulesFile`] says it.
+///
+/// Reads and prints as a number or `auto`. [`RulesFile`] has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Degradation {
+    /// The maximum that the number of replicas allows.
+    Auto,
+    /// This number.
+    Domains(u16),
+}
+
+impl Display for Degradation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Auto => f.write_str("auto"),
+            Self::Domains(domains) => domains.fmt(f),
+        }
+    }
+}
+
+impl FromStr for Degradation {
+    type Err = RulesFileError;
+
+    fn from_str(text: &str) -> Result<Self, RulesFileError> {
+        match text.parse() {
+            Ok(domains) => Ok(Self::Domains(domains)),
+            Err(_) if text == "auto" => Ok(Self::Auto),
+            Err(_) => Err(RulesFileError::Degradation { text: text.to_owned() }),
+        }
+    }
+}
+
+impl Serialize for Degradation {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match *self {
+            Self::Auto => serializer.serialize_str("auto"),
+            Self::Domains(domains) => serializer.serialize_u16(domains),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Degradation {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        parsed(deserializer)
+    }
+}
+
+/// Why a [`RulesFile`] gives no rules or weights.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RulesFileError {
+    /// No base could ever satisfy the rules.
+    Rules(RulesError),
+    /// A held base has a wrong name.
+    HeldBase(PrefixError),
+    /// Text that is no [`Degradation`].
+    Degradation {
+        /// The text.
+        text: String,
+    },
+    /// A weight is for an unknown service or location.
+    Weight(TopologyError),
+    /// A weight is above 65,535.
+    LargeWeight {
+        /// Whose weight it is.
+        name: String,
+        /// The weight.
+        weight: u64,
+    },
+    /// The weights are in the list of services.
+    WeightFrom {
+        /// The key of the weights in the list.
+        key: String,
+    },
+}
+
+impl Display for RulesFileError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Rules(error) => error.fmt(f),
+            Self::HeldBase(error) => write!(f, "held_bases: {error}"),
+            Self::Degradation { text } => write!(
+                f,
+                "{} is not a degradation: expected a whole number, 0 to {}, or auto",
+                Shown(text),
+                u16::MAX
+            ),
+            Self::Weight(error) => write!(f, "weight: {error}"),
+            Self::LargeWeight { name, weight } => {
+                let (name, most) = (Shown(name), u16::MAX);
+                write!(f, "weight: {name} has weight {weight}: expected 1 to {most}")
+            }
+            Self::WeightFrom { key } => write!(
+                f,
+                "weight_from: the weights are in the list of services, under {}: give them to the \
+                 topology with Topology::with_weight, and clear this key",
+                Shown(key)
+            ),
+        }
+    }
+}
+
+impl Error for RulesFileError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        match self {
+            Self::Rules(error) => error.source(),
+            Self::HeldBase(error) => Some(error),
+            Self::Weight(error) => Some(error),
+            Self::Degradation { .. } | Self::LargeWeight { .. } | Self::WeightFrom { .. } => None,
+        }
+    }
+}
+
+/// Reads a value that people write as a number or as text.
+fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    let text = match Value::deserialize(deserializer)? {
+        Value::String(text) => text,
+        value => value.to_string(),
+    };
+    text.parse().map_err(D::Error::custom)
+}
+
+fn some<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
+    parsed(deserializer).map(Some)
+}
+
+/// Reads names. Spaces around a name don't belong to it.
+pub(crate) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    let names = Vec::<String>::deserialize(deserializer)?;
+    Ok(names.iter().map(|name| name.trim().to_owned()).collect())
+}
+
+fn caps<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<BTreeMap<Level, u16>>, D::Error> {
+    #[derive(Deserialize)]
+    struct Caps(#[serde(deserialize_with = "distinct")] BTreeMap<Level, u16>);
+
+    Ok(Option::<Caps>::deserialize(deserializer)?.map(|Caps(caps)| caps))
+}
+
+fn weights<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, NonZeroU64>, D::Error> {
+    let weights: BTreeMap<String, u64> = distinct(deserializer)?;
+    let weight = |(name, weight): (String, u64)| {
+        let expected = || {
+            let (name, most) = (Shown(&name), u16::MAX);
+            D::Error::custom(format_args!("{name} has weight 0: expected 1 to {most}"))
+        };
+        Ok((name.trim().to_owned(), NonZeroU64::new(weight).ok_or_else(expected)?))
+    };
+    weights.into_iter().map(weight).collect()
+}

@@ -1,0 +1,13 @@
+//! What the rules allow on a topology: the room of one base, and the fair share of each service.
+
+mod filling;
+mod remedy;
+mod room;
+mod share;
+mod unsatisfiable;
+
+pub use remedy::{Addition, Remedy};
+pub use share::{Band, Shares};
+pub use unsatisfiable::{FullDomain, Unsatisfiable};
+
+pub(crate) use room::Room;

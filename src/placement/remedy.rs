@@ -1,0 +1,227 @@
+//! Remedies for rules that a cluster can't satisfy.
+//!
+//! # The problem
+//!
+//! [`Unsatisfiable`](crate::Unsatisfiable) names the domains that limit the replicas of a base.
+//! This module finds out how much the rules or the cluster have to change.
+//!
+//! # Algorithm
+//!
+//! Each rule is loosened alone, step by step, until a base can have all its replicas. Each step is
+//! tested with the function that found the rules impossible. So a remedy works, and the step before
+//! it doesn't.
+//!
+//! Services are added where the finest domains, and the domains around them, have room for one more
+//! replica. Each service gives a base at most one more replica, since the sets of services that a
+//! base can have are the independent sets of a matroid. So the number of services is the number of
+//! missing replicas, and no smaller number is enough.
+
+use std::fmt::{self, Write};
+
+use serde::Serialize;
+
+use crate::nouns::{Level, Location, MinDist, Rules, Topology};
+use crate::placement::room::Room;
+
+/// A remedy for rules that a cluster can't satisfy: looser rules, or more services.
+///
+/// Prints as a noun phrase, such as `a minimum distance of 2`. Serializes as an object with one
+/// key, the name of the variant.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Remedy, Rules, Service, Topology};
+///
+/// let service = |n: u8| Service::new(format!("s{n}"), format!("rack{}.host{n}.d0", n % 2).parse().unwrap());
+/// let topology = Topology::new((0..4).map(service))?;
+/// let rules = Rules::new(3)?.min_dist("3".parse()?);
+/// let remedies: Vec<_> = topology.remedies(rules).iter().map(Remedy::to_string).collect();
+/// assert_eq!(remedies, ["a minimum distance of 2", "2 replicas", "1 more rack"]);
+/// assert!(topology.remedies(rules.min_dist("2".parse()?)).is_empty());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Remedy {
+    /// A higher cap at a level, in place of one set with [`Rules::at_most`].
+    AtMost {
+        /// The level.
+        level: Level,
+        /// The lowest cap that works.
+        cap: u16,
+    },
+    /// A smaller minimum distance between replicas.
+    MinDist(MinDist),
+    /// Fewer domains that can fail.
+    Degradation(u16),
+    /// Fewer replicas of each base.
+    Replicas(u16),
+    /// More services. No smaller number is enough.
+    Services(Vec<Addition>),
+}
+
+/// New volumes, hosts, racks or sites in a domain.
+///
+/// Prints as `2 more hosts in paris.rack1`. [`Remedy`] has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Addition {
+    /// The number of new domains.
+    pub count: usize,
+    /// The level of the new domains.
+    pub level: Level,
+    /// The total number of services in the new domains. No two of them share a domain with a cap
+    /// of 1.
+    pub services: usize,
+    /// The name of the domain around them; `None` if this is the cluster.
+    pub domain: Option<String>,
+}
+
+impl Addition {
+    /// The fewest new domains of a level that can hold this many replicas of a base together.
+    fn new(replicas: u64, level: Level, rules: Rules, domain: Option<&str>) -> Self {
+        let services = usize::try_from(replicas).expect("at most the replicas of a base");
+        let count = services.div_ceil(rules.cap(level).into());
+        // The services without any token down to a level have no named domain.
+        let domain = domain.filter(|name| *name != "-").map(str::to_owned);
+        Self { count, level, services, domain }
+    }
+
+    /// The locations of the new services. One new domain is filled after another, and each service
+    /// gets its own host. New tokens begin with `new`.
+    pub(crate) fn locations(&self, rules: Rules, new: &str) -> impl Iterator<Item = Location> {
+        let domain = self.domain.iter().flat_map(|name| name.split('.'));
+        let (domain, cap) = (domain.map(str::to_owned).collect::<Vec<_>>(), rules.cap(self.level));
+        let finer = Level::ALL.len() - 1 - self.level.index();
+        (0..self.services).map(move |at| {
+            let first = format!("{new}{}", at / usize::from(cap));
+            let others = std::iter::repeat_n(format!("{new}{at}"), finer);
+            let tokens = domain.iter().cloned().chain([first]).chain(others);
+            Location::new(tokens).expect("a domain and the levels within have four tokens at most")
+        })
+    }
+}
+
+impl fmt::Display for Addition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let s = if self.count == 1 { "" } else { "s" };
+        let mut text = format!("{} more {}{s}", self.count, self.level);
+        if self.services > self.count {
+            write!(text, " with {} services in all", self.services)?;
+        }
+        if let Some(domain) = &self.domain {
+            write!(text, " in {domain}")?;
+        }
+        f.pad(&text)
+    }
+}
+
+impl fmt::Display for Remedy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::AtMost { level, cap } => write!(f, "at most {cap} replicas in a {level}"),
+            Self::MinDist(min_dist) => write!(f, "a minimum distance of {min_dist}"),
+            Self::Degradation(0) => f.write_str("no degradation"),
+            Self::Degradation(lost) => write!(f, "a degradation of {lost}"),
+            Self::Replicas(1) => f.write_str("1 replica"),
+            Self::Replicas(replicas) => write!(f, "{replicas} replicas"),
+            Self::Services(additions) => {
+                for (at, addition) in additions.iter().enumerate() {
+                    let and = if at == 0 { "" } else { " and " };
+                    write!(f, "{and}{addition}")?;
+                }
+                Ok(())
+            }
+        }
+    }
+}
+
+impl Topology {
+    /// Finds remedies for rules that the cluster can't satisfy.
+    ///
+    /// Each remedy is enough by itself, and the smallest of its kind. Looser rules come first, then
+    /// more services. The list is empty if the cluster can satisfy the rules.
+    ///
+    /// [`Remedy`] has an example.
+    ///
+    /// This takes `O(replicas * services)`.
+    #[must_use]
+    pub fn remedies(&self, rules: Rules) -> Vec<Remedy> {
+        if self.can_keep(rules) {
+            return Vec::new();
+        }
+        let looser = self.looser(rules).into_iter().map(|(_, remedy)| remedy);
+        looser.chain([Remedy::Services(self.additions(rules))]).collect()
+    }
+
+    /// The remedies that loosen a rule, each with the rules that it leads to.
+    pub(crate) fn looser(&self, rules: Rules) -> Vec<(Rules, Remedy)> {
+        type Steps = Box<dyn Iterator<Item = (Rules, Remedy)>>;
+        let caps = Level::ALL.into_iter().filter_map(|level| {
+            let caps = rules.get_at_most(level)? + 1..=rules.replicas();
+            let with =
+                move |cap| Some((rules.at_most(level, cap).ok()?, Remedy::AtMost { level, cap }));
+            Some(Box::new(caps.filter_map(with)) as Steps)
+        });
+        let min_dist = (1..rules.get_min_dist().get()).rev().filter_map(MinDist::new);
+        let min_dist = min_dist.map(move |it| (rules.min_dist(it), Remedy::MinDist(it)));
+        let degradation = (0..rules.get_degradation()).rev();
+        let degradation = degradation.filter_map(move |lost| {
+            Some((rules.degradation(lost).ok()?, Remedy::Degradation(lost)))
+        });
+        let replicas = (1..rules.replicas()).rev();
+        let replicas = replicas.filter_map(move |replicas| {
+            Some((rules.with_replicas(replicas).ok()?, Remedy::Replicas(replicas)))
+        });
+        let others: [Steps; 3] = [Box::new(min_dist), Box::new(degradation), Box::new(replicas)];
+        let steps = caps.chain(others);
+        steps.filter_map(|mut steps| steps.find(|(rules, _)| self.can_keep(*rules))).collect()
+    }
+
+    /// Whether a base can have all its replicas under the rules.
+    pub(crate) fn can_keep(&self, rules: Rules) -> bool {
+        Room::new(self, rules).of_all() >= rules.replicas().into()
+    }
+
+    /// The fewest new services with which a base can have all its replicas.
+    pub(crate) fn additions(&self, rules: Rules) -> Vec<Addition> {
+        let room = Room::new(self, rules);
+        let lacking = u64::from(rules.replicas()) - room.of_all();
+        // How many more replicas each domain can hold, according to its cap and its contents.
+        let mut spare = Level::ALL.map(|level| -> Vec<u64> {
+            let spare = |(at, domain)| match room.of(level, at) {
+                0 => 0,
+                _ => u64::from(rules.cap(level)).saturating_sub(room.of_parts(self, domain)),
+            };
+            self.domains(level).iter().enumerate().map(spare).collect()
+        });
+        let mut additions = Vec::new();
+        let mut left = lacking;
+        for level in [Level::Host, Level::Rack, Level::Site] {
+            let part = level.finer().expect("a volume is finer than these");
+            for (at, domain) in self.domains(level).iter().enumerate() {
+                let first = self.members(domain)[0];
+                let around = Level::ALL.into_iter().take_while(|coarser| *coarser <= level);
+                let around: Vec<_> = around
+                    .map(|coarser| (coarser.index(), self.domain_at(coarser, first)))
+                    .collect();
+                assert_eq!(around.last(), Some(&(level.index(), at)));
+                let fits = around.iter().map(|&(level, at)| spare[level][at]).min();
+                let count = fits.unwrap_or(0).min(left);
+                if count > 0 {
+                    for &(level, at) in &around {
+                        spare[level][at] -= count;
+                    }
+                    left -= count;
+                    additions.push(Addition::new(count, part, rules, Some(domain.name())));
+                }
+            }
+        }
+        if left > 0 {
+            additions.push(Addition::new(left, Level::Site, rules, None));
+        }
+        additions
+    }
+}

@@ -1,0 +1,188 @@
+//! Fair shares: the number of bases that each service and each domain should hold.
+//!
+//! [`filling`](crate::placement::filling) computes the shares of services and explains why they are fair. Here
+//! they are added up for domains and rounded to bands.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::nouns::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
+use crate::placement::filling::fair_shares;
+use crate::placement::room::Room;
+use crate::placement::unsatisfiable::Unsatisfiable;
+use crate::util::padded;
+
+/// The range of balanced loads: `floor..=ceil`, in replicas.
+///
+/// A share can be a fraction, so its band is the share rounded down and up. A [`Tolerance`] of `t`
+/// widens the band to `floor(share * (1 - t))` and `ceil(share * (1 + t))`. If a topology can
+/// satisfy the rules, there is always a valid mapping with the loads of all services and domains in
+/// their bands.
+///
+/// Prints as `floor..ceil`, or as one number if both are the same. [`Shares`] has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+pub struct Band {
+    /// The lowest load in the band.
+    pub floor: u64,
+    /// The highest load in the band.
+    pub ceil: u64,
+}
+
+impl Band {
+    /// The number of replicas by which a load is above or below the band; 0 inside it.
+    #[must_use]
+    pub const fn distance(self, load: u64) -> u64 {
+        if load < self.floor { self.floor - load } else { load.saturating_sub(self.ceil) }
+    }
+}
+
+impl fmt::Display for Band {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self { floor, ceil } if floor == ceil => padded(f, format_args!("{floor}")),
+            Self { floor, ceil } => padded(f, format_args!("{floor}..{ceil}")),
+        }
+    }
+}
+
+/// The fair share of every service and every domain: the number of bases that it should hold.
+///
+/// The replicas of all bases are divided among the domains of the rules' [level](Rules::level) in
+/// equal parts, and within each domain among its available services in proportion to their
+/// [weights](crate::Service::with_weight) (1 by default). If the rules don't allow a domain or
+/// service its part, the others share the surplus in the same proportions (max-min fairness, also
+/// called water filling). The share of a domain is the sum of the shares of its services.
+///
+/// Shares are exact fractions. A topology and rules have exactly one set of shares.
+///
+/// All operations use these shares. So a mapping that one of them calls balanced is balanced for
+/// all. There is one exception: a new mapping leaves out put-locked services.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Digits, Rules, Service, Shares, Topology};
+///
+/// let topology = Topology::new(vec![
+///     Service::new("a", "h1.d1".parse()?),
+///     Service::new("b", "h1.d2".parse()?),
+///     Service::new("c", "h2.d1".parse()?),
+/// ])?;
+/// // Two replicas on different hosts: `c` holds one of each base.
+/// let rules = Rules::new(2)?.min_dist("2".parse()?);
+/// let shares = Shares::new(&topology, Digits::try_from(1)?, rules)?;
+/// let loads: Vec<_> = shares.services().iter().map(ToString::to_string).collect();
+/// assert_eq!(loads, ["8", "8", "16"]);
+/// // The band of `c` goes up to 20, although there are only 16 bases: bands ignore the caps.
+/// let bands: Vec<_> = shares.tolerance("25%".parse()?).service_bands().collect();
+/// assert_eq!(bands.iter().map(ToString::to_string).collect::<Vec<_>>(), ["6..10", "6..10", "12..20"]);
+/// assert_eq!([5, 6, 13].map(|load| bands[0].distance(load)), [1, 0, 3]);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Shares {
+    services: Vec<Ratio>,
+    domains: [Vec<Ratio>; 4],
+    tolerance: Tolerance,
+}
+
+impl Shares {
+    /// Computes the shares for a mapping with this number of digits.
+    ///
+    /// This takes `O(services * log(services))`. The tolerance is 0 until [`Shares::tolerance`]
+    /// sets another.
+    ///
+    /// # Errors
+    ///
+    /// [`Unsatisfiable`] if the topology has no room for all replicas of a base. The error has the
+    /// proof.
+    pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
+        let room = Room::new(topology, rules);
+        if room.of_all() < rules.replicas().into() {
+            return Err(Unsatisfiable::new(topology, rules, &room));
+        }
+        let services = fair_shares(topology, digits, rules, &room);
+        let domains = sum_by_domain(topology, &services);
+        Ok(Self { services, domains, tolerance: Tolerance::default() })
+    }
+
+    /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
+    /// shares stay the same. Defaults to 0.
+    #[must_use]
+    pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
+        self.tolerance = tolerance;
+        self
+    }
+
+    /// The share of every service, in bases, in the order of [`Topology::services`]. Unavailable
+    /// services have the share 0.
+    #[must_use]
+    pub fn services(&self) -> &[Ratio] {
+        &self.services
+    }
+
+    /// The share of every domain of a level, in replicas, in the order of [`Topology::domains`].
+    #[must_use]
+    pub fn domains(&self, level: Level) -> &[Ratio] {
+        &self.domains[level.index()]
+    }
+
+    /// The band of every service, in the order of [`Topology::services`].
+    #[must_use]
+    pub fn service_bands(
+        &self,
+    ) -> impl ExactSizeIterator<Item = Band> + DoubleEndedIterator + Clone + '_ {
+        self.services.iter().map(|&share| self.band(share))
+    }
+
+    pub(crate) fn service_band(&self, service: ServiceIndex) -> Band {
+        self.band(self.services[service.index()])
+    }
+
+    /// The band of every domain of a level, in the order of [`Topology::domains`].
+    #[must_use]
+    pub fn domain_bands(
+        &self,
+        level: Level,
+    ) -> impl ExactSizeIterator<Item = Band> + DoubleEndedIterator + Clone + '_ {
+        self.domains(level).iter().map(|&share| self.band(share))
+    }
+
+    fn band(&self, share: Ratio) -> Band {
+        let (floor, ceil) = self.tolerance.widen(share);
+        Band { floor, ceil }
+    }
+}
+
+/// The share of each domain: the sum of its parts, finest level first.
+///
+/// Full parts of a domain hold whole numbers, and the others have the same fill level. So a sum of
+/// parts has at most the denominator of this fill level, which is below 2^48 (`src/placement/filling.rs`).
+fn sum_by_domain(topology: &Topology, services: &[Ratio]) -> [Vec<Ratio>; 4] {
+    let mut domains = [const { Vec::new() }; 4];
+    for level in Level::ALL.into_iter().rev() {
+        let sums = topology.domains(level).iter().map(|domain| {
+            if let Some(finer) = level.finer() {
+                let parts = &domains[finer.index()][topology.parts(domain)];
+                return parts.iter().copied().fold(Ratio::ZERO, Ratio::plus);
+            }
+            let parts = topology.members(domain).iter().map(|service| services[service.index()]);
+            parts.fold(Ratio::ZERO, Ratio::plus)
+        });
+        let sums = sums.collect();
+        domains[level.index()] = sums;
+    }
+    domains
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_distance_is_from_the_nearer_end_of_a_band() {
+        let band = Band { floor: 2, ceil: 4 };
+        assert_eq!([0, 1, 2, 3, 4, 5, 7].map(|load| band.distance(load)), [2, 1, 0, 0, 0, 1, 3]);
+    }
+}

@@ -1,0 +1,383 @@
+//! What a plan with a maximum number of moves leaves undone, and the least that any plan with as
+//! many moves leaves.
+//!
+//! # Bases
+//!
+//! The number of moves that repair a base depends on this base alone. It is the number of replicas
+//! that the base lacks beside those of its own that the rules let it keep. So a number of moves
+//! repairs the most bases if those that need the fewest moves come first.
+//!
+//! Restoring quorums comes before this. It concerns the bases without a quorum that still have a
+//! replica up, from which the others can be copied. Of `n` replicas, `n / 2 + 1` must be up, and a
+//! plan leaves no base with fewer replicas than it has, up to the number that the rules want. This,
+//! too, gives a number of moves for each base, and again those that need the fewest come first. The
+//! moves that repair a base also restore its quorum.
+//!
+//! So two limits hold for the number of repaired bases. A plan that restores the most quorums
+//! repairs no more than the moves that are left then can. And no plan repairs more than all moves
+//! could if quorums did not come first.
+//!
+//! # Replicas
+//!
+//! A replica is *misplaced* if it still has to change its service before all loads are in their
+//! bands, assuming that each replica could go anywhere. Take the terms of the
+//! [`certificate`](super), and a valid mapping with loads `l`. In the number of moves that lead to
+//! this mapping, the numbers `p` of services and domains contribute the sum of `l(s) * p(s)`.
+//! Suppose that moving `misplaced` replicas turns these loads into loads `y` that are in their
+//! bands. Each of these replicas raises the sum by no more than the *spread*, the largest
+//! difference between the numbers of two services. So, for any numbers,
+//!
+//! ```text
+//! moves + spread * misplaced >= bound
+//! ```
+//!
+//! With the potentials of the flow at the price where the moves end, both sides are equal for the
+//! mapping of the plan.
+//!
+//! If some bases stay invalid, another limit holds: a move reduces the number of misplaced replicas
+//! by at most 1.
+//!
+//! # How many replicas are misplaced
+//!
+//! Bottom-up, each service and domain passes a number of replicas on to its parent: the number that
+//! it has if its band allows this, or else the nearest number that it allows. The replicas that it
+//! passes on without having them are misplaced, and no others are. This follows from a claim: a
+//! node that could pass on `k` replicas without more misplaced ones needs `max(0, x - k)` more of
+//! them to pass on `x`. The claim is true for a service. It is true for a domain if it is true for
+//! its parts, since either all of them can be asked for more replicas, or all for fewer.
+
+use std::fmt;
+
+use super::SERVICE_WEIGHT;
+use super::greed::Greed;
+use super::numbers::Numbers;
+use super::parts::{NameParts, Split};
+use super::terms::Terms;
+use crate::mapping::{PrefixMapping, distinct, moves_to_quorum};
+use crate::placement::Band;
+use crate::util::{Name, grouped, plural};
+
+/// The results of a plan with a maximum number of moves, and the best results that any plan with as
+/// many moves can have.
+///
+/// [`Shortfall::budget`](crate::Shortfall::budget) has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+pub struct Budget {
+    moves: usize,
+    to_revive_before: usize,
+    to_revive: usize,
+    least_to_revive: usize,
+    to_mend_before: usize,
+    to_mend: usize,
+    least_to_mend: usize,
+    misplaced_before: usize,
+    misplaced: usize,
+    least_misplaced: usize,
+    price: usize,
+}
+
+impl Terms<'_> {
+    /// The results of a plan that leads to `after` and can have this number of moves. `numbers`
+    /// prove that the whole goal takes at least `bound` moves. `None` if loads may have to be
+    /// outside their bands.
+    pub(crate) fn budget(
+        &self,
+        after: &PrefixMapping,
+        (numbers, bound): (&Numbers, usize),
+        moves: usize,
+    ) -> Option<Budget> {
+        if self.is_soft {
+            return None;
+        }
+        let (bases, misplaced_before) = self.undone(self.mapping, &self.names);
+        let (still, misplaced) = self.undone(after, &self.names_of(after));
+        let (least_to_revive, least_to_mend) = least_left(&bases, moves);
+        let (lacking, spread) = (bound.saturating_sub(moves), self.spread(numbers));
+        let at_least = misplaced_before.saturating_sub(moves);
+        let next = still.iter().filter_map(|base| base.revival).min();
+        let next = next.or_else(|| still.iter().map(|base| base.price).filter(|it| *it > 0).min());
+        Some(Budget {
+            moves,
+            to_revive_before: count_to_revive(&bases),
+            to_revive: count_to_revive(&still),
+            least_to_revive,
+            to_mend_before: bases.len(),
+            to_mend: still.len(),
+            least_to_mend,
+            misplaced_before,
+            misplaced,
+            least_misplaced: if least_to_mend == 0 && spread > 0 {
+                lacking.div_ceil(spread).max(at_least)
+            } else {
+                at_least
+            },
+            price: next.unwrap_or(spread),
+        })
+    }
+
+    /// The number of bases whose quorum comes first in a plan with a maximum number of moves, and
+    /// the number of moves that restore these quorums. Both are 0 if loads may have to be outside
+    /// their bands.
+    pub(crate) fn to_revive(&self) -> (usize, usize) {
+        if self.is_soft || !self.names.up.contains(&false) {
+            return (0, 0);
+        }
+        let bases = 0..self.mapping.num_bases();
+        let revivals = bases.filter_map(|base| self.revival(base));
+        revivals.fold((0, 0), |(bases, moves), revival| (bases + 1, moves + revival))
+    }
+
+    /// The number of moves that restore the quorum of a base. `None` if it has a quorum before the
+    /// plan, or no replica up.
+    fn revival(&self, base: usize) -> Option<usize> {
+        let names = distinct(self.mapping.row(base));
+        let up = names.clone().filter(|name| self.names.up[name.index()]).count();
+        moves_to_quorum(names.count(), up, self.replicas)
+    }
+
+    /// The bases that are not as the rules want them, and the number of misplaced replicas.
+    fn undone(&self, mapping: &PrefixMapping, names: &NameParts) -> (Vec<ToMend>, usize) {
+        let zeros = vec![0; self.parts.open.len()];
+        let mut greed = Greed::new(&self.caps, &self.parts.open, &zeros);
+        let mut split = Split::default();
+        let to_mend = |(base, row): (usize, &[Name])| {
+            names.split(row, false, &mut split);
+            let (own, full) = (&split.own, self.replicas);
+            let fits = |at: usize| self.caps.let_in(&own[..at], own[at]);
+            if [own.len(), row.len()] == [full; 2] && (0..full).all(fits) {
+                return None;
+            }
+            let new = greed.least(own, &[], full).cost;
+            let price = usize::try_from(new).expect("own services cost nothing, and others 1");
+            // A base without a replica up before the plan may have one after it. Its quorum does
+            // not count here.
+            let revival = moves_to_quorum(own.len() + split.counts.leaving, split.counts.up, full);
+            let revival = revival.filter(|_| self.revival(base).is_some()).map(|it| it.min(price));
+            (price > 0 || row.len() != full).then_some(ToMend { price, revival })
+        };
+        let loads = mapping.tally(names.place.iter().map(|_| false)).loads;
+        let loads = self.by_place(names, loads);
+        (mapping.rows().enumerate().filter_map(to_mend).collect(), self.misplaced(&loads))
+    }
+
+    /// The largest difference between the numbers of two services that can get replicas.
+    fn spread(&self, numbers: &Numbers) -> usize {
+        let services = numbers.services.iter().zip(&self.parts.open);
+        let numbers = services.filter(|(_, is_open)| **is_open).map(|(number, _)| *number);
+        let (least, most) = numbers.fold((i64::MAX, i64::MIN), |(a, b), n| (a.min(n), b.max(n)));
+        if least > most { 0 } else { usize::try_from(most.abs_diff(least)).unwrap_or(usize::MAX) }
+    }
+
+    /// The number of misplaced replicas for these loads, which are by place.
+    fn misplaced(&self, loads: &[u64]) -> usize {
+        let mut nodes = Vec::new();
+        self.for_each_node(&Numbers::zeros(self.topology), |node| nodes.push(node));
+        // The parts that are in no domain yet, each at its first place.
+        let mut parts = vec![Passed::default(); loads.len()];
+        let mut misplaced = 0;
+        for node in nodes.iter().rev() {
+            let Band { floor, ceil } = node.band;
+            let here = &mut parts[node.start..node.end];
+            let Passed { least, most, now } = if node.weight == SERVICE_WEIGHT {
+                Passed { least: floor, most: ceil, now: loads[node.start] }
+            } else {
+                let all = here.iter().copied().fold(Passed::default(), Passed::and);
+                Passed { least: all.least.max(floor), most: all.most.min(ceil), ..all }
+            };
+            misplaced += least.saturating_sub(now);
+            here.fill(Passed::default());
+            here[0] = Passed { least, most, now: now.min(most).max(least) };
+        }
+        let now = parts.into_iter().fold(Passed::default(), Passed::and).now;
+        let all = (self.mapping.num_bases() * self.replicas) as u64;
+        usize::try_from(misplaced + all.saturating_sub(now)).unwrap_or(usize::MAX)
+    }
+}
+
+/// A base that is not as the rules want it.
+#[derive(Debug, Clone, Copy)]
+struct ToMend {
+    /// The number of moves that repair it. 0 if it only has replicas that must go.
+    price: usize,
+    /// The number of these moves that restore its quorum, if this comes first.
+    revival: Option<usize>,
+}
+
+fn count_to_revive(bases: &[ToMend]) -> usize {
+    bases.iter().filter(|base| base.revival.is_some()).count()
+}
+
+/// The minimum number of bases whose quorum this many moves don't restore, and the minimum number
+/// of bases that a plan with the most restored quorums does not repair.
+fn least_left(bases: &[ToMend], moves: usize) -> (usize, usize) {
+    let (revived, left) = afford(bases.iter().filter_map(|base| base.revival).collect(), moves);
+    let rest = |base: &ToMend| base.price.saturating_sub(base.revival.unwrap_or(0));
+    let (by_revival, to_pay): (Vec<_>, Vec<_>) =
+        bases.iter().partition(|base| base.revival.is_some() && rest(base) == 0);
+    let mended =
+        by_revival.len().min(revived) + afford(to_pay.into_iter().map(rest).collect(), left).0;
+    let most = afford(bases.iter().map(|base| base.price).collect(), moves).0;
+    (count_to_revive(bases) - revived, bases.len() - mended.min(most))
+}
+
+/// How many of the prices this many moves can pay, the lowest first, and how many moves are left.
+fn afford(mut prices: Vec<usize>, moves: usize) -> (usize, usize) {
+    prices.sort_unstable();
+    let mut left = moves;
+    let paid = prices.iter().take_while(|&&price| {
+        let rest = left.checked_sub(price);
+        left = rest.unwrap_or(left);
+        rest.is_some()
+    });
+    (paid.count(), left)
+}
+
+/// The minimum and maximum number of replicas that a service or domain can pass on, and the number
+/// that it passes on.
+#[derive(Debug, Clone, Copy, Default)]
+struct Passed {
+    least: u64,
+    most: u64,
+    now: u64,
+}
+
+impl Passed {
+    const fn and(self, other: Self) -> Self {
+        Self {
+            least: self.least.saturating_add(other.least),
+            most: self.most.saturating_add(other.most),
+            now: self.now.saturating_add(other.now),
+        }
+    }
+}
+
+impl Budget {
+    /// The maximum number of moves of the plan.
+    #[must_use]
+    pub const fn moves(&self) -> usize {
+        self.moves
+    }
+
+    /// The number of bases whose quorum the plan should restore.
+    ///
+    /// They have no quorum before the plan, but a replica that is up, from which the others can be
+    /// copied.
+    #[must_use]
+    pub const fn to_revive_before(&self) -> usize {
+        self.to_revive_before
+    }
+
+    /// The number of these bases that still have no quorum after the plan.
+    #[must_use]
+    pub const fn to_revive(&self) -> usize {
+        self.to_revive
+    }
+
+    /// The minimum of [`Budget::to_revive`] for all plans with as many moves.
+    #[must_use]
+    pub const fn least_to_revive(&self) -> usize {
+        self.least_to_revive
+    }
+
+    /// The number of bases that break rules before the plan.
+    #[must_use]
+    pub const fn to_mend_before(&self) -> usize {
+        self.to_mend_before
+    }
+
+    /// The number of bases that break rules after the plan.
+    #[must_use]
+    pub const fn to_mend(&self) -> usize {
+        self.to_mend
+    }
+
+    /// The minimum of [`Budget::to_mend`] for all plans with as many moves that restore as many
+    /// quorums as possible.
+    #[must_use]
+    pub const fn least_to_mend(&self) -> usize {
+        self.least_to_mend
+    }
+
+    /// The number of misplaced replicas before the plan. These have to change their service before
+    /// all loads are in their bands.
+    #[must_use]
+    pub const fn misplaced_before(&self) -> usize {
+        self.misplaced_before
+    }
+
+    /// The number of misplaced replicas after the plan.
+    #[must_use]
+    pub const fn misplaced(&self) -> usize {
+        self.misplaced
+    }
+
+    /// A proven minimum of [`Budget::misplaced`], for all plans with as many moves that repair as many
+    /// bases as possible.
+    #[must_use]
+    pub const fn least_misplaced(&self) -> usize {
+        self.least_misplaced
+    }
+
+    /// The number of moves that the next improvement takes.
+    ///
+    /// The next improvement restores a quorum. If there is none to restore, it repairs a base, or
+    /// else moves a misplaced replica.
+    #[must_use]
+    pub const fn price(&self) -> usize {
+        self.price
+    }
+
+    /// Whether it is proven that no plan with as many moves leaves less undone.
+    #[must_use]
+    pub const fn is_best(&self) -> bool {
+        self.repairs_most() && self.misplaced == self.least_misplaced
+    }
+
+    /// Whether no plan with as many moves restores more quorums, or else repairs more bases.
+    const fn repairs_most(&self) -> bool {
+        self.to_revive == self.least_to_revive && self.to_mend == self.least_to_mend
+    }
+}
+
+impl fmt::Display for Budget {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let count = |count: usize, noun| plural(count as u64, noun);
+        let of =
+            |some: usize, all, noun| format!("{} of {}", grouped(some as u64), count(all, noun));
+        // A plan from a file may give extra replicas to a base that needed no repair.
+        let repaired = self.to_mend_before.saturating_sub(self.to_mend);
+        let revived = self.to_revive_before - self.to_revive;
+        let revived = of(revived, self.to_revive_before, "base");
+        // The new replicas of repaired bases can be misplaced, too.
+        let misplaced = match self.misplaced_before {
+            before if self.misplaced > before => count(self.misplaced, "replica"),
+            before => of(self.misplaced, before, "replica"),
+        };
+        let s = if self.moves == 1 { "s" } else { "" };
+        let results = [
+            (self.to_revive_before, format!("restore{s} the quorum of {revived}")),
+            (
+                self.to_mend_before,
+                format!("repair{s} {}", of(repaired, self.to_mend_before, "invalid base")),
+            ),
+            (self.misplaced_before.max(self.misplaced), format!("leave{s} {misplaced} misplaced")),
+        ];
+        let results = results.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text);
+        let results = results.collect::<Vec<_>>().join(", ");
+        write!(f, "{} {results}; ", count(self.moves, "move"))?;
+        if self.is_best() {
+            let price = count(self.price, "move");
+            write!(f, "no plan does more; the next improvement takes {price}")
+        } else if self.to_mend > 0 && self.repairs_most() {
+            f.write_str("no plan repairs more")
+        } else if self.to_revive > self.least_to_revive {
+            let most = self.to_revive_before - self.least_to_revive;
+            write!(f, "other plans may restore the quorum of {}", count(most, "base"))
+        } else if self.to_mend > 0 {
+            let most = self.to_mend_before - self.least_to_mend;
+            write!(f, "other plans may repair {}", count(most, "base"))
+        } else {
+            write!(f, "other plans may leave {}", count(self.least_misplaced, "replica"))
+        }
+    }
+}

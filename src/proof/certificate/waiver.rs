@@ -1,0 +1,208 @@
+//! Finds the result for a base that has no room for all its replicas because of held services.
+//!
+//! `docs/algorithm.md` says what such a base has to keep, and which rules it may *waive*. In the
+//! domains of a waived rule, it can have as many replicas as it had, if this is more than the cap.
+//! The sets of services that are then possible form a laminar matroid, too, so a greedy choice finds
+//! the cheapest of the largest sets. If this set is too small, some replicas *stay* that should leave.
+//!
+//! Each set of waived rules is tried. The best one leaves the fewest broken rules. Among equals, it
+//! is the one that waives the fewest, and then the first. Each replica that stays, each rule on
+//! domains that is waived or that fixed replicas break, and a wrong number of replicas count as one.
+//!
+//! # Which services matter
+//!
+//! Trying every service for every base would take too long. The greedy choice needs only a few.
+//! There is a list for each domain that the base was in, and one for the whole cluster. Each list
+//! has the services of its domain that the greedy choice takes first if only the caps *within* the
+//! domain count. Suppose that a service is in no list. It is not in that of the whole cluster for
+//! one of two reasons:
+//!
+//! - The list has as many services as the widest base has replicas. Then cheaper services fill the
+//!   base.
+//! - Cheaper services fill a domain around the service up to its cap. If the base can't have more
+//!   replicas there than the cap, they leave no room for this service. If it can, it was in this
+//!   domain, which has its own list. The same argument applies to that list, and so to ever finer
+//!   domains.
+
+use std::collections::BTreeMap;
+
+use super::caps::domains;
+use super::greed::Priced;
+use super::parts::Split;
+use super::terms::Terms;
+use crate::nouns::{Cap, Level, RuleSet};
+use crate::util::Place;
+
+/// Finds the results for one base after another.
+#[derive(Debug)]
+pub(super) struct Waivers<'a> {
+    terms: &'a Terms<'a>,
+    prices: &'a [i64],
+    caps: Vec<Cap>,
+    /// By level, the domain of each place.
+    domains: [Vec<u16>; 4],
+    /// The maximum number of replicas of a base.
+    width: usize,
+    /// The services that matter, for each domain by its level and number. `None` stands for the
+    /// whole cluster.
+    cheapest: BTreeMap<Option<(Level, u16)>, Vec<Priced>>,
+}
+
+/// The result for a base.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Settled {
+    /// Its minimum term.
+    pub(super) cost: i128,
+    /// The number of replicas that it places.
+    pub(super) placed: usize,
+    /// The number of replicas that stay although they should leave.
+    pub(super) stay: usize,
+    /// The rules that it waives.
+    rules: RuleSet,
+}
+
+impl<'a> Waivers<'a> {
+    pub(super) fn new(terms: &'a Terms<'a>, prices: &'a [i64]) -> Self {
+        Self {
+            caps: terms.rules.caps().collect(),
+            domains: Level::ALL.map(|level| domains(terms.topology, level)),
+            width: terms.replicas.max(terms.mapping.width()),
+            cheapest: BTreeMap::new(),
+            terms,
+            prices,
+        }
+    }
+
+    /// The result for a base that should place `want` replicas, if it can.
+    pub(super) fn settle(&mut self, was: &Split, want: usize) -> Settled {
+        let had: Vec<Place> = [&was.fixed[..], &was.own, &was.gone].concat();
+        let (offers, replicas) = (self.offers(was, &had), self.terms.replicas);
+        let (may_waive, broken) = (self.broken_by(&had), self.broken_by(&was.fixed));
+        let least = was.counts.all.min(replicas).saturating_sub(was.counts.kept);
+        let least_up = was.counts.least_up(replicas).saturating_sub(was.counts.kept_up);
+        let mut gone = was.gone.clone();
+        gone.sort_by_key(|&place| !self.terms.is_up(place));
+        let outcomes = RuleSet::ALL
+            .into_iter()
+            .filter(|rules| rules.is_within(may_waive))
+            .filter_map(|rules| {
+                let (mut taken, mut cost) = (was.fixed.clone(), 0);
+                for offer in &offers {
+                    if taken.len() - was.fixed.len() < want
+                        && self.let_in(&taken, offer.place, rules, &had)
+                    {
+                        taken.push(offer.place);
+                        cost += i128::from(offer.cost);
+                    }
+                }
+                let placed = taken.len() - was.fixed.len();
+                let mut lacking_up = least_up.saturating_sub(placed);
+                let mut lacking = lacking_up.max(least.saturating_sub(placed));
+                let stay = lacking;
+                for &place in &gone {
+                    if lacking > 0 && self.let_in(&taken, place, rules, &had) {
+                        taken.push(place);
+                        lacking -= 1;
+                        lacking_up = lacking_up.saturating_sub(self.terms.is_up(place).into());
+                    }
+                }
+                let is_enough = lacking_up == 0 && lacking <= was.counts.leaving - was.gone.len();
+                let is_miscounted = was.counts.kept + placed + stay != replicas;
+                let wrong = rules.or(broken).len() as usize + stay + usize::from(is_miscounted);
+                is_enough.then_some((wrong, Settled { cost, placed, stay, rules }))
+            });
+        let best = outcomes.min_by_key(|(wrong, _)| *wrong);
+        best.expect("a base may stay as it is").1
+    }
+
+    /// Whether a base with this result can have these services beside its fixed ones.
+    pub(super) fn let_all(&self, was: &Split, settled: Settled, places: &[Place]) -> bool {
+        let had: Vec<Place> = [&was.fixed[..], &was.own, &was.gone].concat();
+        let mut taken = was.fixed.clone();
+        places.iter().all(|&place| {
+            let fits = self.let_in(&taken, place, settled.rules, &had);
+            taken.push(place);
+            fits
+        })
+    }
+
+    fn let_in(&self, taken: &[Place], place: Place, waived: RuleSet, had: &[Place]) -> bool {
+        !taken.contains(&place)
+            && self.caps.iter().all(|cap| {
+                let raised =
+                    if waived.has(cap.rule) { self.count(had, place, cap.level) } else { 0 };
+                self.count(taken, place, cap.level) < usize::from(cap.most).max(raised)
+            })
+    }
+
+    /// The number of these services in the domain around a place.
+    fn count(&self, places: &[Place], around: Place, level: Level) -> usize {
+        let domain = &self.domains[level.index()];
+        places.iter().filter(|place| domain[place.index()] == domain[around.index()]).count()
+    }
+
+    /// The rules that these services break.
+    fn broken_by(&self, places: &[Place]) -> RuleSet {
+        let is_over = |cap: &&Cap| {
+            places.iter().any(|&place| self.count(places, place, cap.level) > usize::from(cap.most))
+        };
+        self.caps.iter().filter(is_over).map(|cap| cap.rule).collect()
+    }
+
+    /// The services that the base can place, the cheapest first: its own, and the others that
+    /// matter.
+    fn offers(&mut self, was: &Split, had: &[Place]) -> Vec<Priced> {
+        let mut offers: Vec<Priced> = was
+            .own
+            .iter()
+            .map(|&place| Priced { cost: -self.prices[place.index()], place })
+            .collect();
+        let around = |level: Level| had.iter().map(move |place| (level, place.index()));
+        let mut lists: Vec<_> = Level::ALL
+            .into_iter()
+            .flat_map(around)
+            .map(|(level, place)| Some((level, self.domains[level.index()][place])))
+            .chain([None])
+            .collect();
+        lists.sort_unstable();
+        lists.dedup();
+        for list in lists {
+            if !self.cheapest.contains_key(&list) {
+                let cheapest = self.find_cheapest(list);
+                self.cheapest.insert(list, cheapest);
+            }
+            offers.extend(&self.cheapest[&list]);
+        }
+        offers.sort_unstable();
+        offers
+    }
+
+    /// The services in a domain that the greedy choice takes first, with only the caps within the
+    /// domain.
+    fn find_cheapest(&self, domain: Option<(Level, u16)>) -> Vec<Priced> {
+        let open = &self.terms.parts.open;
+        let places = match domain {
+            None => 0..open.len(),
+            Some((level, number)) => {
+                self.terms.topology.domains(level)[usize::from(number)].members()
+            }
+        };
+        let mut all: Vec<Priced> = places
+            .filter(|&place| open[place])
+            .map(|place| Priced { cost: 1 - self.prices[place], place: Place::new(place) })
+            .collect();
+        all.sort_unstable();
+        let is_within = |cap: &&Cap| domain.is_none_or(|(level, _)| cap.level > level);
+        let mut taken: Vec<Place> = Vec::new();
+        all.retain(|offer| {
+            let fits =
+                taken.len() < self.width
+                    && self.caps.iter().filter(is_within).all(|cap| {
+                        self.count(&taken, offer.place, cap.level) < usize::from(cap.most)
+                    });
+            taken.extend(fits.then_some(offer.place));
+            fits
+        });
+        all
+    }
+}

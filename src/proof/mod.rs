@@ -1,0 +1,9 @@
+//! The goal of a plan, and the certificate that no plan reaches it with fewer moves.
+
+mod certificate;
+mod goal;
+
+pub use certificate::{Budget, Certificate, CertificateError};
+pub use goal::{DecommissionOptions, Goal, RebalanceOptions, Strategy};
+
+pub(crate) use certificate::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT, Terms, WrongResult};

@@ -1,0 +1,228 @@
+//! The costs and benefits of other rules.
+//!
+//! # The problem
+//!
+//! Before operators change the rules of a cluster, say from three to five replicas or from
+//! different hosts to different racks, they ask how much has to be copied, and which losses the
+//! cluster survives then.
+//!
+//! # Algorithm
+//!
+//! The current mapping is rebalanced twice with [`PrefixMapping::rebalance`]: with its old rules,
+//! which shows the moves that are needed in any case, and with the new rules. A new mapping with
+//! the new rules is added, for operators who consider starting again.
+//!
+//! A mapping can survive more than its rules require, until the next plan. So the rules are
+//! compared by the losses that they [guarantee](Rules::tolerated) to survive, and the reports show
+//! the losses that each mapping survives.
+
+use std::fmt;
+
+use serde::{Serialize, Serializer};
+
+use crate::check::{CheckOptions, CheckReport};
+use crate::mapping::PrefixMapping;
+use crate::nouns::{Level, Rules, Topology};
+use crate::operations::BootstrapOptions;
+use crate::plan::Plan;
+use crate::planner::RebalanceError;
+use crate::proof::RebalanceOptions;
+use crate::util::serialize_object;
+
+/// A comparison of two sets of rules for one cluster, with a plan for each.
+///
+/// Prints as one line with the costs and the benefits of the new rules. Serializes as an object
+/// with the keys `now`, a report, and `from`, `to` and `anew`, each an [`Outlook`] or null.
+/// [`PrefixMapping::compare_rules`] has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Comparison {
+    #[serde(skip)]
+    rules: Rules,
+    now: CheckReport,
+    from: Option<Outlook>,
+    to: Outlook,
+    anew: Option<Outlook>,
+}
+
+/// A cluster under some rules: the plan that leads there, and a check of the mapping after it.
+///
+/// Prints as the plan and the rules. Serializes as an object with the keys `rules`, `moves`,
+/// `removals`, `lower_bound` and `report`. [`PrefixMapping::compare_rules`] has an example.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outlook {
+    rules: Rules,
+    plan: Plan,
+    report: CheckReport,
+}
+
+impl PrefixMapping {
+    /// Compares the costs and benefits of two sets of rules.
+    ///
+    /// The result has two [rebalances](PrefixMapping::rebalance) of this mapping: with the old
+    /// options and with the new ones.
+    ///
+    /// This takes two rebalances, a [bootstrap](PrefixMapping::bootstrap), a
+    /// [diff](PrefixMapping::diff) and four checks.
+    ///
+    /// # Errors
+    ///
+    /// The errors of a rebalance. It is no error if the cluster can't satisfy the old rules: a lost
+    /// site may be the reason to change them.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{
+    ///     BootstrapOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+    /// };
+    ///
+    /// let service = |n: u8| Service::new(format!("s{n}"), format!("rack{}.host{n}.d0", n % 5).parse().unwrap());
+    /// let topology = Topology::new((0..10).map(service))?;
+    /// let (three, five) = (Rules::new(3)?, Rules::new(5)?.min_dist("3".parse()?));
+    /// let digits = Digits::try_from(1)?;
+    /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(three))?;
+    ///
+    /// let [from, to] = [three, five].map(RebalanceOptions::new);
+    /// let comparison = mapping.compare_rules(&topology, &from, &to)?;
+    /// // The mapping keeps the old rules, so only the change of rules needs moves.
+    /// assert_eq!(comparison.from().map(|from| from.plan().moves()), Some(0));
+    /// assert_eq!(comparison.to().plan(), &mapping.rebalance(&topology, &to)?);
+    /// // With the new rules, two racks can fail.
+    /// assert_eq!([three, five].map(|rules| rules.tolerated(Level::Rack)), [0, 2]);
+    /// assert_eq!(comparison.to().report().tolerated(Level::Rack), Some(2));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn compare_rules(
+        &self,
+        topology: &Topology,
+        from: &RebalanceOptions,
+        to: &RebalanceOptions,
+    ) -> Result<Comparison, RebalanceError> {
+        let old = match Outlook::new(self, topology, from) {
+            Ok(old) => Some(old),
+            Err(RebalanceError::Unsatisfiable(_)) => None,
+            Err(error) => return Err(error),
+        };
+        let new = Outlook::new(self, topology, to)?;
+        let judge = CheckOptions::new(from.rules).tolerance(from.tolerance);
+        Ok(Comparison {
+            rules: from.rules,
+            now: self.check(topology, &judge),
+            anew: Outlook::anew(self, &new.plan.target(topology), to.rules),
+            from: old,
+            to: new,
+        })
+    }
+}
+
+impl Comparison {
+    /// The check of the current mapping with the old rules. If the cluster can't satisfy them, the
+    /// report has the proof.
+    #[must_use]
+    pub const fn now(&self) -> &CheckReport {
+        &self.now
+    }
+
+    /// The plan to a mapping that keeps the old rules: the moves that are needed in any case.
+    /// `None` if the cluster can't satisfy them.
+    #[must_use]
+    pub const fn from(&self) -> Option<&Outlook> {
+        self.from.as_ref()
+    }
+
+    /// The plan to a mapping that keeps the new rules.
+    #[must_use]
+    pub const fn to(&self) -> &Outlook {
+        &self.to
+    }
+
+    /// The plan to a new mapping with the new rules, made without regard to the current one. It has
+    /// more moves and no proof. `None` if no new mapping is possible, or if both mappings together have
+    /// too many names.
+    #[must_use]
+    pub const fn anew(&self) -> Option<&Outlook> {
+        self.anew.as_ref()
+    }
+
+    /// The old rules and the new ones. [`Rules::tolerated`] returns the losses that they guarantee
+    /// to survive.
+    #[must_use]
+    pub const fn rules(&self) -> [Rules; 2] {
+        [self.rules, self.to.rules]
+    }
+}
+
+impl fmt::Display for Comparison {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.to.plan)?;
+        for level in Level::ALL {
+            let [before, after] = self.rules().map(|rules| rules.tolerated(level));
+            if before != after {
+                let s = if after == 1 { "" } else { "s" };
+                write!(f, "; survives the loss of {after} {level}{s} instead of {before}")?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Outlook {
+    /// The outlook of a rebalance.
+    pub(crate) fn new(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Result<Self, RebalanceError> {
+        let plan = mapping.rebalance(topology, options)?;
+        let after = mapping.apply(&plan).expect("the plan is for this mapping");
+        let judge = CheckOptions::new(options.rules).tolerance(options.tolerance);
+        let report = after.check(&plan.target(topology), &judge);
+        Ok(Self { rules: options.rules, plan, report })
+    }
+
+    /// The outlook of a new mapping.
+    fn anew(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Option<Self> {
+        let options = BootstrapOptions::new(rules);
+        let made = PrefixMapping::bootstrap(topology, mapping.digits(), &options).ok()?;
+        let plan = mapping.resolved(topology).diff(&made).ok()?;
+        let report = made.check(topology, &CheckOptions::new(rules));
+        Some(Self { rules, plan, report })
+    }
+
+    /// The rules.
+    #[must_use]
+    pub const fn rules(&self) -> Rules {
+        self.rules
+    }
+
+    /// The plan from the current mapping to one that keeps the rules.
+    #[must_use]
+    pub const fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    /// The check of the mapping after the plan, with the rules. Drained services count as
+    /// unavailable.
+    #[must_use]
+    pub const fn report(&self) -> &CheckReport {
+        &self.report
+    }
+}
+
+impl fmt::Display for Outlook {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} for {}", self.plan, self.rules)
+    }
+}
+
+impl Serialize for Outlook {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serialize_object!(serializer, {
+            rules: self.rules,
+            moves: self.plan.moves(),
+            removals: self.plan.removals(),
+            lower_bound: self.plan.lower_bound(),
+            report: self.report,
+        })
+    }
+}

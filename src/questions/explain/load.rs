@@ -1,0 +1,280 @@
+//! Explains why a service or domain has its load.
+
+use std::cmp::Reverse;
+use std::fmt;
+
+use serde::Serialize;
+
+use super::ground::Ground;
+use super::share::{Mixed, Portion};
+use super::state::ServiceState;
+use crate::mapping::{PrefixMapping, distinct};
+use crate::nouns::{Base, Domain, Level, Ratio, ServiceIndex, Topology};
+use crate::placement::Band;
+use crate::planner::{RebalanceError, Selection};
+use crate::proof::RebalanceOptions;
+use crate::util::{Name, Shown, padded, plural};
+
+/// The maximum number of partners that are printed.
+const SHOWN: usize = 8;
+
+/// Why a service, or all services at a location, have their load.
+///
+/// Made by [`PrefixMapping::explain_load`]. Prints as a few lines. Serializes as an object with
+/// `name`, `level`, `state`, `load`, `unavailable`, `share`, `band`, `portions`, `bases` and
+/// `partners`.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{
+///     BootstrapOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+/// };
+///
+/// let places = ["r1.h1.d1", "r1.h1.d2", "r2.h1.d1", "r2.h2.d1", "r3.h1.d1"];
+/// let service = |(n, place): (usize, &&str)| Service::new(format!("s{n}"), place.parse().unwrap());
+/// let topology = Topology::new(places.iter().enumerate().map(service))?;
+/// // Racks get equal loads, but a service can't hold a base twice.
+/// let rules = Rules::new(4)?.min_dist("1".parse()?).level(Level::Rack);
+/// let digits = Digits::try_from(1)?;
+/// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
+///
+/// let load = mapping.explain_load(&topology, "s4", &RebalanceOptions::new(rules))?;
+/// assert_eq!((load.load(), load.band().map(|band| band.ceil)), (16, Some(16)));
+/// assert_eq!(
+///     load.portions()[0].to_string(),
+///     "64 replicas for 3 racks, 16 here, with at most 1 in rack r3; up to 24 each elsewhere"
+/// );
+/// // Every base is on s4, so all bases of each other service are also on s4.
+/// assert!(load.partners().iter().all(|partner| partner.bases() == 12));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct ExplainedLoad {
+    name: String,
+    level: Option<Level>,
+    state: Option<ServiceState>,
+    load: u64,
+    unavailable: u64,
+    share: Ratio,
+    band: Option<Band>,
+    portions: Vec<Portion>,
+    bases: Vec<Base>,
+    partners: Vec<Partner>,
+}
+
+/// Another service that holds some of the same bases.
+///
+/// Prints as `10.0.0.2:6001 (12)`. Serializes as an object with `addr` and `bases`.
+/// [`ExplainedLoad`] has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Partner {
+    #[serde(rename = "addr")]
+    name: String,
+    bases: usize,
+}
+
+impl Partner {
+    /// The address of the service, or its name in the mapping if the topology lacks it.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The number of the bases that it also holds.
+    #[must_use]
+    pub const fn bases(&self) -> usize {
+        self.bases
+    }
+}
+
+impl ExplainedLoad {
+    /// The address of the service, or the location.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The level of the location, if it is a domain.
+    ///
+    /// `None` for a service, and for a name with which locations of different lengths begin.
+    #[must_use]
+    pub const fn level(&self) -> Option<Level> {
+        self.level
+    }
+
+    /// The state of the service. `None` for a location.
+    #[must_use]
+    pub const fn state(&self) -> Option<ServiceState> {
+        self.state
+    }
+
+    /// The number of replicas on the service or at the location.
+    #[must_use]
+    pub const fn load(&self) -> u64 {
+        self.load
+    }
+
+    /// The number of these replicas that don't count for the band of a domain, since their services
+    /// are unavailable. 0 for a service, and for a location that is not a domain.
+    #[must_use]
+    pub const fn unavailable(&self) -> u64 {
+        self.unavailable
+    }
+
+    /// The fair share. For a location, it is the sum of the shares of its services.
+    #[must_use]
+    pub const fn share(&self) -> Ratio {
+        self.share
+    }
+
+    /// The band. `None` for a location that is not a domain.
+    #[must_use]
+    pub const fn band(&self) -> Option<Band> {
+        self.band
+    }
+
+    /// The steps in which the share was computed.
+    ///
+    /// For a service, these are the share of its domain of the rules' [level](crate::Rules::level),
+    /// and the part of the service in it, if the domain has other services. For a location, these
+    /// are the shares of the domains of this level that are in it or around it, each different
+    /// share once. There are none without a share.
+    #[must_use]
+    pub fn portions(&self) -> &[Portion] {
+        &self.portions
+    }
+
+    /// The bases with replicas on the service or at the location, ascending.
+    #[must_use]
+    pub fn bases(&self) -> &[Base] {
+        &self.bases
+    }
+
+    /// The other services that hold some of these bases, starting with those that hold the most.
+    #[must_use]
+    pub fn partners(&self) -> &[Partner] {
+        &self.partners
+    }
+}
+
+impl PrefixMapping {
+    /// Explains why a service or location has its load.
+    ///
+    /// `name` is an address, an ID, a location such as `paris.rack1`, or a name that only the
+    /// mapping has. The options are those of the [rebalance](PrefixMapping::rebalance) in question.
+    ///
+    /// Takes a check and `O(bases * replicas + services * log(services))`. Besides the answer, it
+    /// allocates at most 2 bytes for each replica, 400 for each service, and 4 KiB.
+    ///
+    /// # Errors
+    ///
+    /// The errors of a rebalance. It is also [`RebalanceError::UnknownService`] if nothing has the
+    /// name, and [`RebalanceError::AmbiguousService`] if the name has two meanings.
+    ///
+    /// [`ExplainedLoad`] has an example.
+    pub fn explain_load(
+        &self,
+        topology: &Topology,
+        name: &str,
+        options: &RebalanceOptions,
+    ) -> Result<ExplainedLoad, RebalanceError> {
+        let ground = Ground::new(self, topology, options)?;
+        let selected = Selection::new(&ground.mapping, topology, &[name.to_owned()])?;
+        let addresses = selected.names(&ground.mapping, topology);
+        let (load, bases, partners) = holdings(&ground.mapping, &addresses);
+        let share = |service: &ServiceIndex| ground.shares.services()[service.index()];
+        let mut explained = ExplainedLoad {
+            name: name.to_owned(),
+            level: None,
+            state: None,
+            load,
+            unavailable: 0,
+            share: selected.services.iter().map(share).fold(Ratio::ZERO, Ratio::plus),
+            band: None,
+            portions: Vec::new(),
+            bases,
+            partners,
+        };
+        if !selected.unknown.is_empty() {
+            explained.state = Some(ServiceState::Unknown);
+            explained.band = Some(Band::default());
+        } else if let Some(service) = topology.find(name) {
+            topology.at(service).address().clone_into(&mut explained.name);
+            explained.state = Some(ground.state(service));
+            explained.band = Some(ground.band(service));
+            explained.portions = Portion::of_service(&ground, service);
+        } else if let Some((place, domain)) = domain_of(topology, name, &selected.services) {
+            explained.level = Some(domain.level());
+            let loads = &ground.report.domain_loads(domain.level())[place];
+            (explained.band, explained.unavailable) = (loads.band(), loads.unavailable());
+            explained.portions = Portion::of_domain(&ground, domain);
+        }
+        Ok(explained)
+    }
+}
+
+/// The domain with this name that has exactly these services, and its place among the domains of
+/// its level.
+fn domain_of<'a>(
+    topology: &'a Topology,
+    name: &str,
+    services: &[ServiceIndex],
+) -> Option<(usize, &'a Domain)> {
+    Level::ALL.into_iter().find_map(|level| {
+        let place = topology.domain_at(level, *services.first()?);
+        let domain = &topology.domains(level)[place];
+        let is_it = domain.name() == name && domain.members().len() == services.len();
+        is_it.then_some((place, domain))
+    })
+}
+
+/// The number of replicas on services with these names, their bases, and the other services that
+/// hold some of these bases.
+fn holdings(mapping: &PrefixMapping, names: &[&str]) -> (u64, Vec<Base>, Vec<Partner>) {
+    let is_wanted: Vec<bool> =
+        mapping.names().map(|name| names.binary_search(&name).is_ok()).collect();
+    let (mut load, mut bases) = (0, Vec::new());
+    let mut common = vec![0; is_wanted.len()];
+    for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
+        let services = || distinct(row).map(Name::index);
+        let held = services().filter(|&name| is_wanted[name]).count();
+        if held > 0 {
+            load += held as u64;
+            bases.push(base);
+            services().filter(|&name| !is_wanted[name]).for_each(|name| common[name] += 1);
+        }
+    }
+    let partners = mapping.names().zip(common).filter(|(_, bases)| *bases > 0);
+    let partner = |(name, bases): (&str, usize)| Partner { name: name.to_owned(), bases };
+    let mut partners: Vec<_> = partners.map(partner).collect();
+    partners.sort_by_key(|partner| Reverse(partner.bases));
+    (load, bases, partners)
+}
+
+impl fmt::Display for Partner {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        padded(f, format_args!("{} ({})", Shown(&self.name), self.bases))
+    }
+}
+
+impl fmt::Display for ExplainedLoad {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", Shown(&self.name), plural(self.load, "replica"))?;
+        if let Some(band) = self.band {
+            write!(f, ", band {band}")?;
+        }
+        if self.unavailable > 0 {
+            write!(f, ", {} of them on unavailable services", self.unavailable)?;
+        }
+        writeln!(f, ", share {}", Mixed(self.share))?;
+        self.portions.iter().try_for_each(|portion| writeln!(f, "{portion}"))?;
+        let partners: Vec<_> = self.partners.iter().take(SHOWN).map(ToString::to_string).collect();
+        if partners.is_empty() {
+            return Ok(());
+        }
+        let (all, more) =
+            (self.partners.len(), if self.partners.len() > SHOWN { ", …" } else { "" });
+        writeln!(f, "{all} partners: {}{more}", partners.join(", "))
+    }
+}

@@ -1,0 +1,317 @@
+//! The loss of given services: the bases that it hurts, and how the other services take over.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize, Serializer};
+
+use super::Harm;
+use crate::check::{CheckOptions, CheckReport};
+use crate::mapping::{PrefixMapping, distinct};
+use crate::nouns::{Base, Rules, ServiceIndex, Tolerance, Topology, short_names};
+use crate::plan::Plan;
+use crate::planner::RebalanceError;
+use crate::proof::RebalanceOptions;
+use crate::questions::comparison::Outlook;
+use crate::util::{padded, plural, serialize_object};
+
+/// The options of [`PrefixMapping::lose`]. [`Loss`] has an example.
+///
+/// With serde, they are an object with the keys `rules`, `tolerance`, `hold_bases` and `temporary`.
+/// An absent key has its default, and an unknown key is an error.
+#[must_use]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct LossOptions {
+    rules: Rules,
+    tolerance: Tolerance,
+    #[serde(with = "short_names")]
+    hold_bases: Vec<Base>,
+    #[serde(rename = "temporary")]
+    is_temporary: bool,
+}
+
+impl LossOptions {
+    /// Options for a permanent loss, after which the other services take over according to these
+    /// rules.
+    pub const fn new(rules: Rules) -> Self {
+        Self { rules, tolerance: Tolerance::ZERO, hold_bases: Vec::new(), is_temporary: false }
+    }
+
+    /// Sets how far a load can be outside its share, as a part of the share. The default is 0.
+    pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
+        self.tolerance = tolerance;
+        self
+    }
+
+    /// Adds bases that keep their services when others take over, as with
+    /// [`RebalanceOptions::hold_bases`]. The default is none.
+    ///
+    /// To hold services, make them [put-locked](crate::Service::is_put_locked) in the topology.
+    pub fn hold_bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
+        self.hold_bases.extend(bases);
+        self
+    }
+
+    /// Makes the loss temporary: the services return with all their replicas, as after a reboot. So
+    /// nothing is planned.
+    pub const fn temporary(mut self) -> Self {
+        self.is_temporary = true;
+        self
+    }
+}
+
+/// A base that a loss takes replicas from.
+///
+/// Prints as `base 0A00 has 1 of 3 replicas left`. Serializes as an object with `base` (its 4-digit
+/// prefix), `replicas`, `before` and `left`. [`Loss`] has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct WeakenedBase {
+    base: Base,
+    replicas: u16,
+    before: u16,
+    left: u16,
+}
+
+impl WeakenedBase {
+    /// The base.
+    #[must_use]
+    pub const fn base(self) -> Base {
+        self.base
+    }
+
+    /// The number of services that the mapping names for the base.
+    #[must_use]
+    pub const fn replicas(self) -> u16 {
+        self.replicas
+    }
+
+    /// The number of these services that were up before the loss.
+    #[must_use]
+    pub const fn before(self) -> u16 {
+        self.before
+    }
+
+    /// The number of these services that are up after the loss.
+    #[must_use]
+    pub const fn left(self) -> u16 {
+        self.left
+    }
+
+    /// Whether the loss does this harm to the base. False if the base had it before.
+    #[must_use]
+    pub const fn is_hurt(self, harm: Harm) -> bool {
+        let needed = harm.needed(self.replicas);
+        self.left < needed && self.before >= needed
+    }
+}
+
+impl fmt::Display for WeakenedBase {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { base, replicas, left, .. } = self;
+        let plural = if *replicas == 1 { "" } else { "s" };
+        let base = base.first_prefix();
+        padded(f, format_args!("base {base} has {left} of {replicas} replica{plural} left"))
+    }
+}
+
+/// The effects of the loss of some services.
+///
+/// Made by [`PrefixMapping::lose`]. Prints as a short text. Serializes as an object:
+///
+/// | key | value |
+/// |---|---|
+/// | `lost` | the addresses of the services |
+/// | `without_quorum`, `dead` | the number of bases that the loss [hurts](Self::hurt) |
+/// | `short` | the number of bases that lack 1 replica, 2 replicas, and so on |
+/// | `bases` | the bases that lose replicas |
+/// | `before`, `meanwhile`, `after` | checks before and after the loss, and after the plan |
+///
+/// The plan is not in this object. It has its own format.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{
+///     BootstrapOptions, Digits, Harm, Level, LossOptions, PrefixMapping, Rules, Service, Topology,
+/// };
+///
+/// let service = |n: u8| Service::new(format!("s{n}"), format!("host{}.disk{n}", n / 2).parse().unwrap());
+/// let topology = Topology::new((0..10).map(service))?;
+/// let rules = Rules::new(3)?.min_dist("2".parse()?);
+/// let digits = Digits::try_from(2)?;
+/// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
+///
+/// let loss = mapping.lose(&topology, &topology.select_all(["host1"])?, &LossOptions::new(rules))?;
+/// assert!(loss.services().eq(["s2", "s3"]));
+/// // No base has two replicas on one host: all keep their quorum.
+/// assert_eq!((loss.hurt(Harm::WithoutQuorum), loss.meanwhile().tolerated(Level::Host)), (0, Some(0)));
+/// // Each base that lacks a replica gets one elsewhere, and is as safe as before.
+/// let moves = loss.plan().map(|plan| plan.moves());
+/// assert_eq!(moves, Some(loss.bases().len()));
+/// assert_eq!(loss.after().and_then(|after| after.tolerated(Level::Host)), Some(1));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Loss {
+    services: Vec<String>,
+    wanted: u16,
+    bases: Vec<WeakenedBase>,
+    before: CheckReport,
+    meanwhile: CheckReport,
+    takeover: Option<Outlook>,
+}
+
+impl Loss {
+    /// The addresses of the lost services, ascending.
+    pub fn services(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
+        self.services.iter().map(String::as_str)
+    }
+
+    /// The bases that lose replicas, ascending.
+    #[must_use]
+    pub fn bases(&self) -> &[WeakenedBase] {
+        &self.bases
+    }
+
+    /// The number of bases to which the loss does this harm.
+    ///
+    /// Bases that had it before don't count. Dead bases are also without a quorum.
+    #[must_use]
+    pub fn hurt(&self, harm: Harm) -> usize {
+        self.bases.iter().filter(|base| base.is_hurt(harm)).count()
+    }
+
+    /// For each number of missing replicas, the number of bases that lack so many.
+    ///
+    /// Only bases that lose replicas count. They are compared with the number of replicas that the
+    /// rules want.
+    #[must_use]
+    pub fn short(&self) -> BTreeMap<u16, usize> {
+        let mut short = BTreeMap::new();
+        for lacking in self.bases.iter().filter_map(|base| self.wanted.checked_sub(base.left)) {
+            if lacking > 0 {
+                *short.entry(lacking).or_default() += 1;
+            }
+        }
+        short
+    }
+
+    /// The check of the mapping before the loss.
+    #[must_use]
+    pub const fn before(&self) -> &CheckReport {
+        &self.before
+    }
+
+    /// The check of the same mapping after the loss, before any repair.
+    ///
+    /// It shows how many more domains can fail. If the other services can't satisfy the rules, it
+    /// has the proof.
+    #[must_use]
+    pub const fn meanwhile(&self) -> &CheckReport {
+        &self.meanwhile
+    }
+
+    /// The plan with which the other services take over: a rebalance without the lost services.
+    ///
+    /// `None` if the loss is temporary, or if the other services can't satisfy the rules.
+    #[must_use]
+    pub fn plan(&self) -> Option<&Plan> {
+        self.takeover.as_ref().map(Outlook::plan)
+    }
+
+    /// The check of the mapping after the plan.
+    #[must_use]
+    pub fn after(&self) -> Option<&CheckReport> {
+        self.takeover.as_ref().map(Outlook::report)
+    }
+}
+
+impl Serialize for Loss {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serialize_object!(serializer, {
+            lost: self.services,
+            without_quorum: self.hurt(Harm::WithoutQuorum),
+            dead: self.hurt(Harm::Dead),
+            short: self.short(),
+            bases: self.bases,
+            before: self.before,
+            meanwhile: self.meanwhile,
+            after: self.after(),
+        })
+    }
+}
+
+impl fmt::Display for Loss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (services, bases) = (self.services.len(), self.bases.len());
+        let [quorum, dead] = [Harm::WithoutQuorum, Harm::Dead].map(|harm| self.hurt(harm));
+        let lose = if bases == 1 { "loses" } else { "lose" };
+        let (services, bases) = (plural(services as u64, "service"), plural(bases as u64, "base"));
+        write!(f, "{services} lost: {bases} {lose} replicas, {quorum} their quorum, ")?;
+        write!(f, "{dead} all replicas")?;
+        self.plan().map_or(Ok(()), |plan| write!(f, "; repaired by {plan}"))
+    }
+}
+
+impl PrefixMapping {
+    /// Finds the effects of a loss of services: the bases that it hurts, how many more domains can
+    /// fail, and how the other services take over.
+    ///
+    /// The plan is that of [`PrefixMapping::rebalance`] on the topology with the services
+    /// [down](Topology::with_down).
+    ///
+    /// Indices of another topology are ignored if they are out of range here. Takes as long as a
+    /// rebalance and three checks.
+    ///
+    /// # Errors
+    ///
+    /// [`RebalanceError`] if the rules can be satisfied and there is still no plan, for example
+    /// because they want more replicas than a mapping has room for. Rules that the other services
+    /// can't satisfy are not an error: [`Loss::meanwhile`] has the proof.
+    ///
+    /// [`Loss`] has an example.
+    #[doc(alias = "simulate")]
+    pub fn lose(
+        &self,
+        topology: &Topology,
+        services: &[ServiceIndex],
+        options: &LossOptions,
+    ) -> Result<Loss, RebalanceError> {
+        let LossOptions { rules, tolerance, is_temporary, .. } = *options;
+        let (mapping, rest) = (self.resolved(topology), topology.with_down(services));
+        let options_of_check = CheckOptions::new(rules).tolerance(tolerance);
+        let meanwhile = mapping.check(&rest, &options_of_check);
+        let takeover = if is_temporary || meanwhile.unsatisfiable().is_some() {
+            None
+        } else {
+            let held = options.hold_bases.iter().copied();
+            let takeover = RebalanceOptions::new(rules).tolerance(tolerance).hold_bases(held);
+            Some(Outlook::new(&mapping, &rest, &takeover)?)
+        };
+        let lost = topology.services().iter().zip(rest.services());
+        let lost = lost.filter(|(before, after)| before.is_up() && !after.is_up());
+        Ok(Loss {
+            services: lost.map(|(service, _)| service.address().to_owned()).collect(),
+            wanted: rules.replicas(),
+            bases: weakened(&mapping, [topology, &rest]),
+            before: mapping.check(topology, &options_of_check),
+            meanwhile,
+            takeover,
+        })
+    }
+}
+
+/// The bases that have fewer replicas up in the second topology than in the first.
+fn weakened(mapping: &PrefixMapping, topologies: [&Topology; 2]) -> Vec<WeakenedBase> {
+    let are_up =
+        topologies.map(|topology| topology.are_up(&topology.locate(mapping.boxed_names())));
+    let weakened = |(base, row): (Base, &[_])| {
+        let count = |are: &[bool]| distinct(row).filter(|name| are[name.index()]).count();
+        let counts = [distinct(row).count(), count(&are_up[0]), count(&are_up[1])];
+        let [replicas, before, left] =
+            counts.map(|count| u16::try_from(count).expect("at most 65,535 services"));
+        (left < before).then_some(WeakenedBase { base, replicas, before, left })
+    };
+    mapping.digits().bases().zip(mapping.rows()).filter_map(weakened).collect()
+}

@@ -1,0 +1,251 @@
+//! Changes with which every base survives a loss.
+//!
+//! # The problem
+//!
+//! Bases stop if a site is lost, and should keep their quorum. This module finds out what to
+//! change, and what it costs: some moves, more replicas, a looser rule, or more services.
+//!
+//! # Algorithm
+//!
+//! 1. If a base has too few replicas to survive the loss, it gets `2 * losses + 1`. With one
+//!    replica in each domain, this leaves a quorum.
+//! 2. A cap guarantees that every base keeps its quorum ([`Rules::tolerating`]). If the cluster can
+//!    satisfy it, this is one way.
+//! 3. With more replicas, a domain can hold more of a base, which may save more moves than the new
+//!    replicas need: a rack can hold one of 4 replicas, and two of 5. The next higher cap is tried.
+//!    A still higher cap saves nothing: it needs `2 * losses` more replicas, and saves at most one
+//!    move in each domain that holds so many replicas of the base. There are fewer than
+//!    `2 * losses` of these.
+//! 4. If the cluster can't satisfy the cap of step 2, fewer replicas are tried too, and each
+//!    [remedy](Topology::remedies) with which bases still survive the loss. With fewer or more
+//!    replicas, fewer new services may be enough: 4 replicas need four sites to survive the loss of
+//!    one, and 3 or 5 replicas need three.
+//! 5. The cost of each way is that of a rebalance with its rules, on the cluster with its new
+//!    services.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use crate::mapping::PrefixMapping;
+use crate::nouns::{Level, Rules, Service, Topology};
+use crate::placement::{Addition, Remedy};
+use crate::planner::RebalanceError;
+use crate::proof::{Goal, RebalanceOptions};
+use crate::questions::comparison::Outlook;
+
+/// A change with which every base survives a loss.
+///
+/// Prints as an [`Outlook`] with the new services. Serializes as an outlook with the key
+/// `additions`. [`PrefixMapping::ways_to_outlive`] has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Way {
+    additions: Vec<Addition>,
+    #[serde(flatten)]
+    outlook: Outlook,
+}
+
+impl Way {
+    /// The new services that this needs.
+    #[must_use]
+    pub fn additions(&self) -> &[Addition] {
+        &self.additions
+    }
+
+    /// The rules, the plan to a mapping that keeps them, and this mapping.
+    #[must_use]
+    pub const fn outlook(&self) -> &Outlook {
+        &self.outlook
+    }
+}
+
+/// The number of new services.
+fn count(additions: &[Addition]) -> usize {
+    additions.iter().map(|addition| addition.services).sum()
+}
+
+impl fmt::Display for Way {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.outlook)?;
+        self.additions.iter().try_for_each(|addition| write!(f, ", with {addition}"))
+    }
+}
+
+impl PrefixMapping {
+    /// Finds the smallest changes with which every base keeps its quorum if any `losses` domains of
+    /// a level fail.
+    ///
+    /// They are sorted by the number of new services, then by the number of moves.
+    ///
+    /// The plan of each way is that of [`PrefixMapping::rebalance`], with the rules of the way and
+    /// all other options as given. New services are added with [`Topology::imagine`].
+    ///
+    /// A way without moves, and with the rules of the options, means that every base survives the
+    /// loss already, and still does after the next plan. The list is empty if too many services or
+    /// bases are held, or if twice as many services would still be too few. Bases without a quorum
+    /// that no plan can change don't count.
+    ///
+    /// This takes one rebalance for each way. There are at most eleven.
+    ///
+    /// # Errors
+    ///
+    /// The errors of a rebalance, except unsatisfiable rules.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{
+    ///     BootstrapOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+    /// };
+    ///
+    /// let service = |n: u8| Service::new(format!("s{n}"), format!("site{}.rack.host{n}.d0", n % 2).parse().unwrap());
+    /// let topology = Topology::new((0..8).map(service))?;
+    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
+    ///
+    /// let options = RebalanceOptions::new(rules);
+    /// let ways = mapping.ways_to_outlive(&topology, Level::Site, 1, &options)?;
+    /// // Two sites can't survive the loss of one: one of them has two replicas of each base. So a
+    /// // third site is needed.
+    /// let [way] = &ways[..] else { return Err("one way".into()) };
+    /// assert_eq!(way.additions()[0].to_string(), "1 more site");
+    /// assert_eq!(way.outlook().rules(), rules.at_most(Level::Site, 1)?);
+    /// assert_eq!(way.outlook().report().tolerated(Level::Site), Some(1));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn ways_to_outlive(
+        &self,
+        topology: &Topology,
+        level: Level,
+        losses: u16,
+        options: &RebalanceOptions,
+    ) -> Result<Vec<Way>, RebalanceError> {
+        let drained: Vec<_> =
+            options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
+        let mut ways = Vec::new();
+        for Candidate { rules, additions, is_to_save } in
+            candidates(&topology.drained(&drained), options.get_rules(), level, losses)
+        {
+            let saves = |moves| ways.iter().all(|way: &Way| moves < way.outlook.plan().moves());
+            if is_to_save && !saves(self.moves_at_least(topology, rules, options)) {
+                continue;
+            }
+            let new = unused_token(topology);
+            let locations = additions.iter().flat_map(|addition| addition.locations(rules, &new));
+            let Ok(larger) = topology.imagine(locations) else { continue };
+            let options = options.clone().rules(rules);
+            match Outlook::new(self, &larger, &options) {
+                // Held services or bases can prevent this.
+                Ok(outlook) if self.outlives(&outlook, &larger, (level, losses.into())) => {
+                    if !is_to_save || saves(outlook.plan().moves()) {
+                        ways.push(Way { additions, outlook });
+                    }
+                }
+                Ok(_) | Err(RebalanceError::Unsatisfiable(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        ways.sort_by_key(|way| (count(&way.additions), way.outlook.plan().moves()));
+        Ok(ways)
+    }
+
+    /// Whether every base keeps its quorum after a plan and a loss. Bases that have no quorum even
+    /// without the loss don't count: the plan can't change them.
+    fn outlives(
+        &self,
+        outlook: &Outlook,
+        topology: &Topology,
+        (level, losses): (Level, u32),
+    ) -> bool {
+        outlook.report().tolerated(level).map_or_else(
+            || {
+                let after = self.apply(outlook.plan()).expect("the plan is for this mapping");
+                let at_risk = |losses| after.bases_at_risk(topology, level, losses);
+                at_risk(losses).eq(at_risk(0))
+            },
+            |survived| survived >= losses,
+        )
+    }
+
+    /// A lower bound on the moves of a rebalance: those that give each base enough replicas. 0 if
+    /// the options can leave a base with fewer.
+    fn moves_at_least(
+        &self,
+        topology: &Topology,
+        rules: Rules,
+        options: &RebalanceOptions,
+    ) -> usize {
+        let goal = Goal::Rebalance(options.clone());
+        if goal.limits_moves() || goal.may_miss_bands() || topology.put_locked().next().is_some() {
+            return 0;
+        }
+        self.rows().map(|row| usize::from(rules.replicas()).saturating_sub(row.len())).sum()
+    }
+}
+
+/// Rules with which every base survives the loss, and the new services that they need.
+struct Candidate {
+    rules: Rules,
+    additions: Vec<Addition>,
+    /// Whether this is a way only if it needs fewer moves than those before it.
+    is_to_save: bool,
+}
+
+impl From<Rules> for Candidate {
+    fn from(rules: Rules) -> Self {
+        Self { rules, additions: Vec::new(), is_to_save: false }
+    }
+}
+
+/// The rules and services to try.
+fn candidates(topology: &Topology, rules: Rules, level: Level, losses: u16) -> Vec<Candidate> {
+    let least = 2 * u32::from(losses) + 1;
+    // Each replica needs a service of its own.
+    let Some(least) = u16::try_from(least)
+        .ok()
+        .filter(|&least| usize::from(least) <= 2 * topology.available() + 1)
+    else {
+        return Vec::new();
+    };
+    let with = |replicas: u16| rules.with_replicas(replicas).ok()?.tolerating(level, losses).ok();
+    let Some(asked) = with(rules.replicas().max(least)) else { return Vec::new() };
+    let cap = (asked.replicas() - asked.quorum()).checked_div(losses);
+    let replicas = cap.map(|cap| 2 * (u32::from(cap) + 1) * u32::from(losses) + 1);
+    let more = replicas.and_then(|replicas| with(u16::try_from(replicas).ok()?));
+    let kept_more = more.filter(|rules| topology.can_keep(*rules)).map(Candidate::from);
+    if topology.can_keep(asked) {
+        let more = kept_more.map(|more| Candidate { is_to_save: true, ..more });
+        return [asked.into()].into_iter().chain(more).collect();
+    }
+    let fewer = (least..asked.replicas()).rev().filter_map(with);
+    let kept_fewer = fewer.clone().filter(|rules| topology.can_keep(*rules)).take(1);
+    let mut ways: Vec<_> = kept_fewer.map(Candidate::from).chain(kept_more).collect();
+    let enlarged = |rules: Rules| {
+        let additions = (!topology.can_keep(rules)).then(|| topology.additions(rules));
+        additions.map(|additions| Candidate { additions, ..rules.into() })
+    };
+    let needed = count(&topology.additions(asked));
+    let fewer = fewer.filter_map(enlarged).min_by_key(|way| count(&way.additions));
+    let others = fewer.into_iter().chain(more.and_then(enlarged));
+    ways.extend(others.filter(|way| count(&way.additions) < needed));
+    let looser = topology.looser(asked).into_iter();
+    let looser = looser.filter(|(rules, remedy)| {
+        !matches!(remedy, Remedy::Replicas(_)) && rules.tolerated(level) >= losses
+    });
+    ways.extend(looser.map(|(rules, _)| rules.into()));
+    ways.push(Candidate { additions: topology.additions(asked), ..asked.into() });
+    ways
+}
+
+/// A text with which no token of a location begins.
+fn unused_token(topology: &Topology) -> String {
+    let mut token = "new".to_owned();
+    let is_used = |token: &str| {
+        let mut locations = topology.services().iter().map(Service::location);
+        locations.any(|location| location.tokens().any(|other| other.starts_with(token)))
+    };
+    while is_used(&token) {
+        token.push('-');
+    }
+    token
+}
