@@ -24,23 +24,32 @@ impl PrefixMapping {
             comes[change.to.index().min(names.len())] = true;
             goes[change.from.index().min(names.len())] = true;
         }
-        let coming = names.iter().zip(&comes).filter(|(_, comes)| **comes);
-        let coming = coming.map(|(name, _)| &**name);
-        let new: Vec<&str> = coming.filter(|name| !mapping.has_name(name)).collect();
+        let all = names.iter().zip(&comes).zip(mapping.numbers_of(names));
+        let new = all.filter(|((_, comes), number)| **comes && number.is_none());
+        let new: Vec<&str> = new.map(|((name, _), _)| &**name).collect();
         if mapping.names.len() + new.len() > LIMIT {
             return None;
         }
         mapping.insert_names(&new);
-        let places: Vec<_> = names.iter().map(|name| mapping.name_of(name)).collect();
+        let places: Vec<_> = mapping.numbers_of(names).collect();
         if places.iter().zip(&goes).any(|(place, goes)| *goes && place.is_none()) {
             return None;
         }
-        let places: Vec<_> = places.into_iter().map(|place| place.unwrap_or(Name::NONE)).collect();
         mapping.replace_all(changes, &places)?;
         if mapping.width > self.width || comes[names.len()] {
             mapping.narrow();
         }
         Some(mapping)
+    }
+
+    /// The number of each name, or `Name::NONE` if the mapping lacks it. Most follow the previous one.
+    fn numbers_of(&self, names: &[Box<str>]) -> impl Iterator<Item = Name> {
+        let mut next = 0;
+        names.iter().map(move |name| {
+            let is_next = self.names.get(next) == Some(name);
+            let number = if is_next { Some(Name::new(next)) } else { self.name_of(name) };
+            number.inspect(|number| next = number.index() + 1).unwrap_or(Name::NONE)
+        })
     }
 
     /// Applies changes. `numbers` has, for each name of the plan, its number in the mapping. `None`

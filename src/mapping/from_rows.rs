@@ -180,7 +180,7 @@ impl Gathering {
 
     fn into_mapping(self) -> PrefixMapping {
         let width = self.rows.width();
-        let table = self.rows.into_table(width);
+        let table = self.rows.into_table();
         PrefixMapping::from_table(self.digits, self.names.into_vec(), width, table)
     }
 }

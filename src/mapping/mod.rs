@@ -30,12 +30,12 @@ pub use json::{JsonError, SyntaxError};
 pub(crate) use known_names::{Declined, KnownNames};
 pub(crate) use packed_name::PackedName;
 pub(crate) use resolve::{Alias, merge};
-pub(crate) use rows::{by_width, distinct, map_row};
+pub(crate) use rows::{by_width, distinct, map_row, with_rows};
 pub(crate) use tally::Tally;
 pub(crate) use up::{is_to_revive, least_up, moves_to_quorum};
 
-use std::fmt;
 use std::sync::OnceLock;
+use std::{fmt, mem};
 
 use crate::mapping::rows::{sort_rows, without_holes};
 use crate::nouns::{Base, Digits};
@@ -136,7 +136,7 @@ impl PrefixMapping {
         for (&name, place) in order.iter().zip(Name::all(order.len())) {
             rank[name.index()] = place;
         }
-        self.names.sort();
+        self.names = order.iter().map(|name| mem::take(&mut self.names[name.index()])).collect();
         let rank_of = |cell: Name| renumbered(cell.index(), &rank, Name::NONE);
         sort_rows(&mut self.table, self.width, rank_of);
     }
@@ -200,7 +200,8 @@ impl PrefixMapping {
     /// Visiting all of them takes `O(b)` for `b` bases in the mapping. [`PrefixMapping`] has an
     /// example.
     pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
-        self.digits.bases().filter(|base| self.row(base.index()).is_empty())
+        let first_cell = |base: &Base| self.table.get(base.index() * self.width);
+        self.digits.bases().filter(move |base| first_cell(base).is_none_or(|cell| cell.is_none()))
     }
 
     /// The services of a base, each once. A row has a service twice if the mapping named it by

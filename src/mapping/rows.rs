@@ -15,7 +15,7 @@ use crate::util::Name;
 /// ```
 macro_rules! by_width {
     ($width:expr, $WIDTH:ident => $usual:expr, else $other:expr) => {
-        by_width!(@usual [1 2 3 4 5 6 7 8] $width, $WIDTH => $usual, $other)
+        $crate::mapping::by_width!(@usual [1 2 3 4 5 6 7 8] $width, $WIDTH => $usual, $other)
     };
     (@usual [$($each:literal)*] $width:expr, $WIDTH:ident => $usual:expr, $other:expr) => {
         match $width {
@@ -28,7 +28,21 @@ macro_rules! by_width {
     };
 }
 
-pub(crate) use by_width;
+/// Evaluates an expression with the rows of a mapping, including their empty cells. A function that is
+/// generic over these rows is compiled for each usual width.
+macro_rules! with_rows {
+    ($mapping:expr, $rows:ident => $body:expr) => {
+        $crate::mapping::by_width!($mapping.width(), WIDTH => {
+            let $rows = $mapping.table().as_chunks::<WIDTH>().0.iter().map(<[_; WIDTH]>::as_slice);
+            $body
+        }, else {
+            let $rows = (0..$mapping.num_bases()).map(|base| $mapping.cells(base));
+            $body
+        })
+    };
+}
+
+pub(crate) use {by_width, with_rows};
 
 /// The names of a row, without the empty cells after them.
 #[inline]

@@ -4,7 +4,7 @@
 //! matter. One pass over the table finds both.
 
 use super::PrefixMapping;
-use super::rows::by_width;
+use super::rows::with_rows;
 use crate::util::Name;
 
 /// The result of one pass over a table.
@@ -21,11 +21,7 @@ impl PrefixMapping {
         // The last load is for empty cells.
         let loads = marks.map(u32::from).chain([0]).collect();
         let mut tally = Tally { loads, marked: Vec::new() };
-        by_width!(self.width, WIDTH => {
-            tally.count_all(self.table.as_chunks::<WIDTH>().0.iter().map(<[_; WIDTH]>::as_slice));
-        }, else {
-            tally.count_all(self.table.chunks_exact(self.width.max(1)));
-        });
+        with_rows!(self, rows => tally.count_all(rows));
         tally.loads.pop();
         for load in &mut tally.loads {
             *load /= Tally::ONE;

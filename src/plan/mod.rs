@@ -38,7 +38,6 @@ pub use verify_error::VerifyError;
 pub use wave::Wave;
 pub(crate) use weights::Weights;
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::mapping::change::RawChange;
@@ -276,13 +275,20 @@ impl Plan {
         &'a self,
         class: impl FnMut(&'a str) -> C,
     ) -> Vec<(Option<C>, Option<C>, usize)> {
-        let class_of: Vec<C> = self.names.iter().map(AsRef::as_ref).map(class).collect();
-        let class = |name: PlanName| class_of.get(name.index()).copied();
-        let mut counts = BTreeMap::new();
-        for change in &self.changes {
-            *counts.entry((class(change.from), class(change.to))).or_default() += 1;
-        }
-        counts.into_iter().map(|((from, to), count)| (from, to, count)).collect()
+        let mut class_of: Vec<_> =
+            self.names.iter().map(AsRef::as_ref).map(class).map(Some).collect();
+        class_of.push(None);
+        let classes = distinct_sorted(class_of.iter().copied());
+        let rank = |class| classes.partition_point(|other| other < class);
+        let ranks: Vec<_> = class_of.iter().map(rank).collect();
+        let rank = |name: PlanName| ranks[name.index().min(self.names.len())];
+        let pair = |it: &RawChange<PlanName>| rank(it.from) * classes.len() + rank(it.to);
+        let mut pairs: Vec<_> = self.changes.iter().map(pair).collect();
+        pairs.sort_unstable();
+        let count = |same: &[usize]| {
+            (classes[same[0] / classes.len()], classes[same[0] % classes.len()], same.len())
+        };
+        pairs.chunk_by(usize::eq).map(count).collect()
     }
 
     /// The number of moves: changes in which a service receives a replica. `O(changes)`.

@@ -67,18 +67,17 @@ impl<T> Lists<T> {
         T: Clone,
     {
         let mut starts = vec![0; lists + 1];
-        for (list, _) in items.clone() {
-            starts[list + 1] += 1;
-        }
+        // For nested iterators, `for_each` is much faster than a loop.
+        items.clone().for_each(|(list, _)| starts[list + 1] += 1);
         for list in 0..lists {
             starts[list + 1] += starts[list];
         }
         let mut next = starts.clone();
         let mut sorted = vec![blank; starts[lists] as usize];
-        for (list, item) in items {
+        items.for_each(|(list, item)| {
             sorted[next[list] as usize] = item;
             next[list] += 1;
-        }
+        });
         Self { starts, items: sorted }
     }
 }

@@ -36,7 +36,7 @@ impl Document {
             return Err(JsonError::TooManyReplicas { replicas: width, digits });
         }
         let table = if digits == Digits::MAX {
-            rows.into_table(width)
+            rows.into_table()
         } else {
             table_of_bases(&rows, width, digits)?
         };
