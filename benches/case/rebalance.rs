@@ -11,7 +11,7 @@ use crate::fixture;
 /// Lines of 4 and of 8 hosts.
 pub(super) const LINES: &[Size] = &[Size::new(7, 3), Size::new(15, 7)];
 
-pub(super) const CASES: [Case; 23] = [
+pub(super) const CASES: [Case; 25] = [
     Case::new("rebalance-still", SIZES, |size| drain(size, &[])),
     Case::new("rebalance-join", MORE_SIZES, |size| {
         rebalance(size.mapping(), fixture::cluster(grown(size)), options(size.rules()))
@@ -89,6 +89,14 @@ pub(super) const CASES: [Case; 23] = [
     }),
     Case::new("rebalance-limited-all", TENFOLD, |size| {
         limited(size, options(size.rules()).max_moves(60_000))
+    }),
+    // About half of the moves of `rebalance-join` and of `rebalance-drain-site`.
+    Case::new("rebalance-limited-join", &[Size::new(1000, 3)], |size| {
+        part(size.mapping(), fixture::cluster(grown(size)), options(size.rules()).max_moves(9000))
+    }),
+    Case::new("rebalance-limited-drain-site", &[Size::new(1000, 3)], |size| {
+        let options = options(size.rules()).drain(["site1"]).max_moves(30_000);
+        part(size.mapping(), fixture::cluster(size.services), options)
     }),
     Case::new("rebalance-limited-each-of-few", &[Size::new(34, 3)], |size| {
         let topology = fixture::cluster(size.services);

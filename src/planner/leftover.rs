@@ -10,7 +10,6 @@ use super::flow::{Bases, Replicas};
 use super::roles::{Counts, Role};
 use super::task::Task;
 use crate::mapping::{distinct, moves_to_quorum};
-use crate::nouns::Service;
 use crate::util::{Id, Place};
 
 impl Task<'_> {
@@ -64,8 +63,7 @@ impl Replicas for Task<'_> {
         let fixed = self.ids_of(base, Role::Fixed).map(|id| self.ids.place(id));
         let fixed: Vec<Place> = fixed.collect();
         let is_sound = |(at, &place): (usize, &Place)| {
-            place.is_some()
-                && self.topology.by_place().nth(place.index()).is_some_and(Service::is_available)
+            self.topology.index_at(place).is_some_and(|it| self.topology.at(it).is_available())
                 && self.caps.lets(&fixed[..at].iter().copied(), place)
         };
         fixed.len() + placed == usize::from(self.replicas) && fixed.iter().enumerate().all(is_sound)

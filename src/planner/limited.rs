@@ -57,11 +57,7 @@ impl Task<'_> {
             Some((limited, _)) => limited.broken,
             None => [usize::MAX; 3],
         };
-        let changes = |limited: &Limited<'_>| {
-            let mut changes = self.changes(&limited.bases);
-            changes.retain(|change| !limited.left.contains(&change.base.into()));
-            changes
-        };
+        let changes = |limited: &Limited<'_>| self.changes(&limited.bases);
         let mut found = run(Leeway::None);
         for leeway in [Leeway::Complete, Leeway::Any] {
             let is_stuck = || found.as_ref().is_none_or(|(limited, _)| changes(limited).is_empty());
@@ -76,7 +72,8 @@ impl Task<'_> {
         let Some((limited, network)) = found else { return (Vec::new().into(), false) };
         let numbers = limited.potentials.as_ref().filter(|_| !self.is_soft);
         let numbers = numbers.map(|it| network.numbers(&self.topology, &self.caps, it));
-        (Solution { numbers, is_part: true, ..changes(&limited).into() }, limited.is_whole)
+        let part_of = Some(count_moves(&whole.changes));
+        (Solution { numbers, part_of, ..changes(&limited).into() }, limited.is_whole)
     }
 
     /// A solver that can stop early, the load side of its flow, and the bounds that the loads must

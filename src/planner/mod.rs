@@ -117,12 +117,12 @@ impl Task<'_> {
             return Proof { certificate: Certificate::default(), lower_bound: 0 };
         };
         let terms = self.terms();
-        let moves = count_moves(&solution.changes) as i128;
+        let moves = solution.part_of.unwrap_or_else(|| count_moves(&solution.changes)) as i128;
         let both = solution.fixed_loads.iter().zip(&solution.loads);
         let loads: Vec<u64> = both.map(|(fixed, movable)| fixed + movable.unsigned_abs()).collect();
         let misses = if loads.is_empty() { 0 } else { terms.misses(&loads) };
-        let enough = (!solution.is_part).then_some(moves + misses);
-        let bound = terms.bound(numbers, enough) - misses;
+        // No bound is above the cost of the complete solution.
+        let bound = terms.bound(numbers, Some(moves + misses)) - misses;
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
         let certificate = numbers.by_name(&self.topology);
         Proof { certificate, lower_bound }

@@ -11,8 +11,8 @@ pub(crate) struct Solution {
     pub(crate) changes: Vec<RawChange<Id>>,
     /// The numbers of the certificate; `None` if there are no moves, or no proof.
     pub(crate) numbers: Option<Numbers>,
-    /// Whether this is only a part of the complete solution.
-    pub(super) is_part: bool,
+    /// The number of moves of the complete solution, if this is only a part of it.
+    pub(super) part_of: Option<usize>,
     /// The numbers of movable and of fixed replicas of each service, by place. Empty unless loads
     /// may have to be outside their bands.
     pub(super) loads: Vec<i64>,
@@ -22,7 +22,7 @@ pub(crate) struct Solution {
 impl From<Vec<RawChange<Id>>> for Solution {
     /// A solution without a proof that it has the fewest moves.
     fn from(changes: Vec<RawChange<Id>>) -> Self {
-        Self { changes, numbers: None, is_part: false, loads: Vec::new(), fixed_loads: Vec::new() }
+        Self { changes, numbers: None, part_of: None, loads: Vec::new(), fixed_loads: Vec::new() }
     }
 }
 

@@ -185,8 +185,8 @@ impl<'a> Bases<'a> {
             Changed::Cell(cell) => usize::from(cell)..usize::from(cell) + 1,
             Changed::Anywhere => 0..self.width,
         };
-        let held = self.row(base)[cells].iter().copied();
-        held.filter(move |&place| place.is_some() && self.cost(base, place) == 1)
+        let row = self.row(base);
+        cells.filter(move |&cell| self.before.is_new(base, cell, row[cell])).map(|cell| row[cell])
     }
 
     /// Whether a base may have lost own services.

@@ -48,6 +48,15 @@ impl Before<'_> {
         self.names(base).iter().any(|&name| self.is_named(place, name))
     }
 
+    /// Whether a cell has a service that the base did not hold. Most services are still in their cells.
+    #[inline]
+    pub(super) fn is_new(&self, base: usize, cell: usize, place: Place) -> bool {
+        let is_same = |&name: &Name| self.is_named(place, name);
+        place.is_some()
+            && !self.names(base).get(cell).is_some_and(is_same)
+            && !self.held(base, place)
+    }
+
     /// Whether a cell still has its fixed service.
     #[inline]
     pub(super) fn is_fixed(&self, base: usize, cell: usize, place: Place) -> bool {

@@ -81,6 +81,16 @@ impl Bounds {
         }
     }
 
+    /// Changes the load of a service, and of the domains around it.
+    pub(super) fn add(&mut self, place: Place, by: i64) {
+        let mut node = self.node(place).index();
+        while self.nodes[node].parent.is_some() {
+            self.beyond += self.harm(node, by);
+            self.load[node] += by;
+            node = self.nodes[node].parent.index();
+        }
+    }
+
     /// The places of each domain around a service, the finest domain first.
     pub(super) fn around(&self, place: Place) -> impl Iterator<Item = Range<usize>> + '_ {
         let above = |node: &Node| Some(self.nodes[node.index()].parent).filter(|it| it.is_some());

@@ -51,21 +51,22 @@ impl Gate {
             Hop::Swap { base, from } => Some((base, from, Place::new(node.index()))),
             _ => None,
         });
-        self.take_swaps(swaps.collect())
+        self.take_swaps(&swaps.collect::<Vec<_>>())
     }
 
     /// Like `take`, for the changes of a path.
-    pub(super) fn take_swaps(&mut self, swaps: Vec<Swap>) -> bool {
+    pub(super) fn take_swaps(&mut self, swaps: &[Swap]) -> bool {
         let beyond = self.bounds.beyond;
-        self.shift(&swaps);
+        self.shift(swaps);
         if self.is_strict && self.bounds.beyond > beyond {
-            self.shift_back(&swaps);
+            self.shift_back(swaps);
             return false;
         }
         self.paths_left -= 1;
-        self.since.push(swaps);
         if self.bounds.are_kept() {
             self.since.clear();
+        } else {
+            self.since.push(swaps.to_vec());
         }
         true
     }

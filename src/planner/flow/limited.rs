@@ -28,10 +28,9 @@
 //! 3. Other paths may make something worse, which a later path can correct. Paths that are not
 //!    corrected are undone at the end.
 
-use std::collections::BTreeSet;
-
 use super::bases::Bases;
 use super::bounds::Bounds;
+use super::changed::Changed;
 use super::direct::fullest;
 use super::gate::{Gate, take_back};
 use super::load_tree::LoadTree;
@@ -63,8 +62,6 @@ pub(crate) struct Limited<'a> {
     /// The number of bases whose quorum is not restored, of those that could still become valid,
     /// and of all that are not complete.
     pub(crate) broken: [usize; 3],
-    /// The bases that break rules and stay as they are.
-    pub(crate) left: BTreeSet<usize>,
 }
 
 impl<'a> Solver<'a> {
@@ -98,9 +95,11 @@ impl<'a> Solver<'a> {
         let potentials = potentials.then(|| self.tree.potential.clone());
         self.aim_at_bands();
         let is_whole = is_complete && !self.has_source();
-        let left = repairs.list.iter().filter(|repair| repair.newcomers.is_none());
-        let left = left.map(|repair| repair.base).collect();
-        Some(Limited { bases: self.bases, potentials, is_whole, broken, left })
+        // Bases that were not repaired stay as they are.
+        for repair in repairs.list.iter().filter(|repair| repair.newcomers.is_none()) {
+            self.bases.changed[repair.base()] = Changed::Nowhere;
+        }
+        Some(Limited { bases: self.bases, potentials, is_whole, broken })
     }
 
     /// The number of services that bases hold and did not hold before.
@@ -183,7 +182,7 @@ impl<'a> Solver<'a> {
         let Some(at) = self.find_near(base, from, lacking) else { return false };
         let to = lacking[at];
         let number = u32::try_from(base).expect("at most 65,536 bases");
-        self.gate_mut().take_swaps(vec![(number, from, to)]);
+        self.gate_mut().take_swaps(&[(number, from, to)]);
         self.bases.replace(base, from, to);
         self.tree.excess[from.index()] -= 1;
         self.tree.excess[to.index()] += 1;

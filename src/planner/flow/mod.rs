@@ -147,6 +147,7 @@ mod holders;
 mod layer;
 mod limited;
 mod load_tree;
+mod mixed;
 mod newcomers;
 mod offers;
 mod path;

@@ -1,7 +1,7 @@
 //! The changes of one base in a repair: its newcomers, and the services that it gives up for them.
 
 use super::layer::Layer;
-use super::repairs::{Choices, Repairs, Wanted};
+use super::repairs::{Choices, Repair, Repairs, Wanted};
 use super::solve::Solver;
 use super::unreached::{Key, SortedServices};
 use crate::nouns::RuleSet;
@@ -16,21 +16,15 @@ const ANY: Key = (Layer::NONE, 0);
 #[derive(Debug)]
 pub(super) struct State {
     newcomers: Option<u16>,
+    /// Empty while the base is as before the plan.
     row: Vec<Place>,
     waiver: Option<Waiver>,
-}
-
-impl State {
-    /// The services of the base; `None` while it is as before the plan.
-    fn row(&self) -> Option<&[Place]> {
-        self.newcomers.map(|_| &self.row[..])
-    }
 }
 
 impl Solver<'_> {
     /// Whether a base has the wanted number of newcomers.
     pub(super) fn has(&self, repairs: &Repairs<'_>, (at, newcomers): Wanted) -> bool {
-        self.bases.newcomers(repairs.list[at].base).count() == usize::from(newcomers)
+        self.bases.newcomers(repairs.list[at].base()).count() == usize::from(newcomers)
     }
 
     /// Gives a base the wanted number of newcomers, and removes services that it can't keep beside
@@ -59,13 +53,16 @@ impl Solver<'_> {
         (at, newcomers): Wanted,
         skipped: usize,
     ) -> State {
-        let (base, width) = (repairs.list[at].base, self.bases.width);
-        let row = repairs.kept[at * width..][..width].to_vec();
-        let state =
-            State { newcomers: Some(newcomers), row, waiver: repairs.waivers.get(&base).cloned() };
-        let before = self.put(repairs, at, state);
-        let fewer = usize::from(repairs.list[at].lacking - newcomers);
-        if fewer > 0 {
+        let (base, width) = (repairs.list[at].base(), self.bases.width);
+        let (repair, kept) = (&mut repairs.list[at], &repairs.kept[at * width..][..width]);
+        let before = self.set_row(repair, Some(newcomers), kept, &mut repairs.moves_left);
+        let waiver = repairs.waivers.get(&base);
+        self.bases.waivers.extend(waiver.map(|waiver| (base, waiver.clone())));
+        let fewer = usize::from(repair.lacking - newcomers);
+        // A base that keeps all its replicas within the rules has nothing to waive.
+        let keeps_all =
+            || waiver.is_none() && self.bases.movable(base).count() == usize::from(repair.all);
+        if fewer > 0 && !keeps_all() {
             self.keep_more(base, fewer);
             let placed = self.bases.movable(base).count() + usize::from(newcomers);
             let stays = repairs.replicas.staying(base, placed, skipped);
@@ -87,7 +84,7 @@ impl Solver<'_> {
             let Some(place) = place else { break };
             repairs.moves_left -= 1;
             self.bases.replace(base, Place::NONE, place);
-            self.count(&[], &[place]);
+            self.count(place, 1);
             if self.tree.excess[place.index()] == 0 {
                 repairs.choices.roomy[0].remove(place);
                 repairs.choices.any[0].remove(place);
@@ -99,51 +96,60 @@ impl Solver<'_> {
     /// Sets the state of a base, and returns its former one.
     pub(super) fn put(&mut self, repairs: &mut Repairs<'_>, at: usize, state: State) -> State {
         let repair = &mut repairs.list[at];
-        let base = repair.base;
-        let row = repair.newcomers.map_or_else(Vec::new, |_| self.bases.row(base).to_vec());
-        let waiver = self.bases.waivers.remove(&base);
-        let before = State { newcomers: repair.newcomers, row, waiver };
-        let going = self.missing(base, before.row(), state.row());
-        let coming = self.missing(base, state.row(), before.row());
-        self.count(&going, &coming);
-        let new = |places: &[Place]| {
-            places.iter().filter(|place| self.bases.cost(base, **place) == 1).count()
-        };
-        repairs.moves_left = repairs.moves_left + new(&going) - new(&coming);
-        match state.row() {
-            Some(row) => self.bases.row_mut(base).copy_from_slice(row),
-            None => self.bases.row_mut(base).fill(Place::NONE),
-        }
-        repair.newcomers = state.newcomers;
-        self.bases.waivers.extend(state.waiver.map(|waiver| (base, waiver)));
+        let before = self.set_row(repair, state.newcomers, &state.row, &mut repairs.moves_left);
+        self.bases.waivers.extend(state.waiver.map(|waiver| (repair.base(), waiver)));
         before
     }
 
-    /// The services of a base that are in one row and not in another. `None` stands for its
-    /// services before the plan.
-    fn missing(&self, base: usize, has: Option<&[Place]>, kept: Option<&[Place]>) -> Vec<Place> {
-        let goes = |place: &Place| match kept {
-            Some(row) => !row.contains(place),
-            None => self.bases.cost(base, *place) == 1,
-        };
-        let mut missing: Vec<_> = match has {
-            Some(row) => row.iter().copied().filter(|it| it.is_some() && goes(it)).collect(),
-            None => self.bases.own(base).filter(goes).collect(),
-        };
-        missing.dedup();
-        missing
+    /// Sets the services of a base, removes its waiver, and returns its former state. Without
+    /// `newcomers`, the base is as before the plan.
+    fn set_row(
+        &mut self,
+        repair: &mut Repair,
+        newcomers: Option<u16>,
+        row: &[Place],
+        moves_left: &mut usize,
+    ) -> State {
+        let base = repair.base();
+        let waiver = self.bases.waivers.remove(&base);
+        let mut before = State { newcomers: repair.newcomers, row: Vec::new(), waiver };
+        if before.newcomers.is_some() {
+            before.row = self.bases.row(base).to_vec();
+            *moves_left += self.count_changes(base, -1);
+        }
+        if newcomers.is_some() {
+            self.bases.row_mut(base).copy_from_slice(row);
+            *moves_left -= self.count_changes(base, 1);
+        } else {
+            self.bases.row_mut(base).fill(Place::NONE);
+        }
+        repair.newcomers = newcomers;
+        before
     }
 
-    /// Counts replicas that leave some services, and others that arrive.
-    fn count(&mut self, going: &[Place], coming: &[Place]) {
-        for &place in going {
-            self.gate_mut().bounds.shift(place, Place::NONE);
-            self.tree.excess[place.index()] -= 1;
+    /// Adds the changes of a base to the loads, or subtracts them if `sign` is -1. Returns the number of
+    /// its moves.
+    fn count_changes(&mut self, base: usize, sign: i64) -> usize {
+        let (before, mut last, mut moves) = (self.bases.before, Place::NONE, 0);
+        for own in before.own(base) {
+            if std::mem::replace(&mut last, own) != own && !self.bases.holds(base, own) {
+                self.count(own, -sign);
+            }
         }
-        for &place in coming {
-            self.gate_mut().bounds.shift(Place::NONE, place);
-            self.tree.excess[place.index()] += 1;
+        for cell in 0..self.bases.width {
+            let place = self.bases.row(base)[cell];
+            if before.is_new(base, cell, place) {
+                self.count(place, sign);
+                moves += 1;
+            }
         }
+        moves
+    }
+
+    /// Changes the load of a service.
+    fn count(&mut self, place: Place, by: i64) {
+        self.gate_mut().bounds.add(place, by);
+        self.tree.excess[place.index()] += by;
     }
 
     /// Lets a base keep `count` more own services than the rules allow.
@@ -152,10 +158,10 @@ impl Solver<'_> {
         let mut own: Vec<_> = own.collect();
         own.dedup();
         own.truncate(count);
-        for &place in &own {
+        for place in own {
             self.bases.replace(base, Place::NONE, place);
+            self.count(place, 1);
         }
-        self.count(&[], &own);
     }
 
     /// The services from which newcomers are chosen.

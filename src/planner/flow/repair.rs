@@ -28,6 +28,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::bounds::Bounds;
+use super::mixed::mixed;
 use super::newcomers::State;
 use super::repairs::{Choices, Repair, Repairs, Replicas, Wanted};
 use super::solve::Solver;
@@ -85,7 +86,7 @@ impl Solver<'_> {
         // Moves that are left partly repair bases that need more. A dead base can only start empty on
         // all its services at once.
         for count in (1..=most).rev() {
-            let is_dead = |it: &Repair| it.counts.up == 0 && it.counts.all > 0;
+            let is_dead = |it: &Repair| it.up == 0 && it.all > 0;
             let wanted = repairs.wanted(|it| (it.lacking > count && !is_dead(it)).then_some(count));
             self.repair_some(&mut repairs, wanted, true);
         }
@@ -99,7 +100,7 @@ impl Solver<'_> {
         replicas: &'r dyn Replicas,
     ) -> Repairs<'r> {
         let mut lacking = vec![0; self.bases.changed.len()];
-        for (base, count) in std::mem::take(&mut self.short) {
+        for &(base, count) in &self.short {
             lacking[base as usize] = count;
         }
         let is_broken =
@@ -111,17 +112,22 @@ impl Solver<'_> {
             let placed = self.bases.movable(base).count() + usize::from(lacking);
             let can_be_valid =
                 !self.bases.waivers.contains_key(&base) && replicas.can_be_valid(base, placed);
-            Repair { base, lacking, can_be_valid, counts, quorum, newcomers: None }
+            let short = |number| u16::try_from(number).expect("bases and names have 16 bits");
+            let (base, all, up) = (short(base), short(counts.all), short(counts.up));
+            Repair { base, lacking, can_be_valid, all, up, quorum, newcomers: None }
         };
-        let mut list: Vec<_> =
-            lacking.into_iter().enumerate().filter(is_broken).map(repair).collect();
-        // Adjacent bases may have the same services. If they were repaired in order, these would
-        // lose all their replicas.
-        let mixed = |base: usize| (base as u64).wrapping_mul(0x9E37_79B9) & u64::from(u32::MAX);
-        list.sort_by_key(|it| (it.lacking, !it.can_be_valid, it.counts.up, mixed(it.base)));
+        let mut list = Vec::new();
+        if !self.short.is_empty() || self.bases.is_any_changed {
+            // Adjacent bases may have the same services. If they were repaired in order, these would
+            // lose all their replicas.
+            let bases = mixed(lacking.len()).map(|base| (base, lacking[base]));
+            list.extend(bases.filter(is_broken).map(repair));
+        }
+        list.sort_by_key(|it| (it.lacking, !it.can_be_valid, it.up));
+        self.short = Vec::new();
         let mut kept = Vec::with_capacity(list.len() * self.bases.width);
         for repair in &list {
-            let row = self.bases.row_mut(repair.base);
+            let row = self.bases.row_mut(repair.base());
             kept.extend_from_slice(row);
             row.fill(Place::NONE);
         }

@@ -41,17 +41,24 @@ pub(super) struct Choices {
 /// A base that breaks rules.
 #[derive(Debug)]
 pub(super) struct Repair {
-    pub(super) base: usize,
+    pub(super) base: u16,
     /// The number of newcomers that complete the base.
     pub(super) lacking: u16,
     /// Whether the base is then valid. Beside held services, it can still break rules.
     pub(super) can_be_valid: bool,
-    /// Its replicas before the plan.
-    pub(super) counts: Counts,
+    /// The number of its replicas before the plan, and of those that are up.
+    pub(super) all: u16,
+    pub(super) up: u16,
     /// The number of newcomers that restore its quorum; `None` if it isn't to be restored.
     pub(super) quorum: Option<u16>,
     /// The current number of newcomers; `None` while the base is as before the plan.
     pub(super) newcomers: Option<u16>,
+}
+
+impl Repair {
+    pub(super) const fn base(&self) -> usize {
+        self.base as usize
+    }
 }
 
 /// A repair, by its index in the list, with the wanted number of newcomers.

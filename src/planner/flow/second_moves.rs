@@ -81,8 +81,7 @@ impl Solver<'_> {
     fn take_over(&mut self, base: usize, giver: usize, from: Place) -> bool {
         for cell in 0..self.bases.width {
             let to = self.bases.row(giver)[cell];
-            let takes = to.is_some()
-                && self.bases.cost(giver, to) == 1
+            let takes = self.bases.before.is_new(giver, cell, to)
                 && self.bases.lets(base, from, to, self.caps)
                 && self.bases.lets(giver, to, from, self.caps);
             if takes {

@@ -46,14 +46,15 @@
 //! them to pass on `x`. The claim is true for a service. It is true for a domain if it is true for
 //! its parts, since either all of them can be asked for more replicas, or all for fewer.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use super::SERVICE_WEIGHT;
-use super::greed::Greed;
+use super::kept::KeptReplicas;
 use super::numbers::Numbers;
-use super::parts::{NameParts, Split};
+use super::parts::NameParts;
 use super::terms::Terms;
-use crate::mapping::{PrefixMapping, distinct, moves_to_quorum};
+use crate::mapping::{PrefixMapping, distinct, moves_to_quorum, with_rows};
 use crate::placement::Band;
 use crate::util::{Name, grouped, plural};
 
@@ -94,15 +95,15 @@ impl Terms<'_> {
         let (least_to_revive, least_to_mend) = least_left(&bases, moves);
         let (lacking, spread) = (bound.saturating_sub(moves), self.spread(numbers));
         let at_least = misplaced_before.saturating_sub(moves);
-        let next = still.iter().filter_map(|base| base.revival).min();
-        let next = next.or_else(|| still.iter().map(|base| base.price).filter(|it| *it > 0).min());
+        let next = still.keys().filter_map(|base| base.revival).min();
+        let next = next.or_else(|| still.keys().map(|base| base.price).filter(|it| *it > 0).min());
         Some(Budget {
             moves,
             to_revive_before: count_to_revive(&bases),
             to_revive: count_to_revive(&still),
             least_to_revive,
-            to_mend_before: bases.len(),
-            to_mend: still.len(),
+            to_mend_before: bases.values().sum(),
+            to_mend: still.values().sum(),
             least_to_mend,
             misplaced_before,
             misplaced,
@@ -122,42 +123,48 @@ impl Terms<'_> {
         if self.is_soft || !self.names.up.contains(&false) {
             return (0, 0);
         }
-        let bases = 0..self.mapping.num_bases();
-        let revivals = bases.filter_map(|base| self.revival(base));
+        let revivals = self.mapping.rows().filter_map(|row| self.revival(row, &self.names));
         revivals.fold((0, 0), |(bases, moves), revival| (bases + 1, moves + revival))
     }
 
-    /// The number of moves that restore the quorum of a base. `None` if it has a quorum before the
-    /// plan, or no replica up.
-    fn revival(&self, base: usize) -> Option<usize> {
-        let names = distinct(self.mapping.row(base));
-        let up = names.clone().filter(|name| self.names.up[name.index()]).count();
-        moves_to_quorum(names.count(), up, self.replicas)
+    /// The number of moves that restore the quorum of a base. `None` if it has one, or no replica up.
+    fn revival(&self, row: &[Name], names: &NameParts) -> Option<usize> {
+        let up = distinct(row).filter(|name| names.up[name.index()]).count();
+        moves_to_quorum(distinct(row).count(), up, self.replicas)
     }
 
     /// The bases that are not as the rules want them, and the number of misplaced replicas.
-    fn undone(&self, mapping: &PrefixMapping, names: &NameParts) -> (Vec<ToMend>, usize) {
-        let zeros = vec![0; self.parts.open.len()];
-        let mut greed = Greed::new(&self.caps, &self.parts.open, &zeros);
-        let mut split = Split::default();
-        let to_mend = |(base, row): (usize, &[Name])| {
-            names.split(row, false, &mut split);
-            let (own, full) = (&split.own, self.replicas);
-            let fits = |at: usize| self.caps.let_in(&own[..at], own[at]);
-            if [own.len(), row.len()] == [full; 2] && (0..full).all(fits) {
-                return None;
-            }
-            let new = greed.least(own, &[], full).cost;
-            let price = usize::try_from(new).expect("own services cost nothing, and others 1");
+    fn undone(&self, mapping: &PrefixMapping, names: &NameParts) -> (Invalid, usize) {
+        let mut bases = Invalid::new();
+        let has_down = self.names.up.contains(&false);
+        let mut add = |base: usize, kept: usize| {
+            let price = self.replicas.saturating_sub(kept);
             // A base without a replica up before the plan may have one after it. Its quorum does
             // not count here.
-            let revival = moves_to_quorum(own.len() + split.counts.leaving, split.counts.up, full);
-            let revival = revival.filter(|_| self.revival(base).is_some()).map(|it| it.min(price));
-            (price > 0 || row.len() != full).then_some(ToMend { price, revival })
+            let is_first = has_down && self.revival(self.mapping.row(base), &self.names).is_some();
+            let revival = is_first.then(|| self.revival(mapping.row(base), names)).flatten();
+            let revival = revival.map(|moves| moves.min(price));
+            *bases.entry(ToMend { price, revival }).or_default() += 1;
         };
+        with_rows!(mapping, rows => self.find_invalid(rows, names, &mut add));
         let loads = mapping.tally(names.place.iter().map(|_| false)).loads;
-        let loads = self.by_place(names, loads);
-        (mapping.rows().enumerate().filter_map(to_mend).collect(), self.misplaced(&loads))
+        (bases, self.misplaced(&self.by_place(names, loads)))
+    }
+
+    /// Shows each invalid base, with the number of its replicas that the caps let it keep.
+    fn find_invalid<'a>(
+        &self,
+        rows: impl Iterator<Item = &'a [Name]>,
+        names: &NameParts,
+        show: &mut dyn FnMut(usize, usize),
+    ) {
+        let mut counter = KeptReplicas::new(&self.caps, names);
+        for (base, row) in rows.enumerate() {
+            let kept = counter.count(row);
+            if kept < self.replicas || row.get(self.replicas).is_some_and(|extra| extra.is_some()) {
+                show(base, kept);
+            }
+        }
     }
 
     /// The largest difference between the numbers of two services that can get replicas.
@@ -194,8 +201,11 @@ impl Terms<'_> {
     }
 }
 
-/// A base that is not as the rules want it.
-#[derive(Debug, Clone, Copy)]
+/// The number of invalid bases, by the moves that they need.
+type Invalid = BTreeMap<ToMend, usize>;
+
+/// The moves that an invalid base needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct ToMend {
     /// The number of moves that repair it. 0 if it only has replicas that must go.
     price: usize,
@@ -203,33 +213,37 @@ struct ToMend {
     revival: Option<usize>,
 }
 
-fn count_to_revive(bases: &[ToMend]) -> usize {
-    bases.iter().filter(|base| base.revival.is_some()).count()
+fn count_to_revive(bases: &Invalid) -> usize {
+    bases.iter().filter(|(base, _)| base.revival.is_some()).map(|(_, count)| count).sum()
 }
 
 /// The minimum number of bases whose quorum this many moves don't restore, and the minimum number
 /// of bases that a plan with the most restored quorums does not repair.
-fn least_left(bases: &[ToMend], moves: usize) -> (usize, usize) {
-    let (revived, left) = afford(bases.iter().filter_map(|base| base.revival).collect(), moves);
-    let rest = |base: &ToMend| base.price.saturating_sub(base.revival.unwrap_or(0));
-    let (by_revival, to_pay): (Vec<_>, Vec<_>) =
-        bases.iter().partition(|base| base.revival.is_some() && rest(base) == 0);
-    let mended =
-        by_revival.len().min(revived) + afford(to_pay.into_iter().map(rest).collect(), left).0;
-    let most = afford(bases.iter().map(|base| base.price).collect(), moves).0;
-    (count_to_revive(bases) - revived, bases.len() - mended.min(most))
+fn least_left(bases: &Invalid, moves: usize) -> (usize, usize) {
+    let (revived, left) = afford(bases, |base| base.revival, moves);
+    let is_by_revival = |base: ToMend| base.revival == Some(base.price);
+    let rest = |base: ToMend| base.price - base.revival.unwrap_or(0);
+    let (by_revival, _) = afford(bases, |base| is_by_revival(base).then_some(0), 0);
+    let (others, _) = afford(bases, |base| (!is_by_revival(base)).then(|| rest(base)), left);
+    let (most, _) = afford(bases, |base| Some(base.price), moves);
+    let repaired = most.min(by_revival.min(revived) + others);
+    (count_to_revive(bases) - revived, bases.values().sum::<usize>() - repaired)
 }
 
-/// How many of the prices this many moves can pay, the lowest first, and how many moves are left.
-fn afford(mut prices: Vec<usize>, moves: usize) -> (usize, usize) {
+/// The number of bases whose price this many moves can pay, the lowest first, and the number of moves
+/// that are left. Bases without a price don't count.
+fn afford(
+    bases: &Invalid,
+    price: impl Fn(ToMend) -> Option<usize>,
+    moves: usize,
+) -> (usize, usize) {
+    let mut prices: Vec<_> =
+        bases.iter().filter_map(|(&base, &count)| Some((price(base)?, count))).collect();
     prices.sort_unstable();
-    let mut left = moves;
-    let paid = prices.iter().take_while(|&&price| {
-        let rest = left.checked_sub(price);
-        left = rest.unwrap_or(left);
-        rest.is_some()
-    });
-    (paid.count(), left)
+    prices.into_iter().fold((0, moves), |(paid, left), (price, count)| {
+        let count = left.checked_div(price).map_or(count, |most| most.min(count));
+        (paid + count, left - count * price)
+    })
 }
 
 /// The minimum and maximum number of replicas that a service or domain can pass on, and the number

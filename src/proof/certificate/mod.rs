@@ -42,6 +42,7 @@ mod budget;
 mod caps;
 mod format;
 mod greed;
+mod kept;
 mod numbers;
 mod outcome;
 mod parts;
