@@ -5,8 +5,9 @@ use super::breach::{Breach, BreachKind, Breaches, BrokenRule, OverCap};
 use super::lost::Tolerated;
 use super::pass_limits::PassLimits;
 use super::path::{Path, by_domain};
-use super::shape::{Shape, Shapes, Spot};
+use super::shape::{SHAPE_WIDTH, Shape, Shapes, Spot};
 use super::tally::Tally;
+use super::wide::WideBases;
 use crate::mapping::PrefixMapping;
 use crate::nouns::{Base, Cap, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::util::Name;
@@ -78,6 +79,8 @@ pub(super) struct Inspection<'a> {
     spots: Vec<Spot>,
     tally: Tally,
     shapes: Shapes,
+    /// `None` if valid bases have a shape.
+    wide: Option<WideBases>,
     breaches: Breaches,
     tolerated: Tolerated,
     looked_at: usize,
@@ -108,6 +111,8 @@ impl<'a> Inspection<'a> {
             spots: found.iter().map(|&found| Spot::new(topology, found)).collect(),
             peers: Name::all(found.len()).zip(&found).map(peer).collect(),
             shapes: Shapes::new(),
+            wide: (usize::from(options.rules.replicas()) > SHAPE_WIDTH)
+                .then(|| WideBases::new(topology, options.rules, &found)),
             breaches: Breaches::new(options.examples),
             tolerated: Tolerated::NO_BASE,
             looked_at: 0,
@@ -126,8 +131,15 @@ impl<'a> Inspection<'a> {
         loop {
             next = self.tally.pass(mapping, next, replicas, &mut self.shapes, &self.spots);
             let Some(base) = mapping.digits().base(next) else { break };
-            self.look_at(base, mapping.row(next));
-            self.looked_at += 1;
+            let row = mapping.row(next);
+            if self.wide.as_mut().is_some_and(|wide| wide.is_plain(row, self.tolerated)) {
+                for &name in row {
+                    self.tally.add(name);
+                }
+            } else {
+                self.look_at(base, row);
+                self.looked_at += 1;
+            }
             next += 1;
         }
         if self.looked_at < mapping.num_bases() {

@@ -42,6 +42,7 @@ mod report;
 mod shape;
 mod summary;
 mod tally;
+mod wide;
 
 pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
 pub use load::{DomainLoad, ServiceLoad};

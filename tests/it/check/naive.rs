@@ -8,6 +8,9 @@ use meta0::{
     Topology,
 };
 use proptest::prelude::*;
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use rand::seq::index::sample;
 
 use crate::bands::{Bands, cut};
 use crate::instance::Instance;
@@ -269,6 +272,25 @@ proptest! {
     ) {
         let mapping = mapping_of(&spots, rules, digits, &damage);
         assert_agrees(topology_of(&spots), mapping, rules, 5);
+    }
+
+    /// Most of these bases are valid, and they differ in the losses that they survive.
+    #[test]
+    fn agrees_for_many_replicas(
+        (replicas, cap) in (9..14_u16, 2..9_u16),
+        sizes in [2..7_usize, 1..5_usize, 1..4_usize],
+        seed: u64,
+    ) {
+        let [sites, racks, hosts] = [sizes[0], sizes[0] * sizes[1], sizes.iter().product()];
+        let service = |n: usize| {
+            let location = format!("s{}.r{}.h{}.v{n}", n % sites, n % racks, n % hosts);
+            Service::new(format!("a:{n}"), location.parse().unwrap()).with_up(n > 0 || cap > 3)
+        };
+        let (digits, mut rng) = (Digits::new(1).unwrap(), StdRng::seed_from_u64(seed));
+        let mut row = || sample(&mut rng, 30, replicas.into()).into_iter().map(|n| format!("a:{n}"));
+        let mapping = PrefixMapping::from_rows(digits, digits.bases().map(|base| (base, row())));
+        let rules = Rules::new(replicas).unwrap().at_most(Level::Rack, cap).unwrap();
+        assert_agrees(Topology::new((0..30).map(service)).unwrap(), mapping.unwrap(), rules, 1);
     }
 
     /// So the check passes some bases, counts some by their shape, and examines some.
