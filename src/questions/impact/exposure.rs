@@ -6,12 +6,13 @@
 //! needed, without gaps. This takes 8 bytes for each replica.
 
 use std::cell::OnceCell;
+use std::mem;
 use std::ops::AddAssign;
 
 use super::Harm;
-use crate::mapping::{PrefixMapping, distinct};
+use crate::mapping::{PrefixMapping, with_rows};
 use crate::nouns::{ServiceIndex, Topology};
-use crate::util::{Lists, Unit};
+use crate::util::{Lists, Name, Place, Unit};
 
 /// The number of replicas of a base in a unit.
 #[derive(Debug, Clone, Copy)]
@@ -48,59 +49,99 @@ pub(super) struct Exposure {
     pub(super) hurt_already: u32,
 }
 
-/// Visits the bases that a loss can hurt, ascending. Each comes with its replicas in each unit,
-/// ascending by unit, and the number of replicas that it can spare. Returns the number of bases that
-/// are hurt before any loss.
-///
-/// `unit_of` returns the unit of a service, or `Unit::NONE`.
-pub(super) fn visit_exposed(
+/// Counts the replicas of one base after another by unit.
+struct Counter {
+    harm: Harm,
+    /// For each name, the index of its counter, and whether its service is up.
+    of_names: Vec<(usize, bool)>,
+    /// A counter for each unit, and a last one for services that are down or in no unit.
+    replicas: Vec<u16>,
+    /// The number of bases that are hurt before any loss.
+    hurt_already: u32,
+}
+
+impl Counter {
+    /// `places` has the place of each name. `unit_of` returns the unit of a service, or `Unit::NONE`.
+    fn new(
+        places: &[Place],
+        topology: &Topology,
+        harm: Harm,
+        units: usize,
+        unit_of: &dyn Fn(ServiceIndex) -> Unit,
+    ) -> Self {
+        let of_name = |&place: &Place| {
+            let service = topology.index_at(place).filter(|&service| topology.at(service).is_up());
+            (
+                service.map_or(units, |service| unit_of(service).index().min(units)),
+                service.is_some(),
+            )
+        };
+        Self {
+            harm,
+            of_names: places.iter().map(of_name).collect(),
+            replicas: vec![0; units + 1],
+            hurt_already: 0,
+        }
+    }
+
+    /// Returns the number of replicas that a base can spare, or `None` if it is missing or hurt already.
+    /// For each of its names, `show` gets the index of the counter, its value, and this result. A counter
+    /// that was shown before has the value 0.
+    #[inline]
+    fn count(
+        &mut self,
+        row: &[Name],
+        mut show: impl FnMut(usize, u16, Option<u16>),
+    ) -> Option<u16> {
+        let (of_names, replicas) = (&self.of_names[..], &mut self.replicas[..]);
+        let (mut all, mut up, mut last) = (0, 0, Name::NONE);
+        for &name in row {
+            if let Some(&(unit, is_up)) = of_names.get(name.index())
+                && mem::replace(&mut last, name) != name
+            {
+                replicas[unit] += 1;
+                all += 1;
+                up += u16::from(is_up);
+            }
+        }
+        let spare = up.checked_sub(self.harm.needed(all));
+        self.hurt_already += u32::from(all > 0 && spare.is_none());
+        for &(unit, _) in row.iter().filter_map(|name| of_names.get(name.index())) {
+            show(unit, mem::take(&mut replicas[unit]), spare);
+        }
+        spare
+    }
+
+    fn add_hurt_alone<'a>(&mut self, rows: impl Iterator<Item = &'a [Name]>, hurt: &mut [u32]) {
+        for row in rows {
+            self.count(row, |unit, replicas, spare| {
+                if replicas > spare.unwrap_or(u16::MAX) {
+                    hurt[unit] += 1;
+                }
+            });
+        }
+    }
+}
+
+/// Returns [`Exposure::hurt_alone`] and the number of bases that are hurt already, without a list of
+/// all replicas.
+pub(super) fn single_losses(
     mapping: &PrefixMapping,
     topology: &Topology,
     harm: Harm,
+    units: usize,
     unit_of: impl Fn(ServiceIndex) -> Unit,
-    mut visit: impl FnMut(&[Part], u16),
-) -> u32 {
+) -> (Vec<u32>, u32) {
     let (mapping, places) = mapping.located(topology);
-    let unit_if_up = |place| {
-        let service = topology.index_at(place).filter(|&service| topology.at(service).is_up());
-        service.map(&unit_of)
-    };
-    let units_of_names: Vec<_> = places.into_iter().map(unit_if_up).collect();
-    let (mut parts, mut hurt_already) = (Vec::<Part>::new(), 0);
-    for row in mapping.rows().filter(|row| !row.is_empty()) {
-        parts.clear();
-        let (mut replicas, mut up) = (0, 0);
-        for name in distinct(row) {
-            replicas += 1;
-            let Some(unit) = units_of_names[name.index()] else { continue };
-            up += 1;
-            let at = parts.iter().position(|part| part.unit >= unit).unwrap_or(parts.len());
-            match parts.get_mut(at) {
-                _ if unit.is_none() => {}
-                Some(part) if part.unit == unit => part.replicas += 1,
-                _ => parts.insert(at, Part { unit, replicas: 1 }),
-            }
-        }
-        let Some(spare) = u16::checked_sub(up, harm.needed(replicas)) else {
-            hurt_already += 1;
-            continue;
-        };
-        if !parts.is_empty() {
-            visit(&parts, spare);
-        }
-    }
-    hurt_already
-}
-
-/// Adds a base to the number of bases that each unit hurts if it is lost alone.
-pub(super) fn add_hurt_alone(hurt: &mut [u32], parts: &[Part], spare: u16) {
-    for part in parts {
-        hurt[part.unit.index()] += u32::from(part.replicas > spare);
-    }
+    let mut counter = Counter::new(&places, topology, harm, units, &unit_of);
+    let mut hurt = vec![0; units + 1];
+    with_rows!(mapping, rows => counter.add_hurt_alone(rows, &mut hurt));
+    hurt.pop();
+    (hurt, counter.hurt_already)
 }
 
 impl Exposure {
-    /// `units` is the number of units. For the rest, see [`visit_exposed`].
+    /// `units` is the number of units. `unit_of` returns the unit of a service, or `Unit::NONE`.
     pub(super) fn new(
         mapping: &PrefixMapping,
         topology: &Topology,
@@ -108,13 +149,24 @@ impl Exposure {
         units: usize,
         unit_of: impl Fn(ServiceIndex) -> Unit,
     ) -> Self {
+        let (mapping, places) = mapping.located(topology);
+        let mut counter = Counter::new(&places, topology, harm, units, &unit_of);
         let mut parts = Lists::with_capacity(mapping.num_bases(), mapping.table().len());
-        let mut spare = Vec::with_capacity(mapping.num_bases());
-        let hurt_already = visit_exposed(mapping, topology, harm, unit_of, |of_base, more| {
-            parts.push(of_base.iter().copied());
-            spare.push(more);
-        });
-        Self { parts, units, held: OnceCell::new(), spare, hurt_already }
+        let (mut spare, mut of_base) = (Vec::with_capacity(mapping.num_bases()), Vec::new());
+        for row in mapping.rows() {
+            of_base.clear();
+            let more = counter.count(row, |unit, replicas, _| {
+                if unit < units && replicas > 0 {
+                    of_base.push(Part { unit: Unit::new(unit), replicas });
+                }
+            });
+            if let Some(more) = more.filter(|_| !of_base.is_empty()) {
+                of_base.sort_unstable_by_key(|part| part.unit);
+                parts.push(of_base.iter().copied());
+                spare.push(more);
+            }
+        }
+        Self { parts, units, held: OnceCell::new(), spare, hurt_already: counter.hurt_already }
     }
 
     /// The number of bases that a loss can hurt.
@@ -144,7 +196,9 @@ impl Exposure {
     pub(super) fn hurt_alone(&self) -> Vec<u32> {
         let mut hurt = vec![0; self.units];
         for (base, &spare) in self.spare.iter().enumerate() {
-            add_hurt_alone(&mut hurt, self.parts(base), spare);
+            for part in self.parts(base) {
+                hurt[part.unit.index()] += u32::from(part.replicas > spare);
+            }
         }
         hurt
     }
@@ -158,11 +212,15 @@ impl Exposure {
     ) -> Vec<T> {
         let mut sums = vec![T::default(); self.units];
         for held in self.held(unit) {
-            for part in self.parts(held.base()).iter().filter(|part| part.unit != unit) {
-                let replicas = [held.replicas.into(), part.replicas.into()];
-                sums[part.unit.index()] += term(held.base(), replicas);
+            let term = |theirs: u16| term(held.base(), [held.replicas.into(), theirs.into()]);
+            // Most units have one replica of the base.
+            let usual = term(1);
+            for part in self.parts(held.base()) {
+                sums[part.unit.index()] +=
+                    if part.replicas == 1 { usual } else { term(part.replicas) };
             }
         }
+        sums[unit.index()] = T::default();
         sums
     }
 }

@@ -41,7 +41,8 @@ const HURT: u64 = 2 * 720_720;
 /// The maximum number of visits to units, and to the units of a base.
 pub(super) const STEPS: u64 = 400_000_000;
 
-/// Searches for the `count` units that hurt the most bases. There are at least so many units.
+/// Searches for the `count` units that hurt the most bases. There are at least so many units, and
+/// `count` is not 1.
 pub(super) fn worst(exposure: &Exposure, count: usize, steps: u64) -> Ranked {
     let mut search = Search::new(exposure, count, steps);
     search.choose(&Unit::all(exposure.units).collect::<Vec<_>>(), count);
@@ -95,21 +96,18 @@ impl<'a> Search<'a> {
     fn choose(&mut self, units: &[Unit], count: usize) {
         self.steps = self.steps.saturating_sub(units.len() as u64);
         if count == 0 {
-            return self.take_in(None);
-        }
-        if count == 1 {
-            let gain = |unit: &&Unit| (self.gains[unit.index()].bases, Reverse(**unit));
-            return self.take_in(units.iter().max_by_key(gain).copied());
+            return self.take_in(self.hurt, &[]);
         }
         let pays = |unit: Unit| self.gains[unit.index()].pays + self.peaks[unit.index()][count - 1];
         let mut units: Vec<_> = units.iter().map(|&unit| (Reverse(pays(unit)), unit)).collect();
         units.sort_unstable();
         let pays: Vec<_> = units.iter().map(|(Reverse(pays), _)| *pays).collect();
         let units: Vec<_> = units.into_iter().map(|(_, unit)| unit).collect();
+        let hurt = self.hurt;
         for first in 0..=units.len() - count {
             let more = pays[first..][..count].iter().sum::<u64>() / HURT;
             let all = self.exposure.bases() as u64;
-            let bound = (u64::from(self.hurt) + more).min(all);
+            let bound = (u64::from(hurt) + more).min(all);
             let bound = u32::try_from(bound).expect("at most 65,536 bases");
             // The later units pay no more.
             if self.worst.as_ref().is_some_and(|(hurt, _)| bound <= *hurt) {
@@ -119,17 +117,49 @@ impl<'a> Search<'a> {
                 self.open = self.open.max(bound);
                 break;
             }
+            if count == 2 {
+                self.choose_last(units[first], &units[first + 1..]);
+                continue;
+            }
             self.lose(units[first]);
             self.choose(&units[first + 1..], count - 1);
-            self.take_back();
+            // Without steps, no other unit is tried.
+            if self.steps > 0 {
+                self.take_back();
+            }
         }
     }
 
-    /// Stores the lost units and the last one, if they are the worst so far.
-    fn take_in(&mut self, last: Option<Unit>) {
-        let hurt = self.hurt + last.map_or(0, |unit| self.gains[unit.index()].bases);
+    /// Tries the loss of a unit with each of the others. This needs no bounds, so it changes no gains.
+    fn choose_last(&mut self, unit: Unit, others: &[Unit]) {
+        let mut gains: Vec<_> = self.gains.iter().map(|gain| gain.bases).collect();
+        let mut steps = others.len();
+        for held in self.exposure.held(unit) {
+            let parts = self.exposure.parts(held.base());
+            // As many as to lose the unit and to take it back.
+            steps += 2 * parts.len();
+            let left = self.exposure.spare(held.base()).checked_sub(self.lost_of_base[held.base()]);
+            let Some(before) = left else { continue };
+            // No unit hurts a base again.
+            let after = before.checked_sub(held.replicas).unwrap_or(u16::MAX);
+            for part in parts {
+                let gain = &mut gains[part.unit.index()];
+                *gain =
+                    *gain + u32::from(part.replicas > after) - u32::from(part.replicas > before);
+            }
+        }
+        self.steps = self.steps.saturating_sub(steps as u64);
+        if let Some((gain, Reverse(last))) =
+            others.iter().map(|&it| (gains[it.index()], Reverse(it))).max()
+        {
+            self.take_in(self.hurt + self.gains[unit.index()].bases + gain, &[unit, last]);
+        }
+    }
+
+    /// Stores the lost units and the last ones, if they are the worst so far.
+    fn take_in(&mut self, hurt: u32, last: &[Unit]) {
         if self.worst.as_ref().is_none_or(|(worst, _)| hurt > *worst) {
-            let mut units: Vec<_> = self.lost.iter().copied().chain(last).collect();
+            let mut units: Vec<_> = [&self.lost, last].concat();
             units.sort_unstable();
             self.worst = Some((hurt, units));
         }
@@ -156,10 +186,11 @@ impl<'a> Search<'a> {
         self.steps = self.steps.saturating_sub(parts.len() as u64);
         self.hurt += u32::from(lost > spare);
         self.hurt -= u32::from(before > spare);
+        let gains = |replicas| (gain_of(replicas, before, spare), gain_of(replicas, lost, spare));
+        let usual = gains(1);
         for part in parts {
             let gain = &mut self.gains[part.unit.index()];
-            let (old, new) =
-                (gain_of(part.replicas, before, spare), gain_of(part.replicas, lost, spare));
+            let (old, new) = if part.replicas == 1 { usual } else { gains(part.replicas) };
             gain.bases = gain.bases + new.bases - old.bases;
             gain.pays = gain.pays + new.pays - old.pays;
         }
@@ -180,8 +211,9 @@ fn gain_of(replicas: u16, lost: u16, spare: u16) -> Gain {
 
 /// For each unit, half of what its 0, 1, up to `count - 1` highest pairs pay in total.
 fn peaks(exposure: &Exposure, count: usize) -> Vec<Vec<u64>> {
+    let mut replicas = Vec::new();
     let of_larger: Vec<_> =
-        (0..exposure.bases()).map(|base| of_larger_sets(exposure, base)).collect();
+        (0..exposure.bases()).map(|base| of_larger_sets(exposure, base, &mut replicas)).collect();
     let pays = |base: usize, [ours, theirs]: [u32; 2]| match u32::from(exposure.spare(base)) {
         spare if ours > spare || theirs > spare => 0,
         spare if ours + theirs > spare => HURT / 2,
@@ -201,11 +233,11 @@ fn peaks(exposure: &Exposure, count: usize) -> Vec<Vec<u64>> {
     Unit::all(exposure.units).map(peaks_of).collect()
 }
 
-/// Half of what a pair pays for a base that only three or more units hurt.
-fn of_larger_sets(exposure: &Exposure, base: usize) -> u64 {
+/// Half of what a pair pays for a base that only three or more units hurt. `replicas` is a buffer.
+fn of_larger_sets(exposure: &Exposure, base: usize, replicas: &mut Vec<usize>) -> u64 {
     let spare = usize::from(exposure.spare(base));
-    let mut replicas: Vec<_> =
-        exposure.parts(base).iter().map(|part| usize::from(part.replicas)).collect();
+    replicas.clear();
+    replicas.extend(exposure.parts(base).iter().map(|part| usize::from(part.replicas)));
     if replicas.iter().sum::<usize>() <= spare {
         return 0;
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Harm;
 use super::cores;
-use super::exposure::{Exposure, Part, add_hurt_alone, visit_exposed};
+use super::exposure::{Exposure, single_losses};
 use super::ranked::{Ranked, Ranking};
 use super::search;
 use crate::mapping::PrefixMapping;
@@ -263,9 +263,8 @@ impl PrefixMapping {
         let domains = topology.domains(level);
         let domain_of = |service| Unit::new(topology.domain_at(level, service));
         let (ranked, hurt_already) = if count == 1 {
-            let mut alone = vec![0; domains.len()];
-            let add = |parts: &[Part], spare| add_hurt_alone(&mut alone, parts, spare);
-            let hurt_already = visit_exposed(self, topology, harm, domain_of, add);
+            let (alone, hurt_already) =
+                single_losses(self, topology, harm, domains.len(), domain_of);
             (Ranked::singles(&alone, examples), hurt_already)
         } else {
             let exposure = Exposure::new(self, topology, harm, domains.len(), domain_of);
