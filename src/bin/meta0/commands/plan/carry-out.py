@@ -9,6 +9,7 @@ import argparse
 import collections
 import datetime
 import fcntl
+import functools
 import hashlib
 import http.client
 import itertools
@@ -370,11 +371,16 @@ def meta0_list(run, proxy):
     """The present services of each prefix, by address."""
     renamed = run.plan.get("renamed") or {}
     route = root(run.steps) + "/admin/meta0_list"
+
+    @functools.lru_cache(maxsize=4096)  # all prefixes of a base share one set
+    def addresses(*names):
+        return frozenset(renamed.get(name, name) for name in names)
+
     for pause in PAUSES[:3] + (None,):
         try:
             status, content = request(run, proxy, "GET", route)
             judge({}, proxy, status, content)
-            return {prefix.upper(): {renamed.get(name, name) for name in row}
+            return {prefix.upper(): addresses(*row)
                     for prefix, row in parsed(content).items() if isinstance(row, list)}
         except Trouble as trouble:
             if pause is None or not trouble.again:
