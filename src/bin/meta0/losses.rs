@@ -8,8 +8,8 @@ use std::borrow::Cow;
 use std::fmt;
 
 use meta0::{
-    BreachKind, CheckOptions, CheckReport, DomainsLost, Level, Plan, PrefixMapping, Rules, Service,
-    ServiceIndex, Topology, WorstLosses, WorstOptions,
+    BreachKind, CheckOptions, CheckReport, DomainsLost, Goal, Level, Plan, PrefixMapping, Rules,
+    Service, ServiceIndex, Topology, WorstLosses, WorstOptions,
 };
 use serde::Serialize;
 
@@ -158,6 +158,17 @@ impl Planning<'_> {
         };
         let rules = keep(self.rules, wanted, levels.clone())?;
         let plan = (self.replan)(rules)?;
+        let way =
+            Way { level: coarsest, rules, moves: plan.moves(), instead_of: self.plan.moves() };
+        // After a complete rebalance without holds, every base keeps the caps.
+        if let Some(Goal::Rebalance(options)) = plan.goal()
+            && options.get_hold().is_empty()
+            && options.get_hold_bases().is_empty()
+            && plan.is_minimal()
+            && plan.shortfall().is_none()
+        {
+            return Ok(way);
+        }
         let after = self.before.0.apply(&plan).map_err(|error| error.to_string())?;
         let is = check_undamaged((&after, self.after.1), rules, None);
         if plan.is_empty() && !self.plan.is_empty() && !is.is_clean() {
@@ -173,7 +184,7 @@ impl Planning<'_> {
                 "replicas that would have to move can't move".to_owned()
             });
         }
-        Ok(Way { level: coarsest, rules, moves: plan.moves(), instead_of: self.plan.moves() })
+        Ok(way)
     }
 }
 

@@ -18,6 +18,7 @@ mod notes;
 mod openio_words;
 mod output;
 mod page;
+mod parallel;
 mod planning;
 #[path = "../../util/plural.rs"]
 mod plural;
@@ -36,8 +37,6 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::process::ExitCode;
 
-use clap::Parser;
-
 use crate::commands::Cli;
 use crate::report::Verdict;
 use crate::report::be_quiet;
@@ -45,8 +44,8 @@ use crate::styles::STRONG;
 
 fn main() -> ExitCode {
     let arguments = arguments();
-    let Cli { command, quiet } = match Cli::try_parse_from(&arguments) {
-        Ok(cli) => cli,
+    let (Cli { quiet }, run) = match commands::parse(&arguments) {
+        Ok(parsed) => parsed,
         Err(error) => return print_usage_error(&error, &arguments),
     };
     if quiet {
@@ -54,7 +53,7 @@ fn main() -> ExitCode {
     } else {
         terminal::start_progress();
     }
-    command.run().map_or_else(|failure| failure.print(), Verdict::status)
+    run().map_or_else(|failure| failure.print(), Verdict::status)
 }
 
 /// Prints an error of clap, which can also be the help or the version.

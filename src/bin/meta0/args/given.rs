@@ -7,6 +7,7 @@ use crate::args::{ImagineArgs, Locations, RuleArgs};
 use crate::failure::Failure;
 use crate::input::{Cluster, Input};
 use crate::output::{Named, Output, one_stdin};
+use crate::parallel::both;
 
 #[derive(Debug, Args)]
 pub(crate) struct GivenArgs {
@@ -117,8 +118,9 @@ impl ClusterArgs {
         digits: Digits,
     ) -> Result<(Cluster, PrefixMapping), Failure> {
         one_stdin(&[self.input(), ("--mapping", Some(mapping))])?;
-        let cluster = self.read()?;
-        let mapping = mapping.read_mapping(digits, Some(&cluster.topology))?;
+        let (plain, cluster) = both(|| mapping.read_plain_mapping(digits), || self.read());
+        let cluster = cluster?;
+        let mapping = mapping.finish_mapping(plain?, digits, Some(&cluster.topology))?;
         Ok((cluster, mapping))
     }
 }

@@ -17,8 +17,10 @@ mod replace;
 mod rules;
 mod scenario;
 
+use std::ffi::OsString;
+
 use clap::builder::Styles;
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{ArgMatches, Args, Command, CommandFactory, Error, FromArgMatches, Parser};
 
 use crate::failure::Failure;
 use crate::report::Verdict;
@@ -63,54 +65,70 @@ Exit status:
 /// changes. It contacts no server, and writes only the files that you name.
 #[derive(Debug, Parser)]
 #[command(name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
+#[command(subcommand_required = true, arg_required_else_help = true)]
 pub(crate) struct Cli {
-    #[command(subcommand)]
-    pub(crate) command: Command,
-
     /// Print no report, only set the exit status
     #[arg(short, long, global = true, help_heading = "Output", hide_short_help = true)]
+    #[arg(display_order = 99)]
     pub(crate) quiet: bool,
 }
 
-#[derive(Debug, Subcommand)]
-pub(crate) enum Command {
-    Bootstrap(bootstrap::BootstrapArgs),
-    Check(check::CheckArgs),
-    Rebalance(rebalance::RebalanceArgs),
-    Decommission(decommission::DecommissionArgs),
-    Diff(diff::DiffArgs),
-    Explain(explain::ExplainArgs),
-    Lose(lose::LoseArgs),
-    Replace(replace::ReplaceArgs),
-    Compare(compare::CompareArgs),
-    Outlive(outlive::OutliveArgs),
-    Grow(grow::GrowArgs),
-    Scenario(scenario::ScenarioArgs),
-    Plan(plan::PlanCommandArgs),
-    Rules(rules::RulesArgs),
-    Completions(completions::CompletionsArgs),
-    Man(man::ManArgs),
+/// A command with its arguments.
+pub(crate) type Run = Box<dyn FnOnce() -> Result<Verdict, Failure>>;
+
+type Parse = dyn Fn(&mut ArgMatches) -> Result<Run, Error>;
+
+struct Definition {
+    name: &'static str,
+    add_options: fn(Command) -> Command,
+    parse: Box<Parse>,
 }
 
-impl Command {
-    pub(crate) fn run(self) -> Result<Verdict, Failure> {
-        match self {
-            Self::Bootstrap(args) => bootstrap::run(args),
-            Self::Check(args) => check::run(args),
-            Self::Rebalance(args) => rebalance::run(args),
-            Self::Decommission(args) => decommission::run(args),
-            Self::Diff(args) => diff::run(args),
-            Self::Explain(args) => explain::run(args),
-            Self::Lose(args) => lose::run(args),
-            Self::Replace(args) => replace::run(args),
-            Self::Compare(args) => compare::run(args),
-            Self::Outlive(args) => outlive::run(args),
-            Self::Grow(args) => grow::run(args),
-            Self::Scenario(args) => scenario::run(&args),
-            Self::Plan(args) => plan::run(&args),
-            Self::Rules(args) => rules::run(args),
-            Self::Completions(args) => completions::run(&args, Cli::command()),
-            Self::Man(args) => man::run(&args, Cli::command()),
-        }
-    }
+fn command<A: Args + 'static>(
+    name: &'static str,
+    run: fn(A) -> Result<Verdict, Failure>,
+) -> Definition {
+    let parse = move |matches: &mut ArgMatches| {
+        let args = A::from_arg_matches_mut(matches)?;
+        Ok(Box::new(move || run(args)) as Run)
+    };
+    Definition { name, add_options: A::augment_args, parse: Box::new(parse) }
+}
+
+/// All commands, in the order of the help.
+fn commands() -> impl Iterator<Item = Definition> {
+    [
+        command("bootstrap", bootstrap::run),
+        command("check", check::run),
+        command("rebalance", rebalance::run),
+        command("decommission", decommission::run),
+        command("diff", diff::run),
+        command("explain", explain::run),
+        command("lose", lose::run),
+        command("replace", replace::run),
+        command("compare", compare::run),
+        command("outlive", outlive::run),
+        command("grow", grow::run),
+        command("scenario", |args| scenario::run(&args)),
+        command("plan", |args| plan::run(&args)),
+        command("rules", rules::run),
+        command("completions", |args| completions::run(&args, program(None))),
+        command("man", |args| man::run(&args, program(None))),
+    ]
+    .into_iter()
+}
+
+/// The program with one command, or with all. To define all options takes half as long as a plan.
+fn program(only: Option<&str>) -> Command {
+    let commands = commands().filter(|it| only.is_none_or(|name| it.name == name));
+    Cli::command().subcommands(commands.map(|it| (it.add_options)(Command::new(it.name))))
+}
+
+/// Returns the options of the program, and the command that the arguments name.
+pub(crate) fn parse(arguments: &[OsString]) -> Result<(Cli, Run), Error> {
+    let first = commands().find(|it| arguments.get(1).is_some_and(|word| word == it.name));
+    let mut matches = program(first.map(|it| it.name)).try_get_matches_from(arguments)?;
+    let (name, mut of_command) = matches.remove_subcommand().expect("a command is required");
+    let command = commands().find(|it| it.name == name).expect("the program has no others");
+    Ok((Cli::from_arg_matches(&matches)?, (command.parse)(&mut of_command)?))
 }

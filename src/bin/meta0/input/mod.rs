@@ -123,11 +123,30 @@ impl Input {
         digits: Digits,
         topology: Option<&Topology>,
     ) -> Result<PrefixMapping, Failure> {
-        let parse = |input: Pieces| parse_as_written(input, digits, topology);
-        if let Some(mapping) = self.read_in_pieces(Kind::MAPPING, parse)?
-            && !is_padded(&mapping)
-        {
-            return Ok(mapping);
+        self.finish_mapping(self.read_plain_mapping(digits)?, digits, topology)
+    }
+
+    /// The part of [`Self::read_mapping`] that needs no services. `None` if this is not a regular file,
+    /// or if it is invalid or unusual.
+    pub(crate) fn read_plain_mapping(
+        &self,
+        digits: Digits,
+    ) -> Result<Option<PrefixMapping>, Failure> {
+        let mapping =
+            self.read_in_pieces(Kind::MAPPING, |it| PrefixMapping::read_json(it, digits))?;
+        Ok(mapping.filter(|mapping| !is_padded(mapping)))
+    }
+
+    /// The other part. `plain` is the result of the first.
+    pub(crate) fn finish_mapping(
+        &self,
+        plain: Option<PrefixMapping>,
+        digits: Digits,
+        topology: Option<&Topology>,
+    ) -> Result<PrefixMapping, Failure> {
+        if let Some(mapping) = plain {
+            let with_ids = topology.filter(|it| it.services().iter().any(|it| it.id().is_some()));
+            return Ok(with_ids.map(|topology| mapping.resolve(topology)).unwrap_or(mapping));
         }
         let text = self.read(Kind::MAPPING)?;
         parse_mapping(&text, digits, topology).map_err(|error| match error {
@@ -242,23 +261,15 @@ fn parse_mapping(
     digits: Digits,
     topology: Option<&Topology>,
 ) -> Result<PrefixMapping, JsonError> {
-    let parse = |text: &str| parse_as_written(text.as_bytes(), digits, topology);
+    let parse = |text: &str| match topology {
+        Some(topology) => PrefixMapping::from_json_resolved(text, digits, topology),
+        None => PrefixMapping::from_json(text, digits),
+    };
     match parse(text) {
         Ok(mapping) if is_padded(&mapping) => parse(&trimmed(text)),
         // The prefixes of a base may differ only in white space.
         Err(JsonError::Siblings { .. }) => parse(&trimmed(text)),
         read => read,
-    }
-}
-
-fn parse_as_written(
-    input: impl Read,
-    digits: Digits,
-    topology: Option<&Topology>,
-) -> Result<PrefixMapping, JsonError> {
-    match topology {
-        Some(topology) => PrefixMapping::read_json_resolved(input, digits, topology),
-        None => PrefixMapping::read_json(input, digits),
     }
 }
 

@@ -173,11 +173,13 @@ pub(crate) fn take_domains<'a>(
     let mut names = Vec::new();
     for domain in Level::ALL.iter().flat_map(|&level| cluster.domains(level)) {
         let members = cluster.members(domain).iter().copied().filter(&counts);
-        let members: BTreeSet<_> = members.collect();
         // The domain of services without this level has no name.
-        if domain.name() != "-" && members.len() >= least && members.is_subset(some) {
-            for service in &members {
-                some.remove(service);
+        if domain.name() != "-"
+            && members.clone().all(|it| some.contains(&it))
+            && members.clone().count() >= least
+        {
+            for service in members {
+                some.remove(&service);
             }
             names.push(domain.name());
         }

@@ -24,8 +24,9 @@ use crate::input::{Cluster, Naming, Placement};
 use crate::losses::{Losses, Planning, check_undamaged, keep};
 use crate::note::Note;
 use crate::notes;
-use crate::output::{Output, Staged};
+use crate::output::Output;
 use crate::page::Page;
+use crate::parallel::both;
 use crate::report::{Judged, Report, Running, Verdict};
 
 /// The number of examples that a report shows for each kind of breach.
@@ -132,7 +133,6 @@ impl<'a> Start<'a> {
         let held_bases: BTreeSet<_> = options.get_hold_bases().iter().copied().collect();
         let held_bases: Vec<_> = held_bases.into_iter().collect();
         let plan = files.waves.arrange(plan, before);
-        let after = mapping.apply(&plan).map_err(|error| misfit(&error))?;
         let leavers = self.leavers.iter().flat_map(|name| topology.select(name));
         let leavers: Vec<_> = leavers.collect();
         // A replacement can be without a goal, which would name the drained services.
@@ -140,11 +140,17 @@ impl<'a> Start<'a> {
         let drained: Vec<_> = drained.chain(leavers.iter().copied()).collect();
         let target = plan.target(topology).drained(&drained);
         let checked = CheckOptions::new(rules).tolerance(asked.tolerance()).examples(EXAMPLES);
-        let (was, is) = (mapping.check(topology, &checked), after.check(&target, &checked));
+        let (result, (was, mut notes)) = both(
+            || mapping.apply(&plan).map(|after| (after.check(&target, &checked), after)),
+            || (mapping.check(topology, &checked), notes::of_cluster(&self.cluster, rules)),
+        );
+        let (is, after) = result.map_err(|error| misfit(&error))?;
         let (after_it, checks) = ((&after, &target), [Some(&was), Some(&is)]);
         let planning = Planning { rules, plan: &plan, before, after: after_it, checks, replan };
-        let losses = Losses::of(&planning);
-        let mut notes = notes::of_cluster(&self.cluster, rules);
+        let is_sound = is.is_clean() || is_restricted;
+        let stage = || is_sound.then(|| files.stage(&plan, before, &after)).transpose();
+        let (losses, staged) = both(|| Losses::of(&planning), stage);
+        let mut staged = staged?.unwrap_or_default();
         if self.given.answers.unknown == Unknown::Refuse {
             let expected = [&self.leavers[..], options.get_drain()].concat();
             notes.extend(notes::of_unknown(&was, &expected));
@@ -152,9 +158,6 @@ impl<'a> Start<'a> {
         notes.extend(remarks::of_missing(&plan, &after).into_iter().chain(known));
         notes.extend(remarks::of_plan(&planning, [&was, &is]));
 
-        let is_sound = is.is_clean() || is_restricted;
-        let mut staged =
-            if is_sound { files.stage(&plan, before, &after)? } else { Staged::default() };
         let is_emptied = |service: &ServiceIndex| {
             let address = topology.services()[service.index()].address();
             is.loads().iter().all(|load| load.name() != address || load.load() == 0)

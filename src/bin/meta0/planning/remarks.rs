@@ -237,13 +237,13 @@ fn of_loads(planning: &Planning<'_>, [was, is]: [&CheckReport; 2]) -> Option<Not
     let busy = || was.loads().iter().map(ServiceLoad::load).filter(|&load| load > 0);
     let (all, holders) = (busy().sum::<u64>(), busy().count() as u64);
     let new = is.loads().iter().map(ServiceLoad::load).sum::<u64>().max(all);
+    let is_high = |after: u64| 2 * u128::from(after) * u128::from(holders) > 3 * u128::from(new);
     let is_raised = |before: u64, after: u64| {
         let [all, new, before, after] = [all, new, before, after].map(u128::from);
-        before > 0
-            && 2 * after * all > 3 * before * new
-            && 2 * after * u128::from(holders) > 3 * new
+        before > 0 && 2 * after * all > 3 * before * new
     };
-    let risen = is.loads().iter().filter(|load| is_raised(held(was, load.name()), load.load()));
+    let high = is.loads().iter().filter(|load| is_high(load.load()));
+    let risen = high.filter(|load| is_raised(held(was, load.name()), load.load()));
     let risen: Vec<_> = risen.collect();
     let most = risen.iter().rev().max_by_key(|load| load.load())?;
     let count = match risen.len() {

@@ -179,10 +179,13 @@ pub(crate) struct Running {
 impl Running {
     /// `check` is a check of the mapping with the rules that want this number of replicas.
     pub(crate) fn of((mapping, cluster): Placement<'_>, wanted: u16, check: &CheckReport) -> Self {
+        let mut reduced = BTreeMap::new();
+        if check.breaches() == 0 {
+            return Self { wanted, reduced };
+        }
         let service = |name: &str| cluster.service(cluster.find(name)?);
         let is_down = |name: &&str| !service(name).is_some_and(Service::is_up);
         let down: BTreeSet<_> = mapping.names().filter(is_down).collect();
-        let mut reduced = BTreeMap::new();
         if down.is_empty() && check.count(BreachKind::Short) == 0 {
             return Self { wanted, reduced };
         }
