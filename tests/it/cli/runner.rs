@@ -46,7 +46,12 @@ impl Lab {
             folder: tempfile::tempdir().unwrap(),
         };
         lab.dump();
-        fs::write(lab.path().join("carry-out.py"), answer(&mut meta0("plan runner"), 0)).unwrap();
+        // The same tries, with shorter pauses between them.
+        let main = "if __name__ ==";
+        let quick = "PAUSES, LINK_TIME = tuple(it / 20 for it in PAUSES), LINK_TIME / 5";
+        let runner =
+            answer(&mut meta0("plan runner"), 0).replace(main, &format!("{quick}\n{main}"));
+        fs::write(lab.path().join("carry-out.py"), runner).unwrap();
         lab
     }
 

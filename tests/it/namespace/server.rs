@@ -93,7 +93,9 @@ impl Shared {
             let (status, answer) = self.answer(&head, &String::from_utf8_lossy(&body), proxy);
             let text = if answer.is_null() { String::new() } else { answer.to_string() };
             let length = text.len();
-            write!(stream, "HTTP/1.1 {status} -\r\nContent-Length: {length}\r\n\r\n{text}")?;
+            // After a first part, TCP would wait 40 ms for an acknowledgement.
+            let whole = format!("HTTP/1.1 {status} -\r\nContent-Length: {length}\r\n\r\n{text}");
+            stream.write_all(whole.as_bytes())?;
             if header(&head, "connection") == "close" {
                 return Ok(());
             }

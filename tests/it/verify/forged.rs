@@ -1,6 +1,8 @@
 //! Forged plans: an honest one as JSON, one thing of it changed, and the rest made to
 //! fit. What `Plan::verify` still accepts has to be true.
 
+use std::sync::LazyLock;
+
 use meta0::{
     CheckOptions, DecommissionError, DecommissionOptions, Goal, Plan, PrefixMapping,
     RebalanceOptions, Service, Topology, Verified,
@@ -349,13 +351,15 @@ fn assert_true(it: &Forger, plan: &Plan, verified: &Verified) {
 /// Forges thousands of plans in one way; how many of them are still accepted, each of
 /// which is true, and how many there were.
 fn forge(forgery: Forgery) -> (usize, usize) {
+    static HONEST: LazyLock<Vec<(u64, Forger)>> =
+        LazyLock::new(|| (0..2_000).filter_map(|seed| Some((seed, Forger::new(seed)?))).collect());
     let (mut accepted, mut all) = (0, 0);
-    for seed in 0..2_000 {
-        let Some(mut it) = Forger::new(seed) else { continue };
-        let _context = it.instance.context();
-        let honest = it.plan.clone();
+    for (seed, Forger { instance, before, plan: honest, .. }) in HONEST.iter() {
+        let _context = instance.context();
+        let (plan, rng) = (honest.clone(), StdRng::seed_from_u64(*seed));
+        let mut it = Forger { instance: instance.clone(), before: before.clone(), plan, rng };
         forgery(&mut it);
-        if it.plan == honest {
+        if it.plan == *honest {
             continue;
         }
         all += 1;
