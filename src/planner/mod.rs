@@ -4,7 +4,7 @@
 //! A [`Task`] is the common input of a rebalance and a decommission: a mapping and a topology with
 //! resolved names, the fair shares, and the role of each service and base. [`survey`] finds the
 //! state of each base. [`flow`] solves the problem and uses only integers. [`sequence`] puts the
-//! changes of each base in order. The code for the proof, [`certificate`](crate::proof::certificate), uses
+//! changes of each base in order. The code for the proof, [`certificate`](crate::proof), uses
 //! none of these.
 //!
 //! If moves are limited, the flow stops early ([`limited`]). [`one_by_one`] places freed replicas

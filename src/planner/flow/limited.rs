@@ -104,7 +104,13 @@ impl<'a> Solver<'a> {
 
     /// The number of services that bases hold and did not hold before.
     pub(super) fn count_moves(&self) -> usize {
-        self.bases.all_changed().map(|(base, _)| self.bases.newcomers(base).count()).sum()
+        self.bases.all_changed().map(|(base, _)| self.moves_of(base)).sum()
+    }
+
+    // The loop over all bases is faster if this isn't inlined.
+    #[inline(never)]
+    fn moves_of(&self, base: usize) -> usize {
+        self.bases.newcomers(base).count()
     }
 
     /// Moves misplaced replicas by at most `left` moves, the cheapest first.

@@ -123,7 +123,7 @@
 //! none, since it may be smaller than the lowest reduced cost. So between two rounds, there is at
 //! most one raise more than there are nodes.
 //!
-//! Users need not trust this text: the [`certificate`](crate::proof::certificate) proves the result of each
+//! Users need not trust this text: the [`certificate`](crate::proof) proves the result of each
 //! plan.
 //!
 //! # Complexity

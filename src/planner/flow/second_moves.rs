@@ -53,6 +53,8 @@ impl Solver<'_> {
         givers
     }
 
+    // Few bases need this function, and the loop over all bases is faster if it isn't inlined.
+    #[inline(never)]
     fn has_several(&self, base: usize) -> bool {
         self.bases.newcomers(base).nth(1).is_some()
     }
