@@ -163,6 +163,26 @@ fn most_moves_of_a_base_are_kept_to() {
     }
 }
 
+/// After 15 moves, each shortest path needs two moves of the last base without one.
+#[test]
+fn a_plan_ends_if_only_paths_with_too_many_moves_of_a_base_are_left() {
+    let topology = topology(
+        "a=s0.r1.h0.v2 b=s0.r0.h0.v0 c=s1.r1.h0.v0 d=s0.r1.h0.v2 e=s0.r1.h0.v0 f=s0.r0.h0.v1 \
+         g=s1.r0.h0.v1 h=s0.r0.h0.v2 i=s1.r0.h0.v0 j=s0.r1.h0.v0 k=s2.r0.h0.v0",
+    );
+    let mapping = mapping(
+        1,
+        "0: d g h | 1: b c d | 2: d g h | 3: b c d | 4: b c d | 5: d g h | 6: b c d | 7: b d g | \
+         8: g h j | 9: b d g | A: b c d | B: b d g | C: g h j | D: d g h | E: g h j | F: d g h",
+    );
+    let rules = Rules::new(3).unwrap().min_dist("3".parse().unwrap()).level(Level::Volume);
+    let tolerance = "1/5".parse().unwrap();
+    let options = RebalanceOptions::new(rules).tolerance(tolerance).max_moves_per_base(1);
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    assert_eq!((plan.moves(), plan.multi_move_bases()), (15, 0));
+    assert_no_worse(&mapping, &mapping.apply(&plan).unwrap(), &topology, rules, tolerance, 0);
+}
+
 #[track_caller]
 fn assert_no_worse(
     before: &PrefixMapping,

@@ -118,8 +118,8 @@ impl<'a> Solver<'a> {
         self.aim_at_bands();
         let mut price = 0;
         // Paths of cost 0 exchange the new services of repaired bases.
-        self.follow_paths_within(usize::MAX);
-        while self.has_source() && price <= left {
+        let mut may_raise = self.follow_paths_within(usize::MAX);
+        while may_raise && self.has_source() && price <= left {
             let step = if price == 0 { Some(1) } else { self.least_step() };
             // If some bases may not move, there may be no further path.
             let Some(step) = step else { return };
@@ -128,26 +128,31 @@ impl<'a> Solver<'a> {
             if price == 1 {
                 left -= self.move_nearby(left);
             }
-            left -= price * self.follow_paths_within(left / price);
+            let before = self.tree.beyond();
+            may_raise = self.follow_paths_within(left / price);
+            left -= price * (before - self.tree.beyond());
         }
     }
 
-    /// Takes at most `most` paths of tight arcs. Those that make nothing worse come first. Returns
-    /// their number.
-    fn follow_paths_within(&mut self, most: usize) -> usize {
+    /// Takes at most `most` paths of tight arcs. Those that make nothing worse come first.
+    ///
+    /// Returns whether the last search reached no deficit. Only then may potentials be raised. A
+    /// search can also find a path that can't be taken: one that moves a base twice, although the
+    /// base has only one move left.
+    fn follow_paths_within(&mut self, most: usize) -> bool {
         self.gate_mut().paths_left = most;
-        let before = self.tree.beyond();
         for is_strict in [true, false] {
             self.gate_mut().is_strict = is_strict;
             let mut beyond = usize::MAX;
             while self.tree.beyond() < beyond && self.has_source() && self.is_free() {
                 beyond = self.tree.beyond();
-                if self.find_layers() {
-                    self.take_paths();
+                if !self.find_layers() {
+                    return true;
                 }
+                self.take_paths();
             }
         }
-        before - self.tree.beyond()
+        false
     }
 
     /// Takes paths that are a single change of one base and make nothing worse, to nearby services
