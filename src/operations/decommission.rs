@@ -168,7 +168,7 @@ impl PrefixMapping {
         }
         let solution = work(&task, survey)?;
         // Only the optimal strategy has numbers that prove its result.
-        let proof = solution.numbers.is_some().then(|| task.prove(&solution));
+        let proof = solution.whole.is_some().then(|| task.prove(&solution));
         Ok(task.plan(solution.changes, proof))
     }
 }

@@ -4,7 +4,7 @@ use crate::check::CheckOptions;
 use crate::mapping::PrefixMapping;
 use crate::nouns::Topology;
 use crate::plan::{Plan, Shortfall};
-use crate::planner::{MoveLimits, RebalanceError, Task, count_moves};
+use crate::planner::{MoveLimits, RebalanceError, Task, Whole};
 use crate::proof::{Goal, RebalanceOptions};
 
 impl PrefixMapping {
@@ -86,28 +86,25 @@ impl Task<'_> {
             all: options.get_max_moves().unwrap_or(usize::MAX),
             per_base: options.get_max_moves_per_base().unwrap_or(usize::MAX),
         };
-        let whole = self.solve(self.survey());
-        let part = (!whole.fits(limits)).then(|| self.solve_limited(&whole, limits));
-        let proof =
-            self.prove(part.as_ref().filter(|part| part.numbers.is_some()).unwrap_or(&whole));
-        let all = count_moves(&whole.changes);
-        let is_whole = part.is_none();
-        let plan = self.plan(part.unwrap_or(whole).changes, Some(proof));
-        // An unlimited plan without holds leaves nothing undone.
-        if is_whole && !self.is_soft {
-            return plan;
-        }
-        let shortfall = self.shortfall(&plan, all - plan.moves(), options);
+        let solution = self.solve_within(self.survey(), limits);
+        let proof = self.prove(&solution);
+        let plan = self.plan(solution.changes, Some(proof));
+        let shortfall = solution.whole.and_then(|whole| self.shortfall(&plan, &whole, options));
         shortfall.into_iter().fold(plan, Plan::with_shortfall)
     }
 
-    /// The problems that a plan leaves, where `moves` more are needed; `None` if there are none.
+    /// The problems that a plan leaves; `None` if there are none.
     fn shortfall(
         &self,
         plan: &Plan,
-        moves: usize,
+        whole: &Whole,
         options: &RebalanceOptions,
     ) -> Option<Shortfall> {
+        let moves = whole.moves - plan.moves();
+        // Without holds, a plan with all moves leaves nothing undone.
+        if moves == 0 && !self.is_soft {
+            return None;
+        }
         let after = self.mapping.apply(plan).expect("the plan is for this mapping");
         let judged = CheckOptions::new(options.rules).tolerance(options.tolerance);
         let report = after.check(&self.topology, &judged);
@@ -115,9 +112,8 @@ impl Task<'_> {
             return None;
         }
         let budget = options.get_max_moves().and_then(|most| {
-            let (certificate, bound) = (plan.certificate()?, plan.lower_bound()?);
-            let numbers = certificate.numbers(&self.topology).expect("they are of this topology");
-            self.terms().budget(&after, (&numbers, bound), most)
+            let proof = (&whole.numbers, plan.lower_bound()?);
+            self.terms().budget((&after, &plan.changed_flags()), proof, most)
         });
         let (held, held_bases) = (options.hold.clone(), options.hold_bases.clone());
         Some(Shortfall { report, held, held_bases, moves, budget })

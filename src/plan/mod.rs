@@ -333,6 +333,15 @@ impl Plan {
         self.changed_numbers().into_iter().map(|base| self.base(base))
     }
 
+    /// For each base, whether the plan changes it.
+    pub(crate) fn changed_flags(&self) -> Vec<bool> {
+        let mut flags = vec![false; self.digits.count()];
+        for change in &self.changes {
+            flags[usize::from(change.base)] = true;
+        }
+        flags
+    }
+
     fn changed_numbers(&self) -> Vec<u16> {
         distinct_sorted(self.changes.iter().map(|change| change.base))
     }

@@ -264,7 +264,8 @@ impl Case<'_> {
             return Ok((report, Some(proof.lower_bound), None));
         };
         let numbers = proof.certificate.numbers(&topology)?;
-        let budget = terms.budget(self.after, (&numbers, found), most);
+        let budget =
+            terms.budget((self.after, &self.plan.changed_flags()), (&numbers, found), most);
         Ok((report, Some(proof.lower_bound), budget))
     }
 

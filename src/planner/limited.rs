@@ -5,12 +5,12 @@
 //! services, bases can stay invalid for good because no load may get worse. Then loads get some
 //! [`Leeway`].
 
-use super::flow::{Bases, Bounds, Limited, Milestone, MoveLimits, Solver, widen};
-use super::load_nodes::Network;
-use super::solution::{Solution, count_moves};
+use super::flow::{Bounds, Limited, Milestone, MoveLimits, NodeSpec, widen};
+use super::solution::{Solution, Whole};
+use super::start::Start;
+use super::survey::Survey;
 use super::task::Task;
 use crate::proof::Certificate;
-use crate::util::Place;
 
 /// How far loads may get from their bands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,44 +23,85 @@ enum Leeway {
     Any,
 }
 
-impl Solution {
-    /// Whether the solution keeps these limits.
-    pub(crate) fn fits(&self, limits: MoveLimits) -> bool {
-        let mut bases = self.changes.chunk_by(|a, b| a.base == b.base);
-        count_moves(&self.changes) <= limits.all
-            && (limits.per_base == usize::MAX
-                || bases.all(|of_base| count_moves(of_base) <= limits.per_base))
+/// The loads and bands of a flow that stops early.
+#[derive(Debug)]
+struct Loads<'n> {
+    /// The movable replicas of each service before the plan, by place.
+    before: Vec<i64>,
+    bands: &'n [NodeSpec],
+    /// The bands, widened to include the loads after the complete plan.
+    reachable: Vec<NodeSpec>,
+}
+
+impl<'n> Loads<'n> {
+    /// `after` has the loads after the complete plan. It is empty if they are in their bands.
+    fn new(before: Vec<i64>, bands: &'n [NodeSpec], after: &[i64]) -> Self {
+        let mut reachable = bands.to_vec();
+        if !after.is_empty() {
+            widen(&mut reachable, after);
+        }
+        Self { before, bands, reachable }
+    }
+
+    fn bounds(&self, leeway: Leeway) -> Bounds {
+        let around = |bands: &[NodeSpec]| Bounds::new(bands.to_vec(), &self.before);
+        match leeway {
+            Leeway::None => around(self.bands),
+            Leeway::Complete => around(&self.reachable),
+            Leeway::Any => around(&self.reachable).opened(),
+        }
     }
 }
 
 impl Task<'_> {
-    /// Finds the best plan within `limits` that makes nothing worse. The search isn't exact. The
-    /// complete plan must exceed the limits.
-    pub(crate) fn solve_limited(&self, whole: &Solution, limits: MoveLimits) -> Solution {
-        let all = count_moves(&whole.changes);
-        let limits = MoveLimits { all: limits.all.min(all), ..limits };
-        let (limited, is_whole) = self.stop_early(whole, limits);
-        if is_whole || count_moves(&limited.changes) < all {
-            return limited;
+    /// Solves the flow. If the solution exceeds `limits`, finds the best plan within them that makes
+    /// nothing worse. This search isn't exact.
+    pub(crate) fn solve_within(&self, survey: Survey<'_>, limits: MoveLimits) -> Solution {
+        if limits == MoveLimits::NONE {
+            return self.solve(survey);
         }
+        let before = survey.movable_loads();
+        let (start, network) = self.start(survey);
+        let (whole, potentials) = start.clone().solver(&network.nodes).run();
+        let needed = whole.needed();
+        if needed.all <= limits.all && needed.per_base <= limits.per_base {
+            return self.solution(&whole, &potentials, &network);
+        }
+        let after = self.soft_loads(&whole);
+        drop(whole);
+        let loads = Loads::new(before, &network.nodes, &after);
+        let within = |all: usize| {
+            self.stop_early(&start, &loads, MoveLimits { all: all.min(limits.all), ..limits })
+        };
+        let mut part = within(needed.all);
         // A partial plan with as many moves as the complete one would count as minimal.
-        self.stop_early(whole, MoveLimits { all: all - 1, ..limits }).0
+        if part.as_ref().is_some_and(|part| !part.is_whole && part.moves >= needed.all) {
+            part = within(needed.all - 1);
+        }
+        let changes = part.as_ref().map_or_else(Vec::new, |part| self.changes(&part.bases));
+        let own = part.and_then(|part| part.potentials).filter(|_| !self.is_soft);
+        let numbers = network.numbers(&self.topology, &self.caps, &own.unwrap_or(potentials));
+        let whole = Whole { moves: needed.all, loads: network.with_fixed(&after), numbers };
+        Solution { changes, whole: Some(whole) }
     }
 
-    /// Solves the flow within `limits`. Also returns whether the result is complete.
-    fn stop_early(&self, whole: &Solution, limits: MoveLimits) -> (Solution, bool) {
+    /// Solves the flow within `limits`, with the least leeway that helps.
+    fn stop_early<'s>(
+        &self,
+        start: &Start<'s>,
+        loads: &Loads<'_>,
+        limits: MoveLimits,
+    ) -> Option<Limited<'s>> {
         let run = |leeway| {
-            let (solver, network, bounds) = self.start(|| whole.loads.clone(), leeway);
-            Some((solver.run_limited(limits, bounds, self)?, network))
+            start.clone().solver(&loads.reachable).run_limited(limits, loads.bounds(leeway), self)
         };
-        let broken = |found: &Option<(Limited<'_>, _)>| match found {
-            Some((limited, _)) => limited.broken,
-            None => [usize::MAX; 3],
-        };
-        let changes = |limited: &Limited<'_>| self.changes(&limited.bases);
+        let broken =
+            |found: &Option<Limited<'_>>| found.as_ref().map_or([usize::MAX; 3], |it| it.broken);
         let mut found = run(Leeway::None);
         for leeway in [Leeway::Complete, Leeway::Any] {
-            let is_stuck = || found.as_ref().is_none_or(|(limited, _)| changes(limited).is_empty());
+            let is_stuck = || {
+                found.as_ref().is_none_or(|it| it.moves == 0 && self.changes(&it.bases).is_empty())
+            };
             if self.is_soft && broken(&found) > [0; 3] && (leeway == Leeway::Complete || is_stuck())
             {
                 let other = run(leeway);
@@ -69,59 +110,7 @@ impl Task<'_> {
                 }
             }
         }
-        let Some((limited, network)) = found else { return (Vec::new().into(), false) };
-        let numbers = limited.potentials.as_ref().filter(|_| !self.is_soft);
-        let numbers = numbers.map(|it| network.numbers(&self.topology, &self.caps, it));
-        let part_of = Some(count_moves(&whole.changes));
-        (Solution { numbers, part_of, ..changes(&limited).into() }, limited.is_whole)
-    }
-
-    /// A solver that can stop early, the load side of its flow, and the bounds that the loads must
-    /// keep. `loads` returns the loads after the complete plan. It is called only if they may be
-    /// outside their bands.
-    fn start(
-        &self,
-        loads: impl FnOnce() -> Vec<i64>,
-        leeway: Leeway,
-    ) -> (Solver<'_>, Network, Bounds) {
-        let mut survey = self.survey();
-        let fixed_loads = std::mem::take(&mut survey.fixed_loads);
-        let mut network = self.network(&fixed_loads);
-        let bands = network.nodes.clone();
-        if self.is_soft {
-            // Fixed replicas don't count.
-            widen(&mut network.nodes, &loads());
-        }
-        let bands = if leeway == Leeway::None { bands } else { network.nodes.clone() };
-        let bounds = Bounds::new(bands, &self.movable_loads(&fixed_loads));
-        let bounds = if leeway == Leeway::Any { bounds.opened() } else { bounds };
-        (self.solver(survey, &network), network, bounds)
-    }
-
-    /// The number of replicas of each service that may move or leave, by place. Fixed ones don't
-    /// count.
-    fn movable_loads(&self, fixed: &[u64]) -> Vec<i64> {
-        let mut loads = vec![0; self.caps.places()];
-        let ids = &self.ids.of_names;
-        let held = self.mapping.tally(ids.iter().map(|_| false)).loads;
-        for (id, held) in ids.iter().zip(held) {
-            if let Some(load) = loads.get_mut(id.index()) {
-                *load += i64::from(held);
-            }
-        }
-        for place in Place::all(loads.len()) {
-            let fixed = i64::try_from(fixed[place.index()]).expect("at most all bases");
-            let load = &mut loads[place.index()];
-            *load = if self.caps.is_open(place) { *load - fixed } else { 0 };
-        }
-        loads
-    }
-
-    /// The number of movable replicas of each service, by place.
-    pub(super) fn loads(&self, bases: &Bases<'_>) -> Vec<i64> {
-        let mut loads = vec![0; self.caps.places()];
-        bases.for_each_movable(|_, place| loads[place.index()] += 1);
-        loads
+        found
     }
 
     /// The number of bases whose quorum a limited plan restores first, and the number of moves for
@@ -134,9 +123,14 @@ impl Task<'_> {
     /// after it, if there is one.
     pub(crate) fn milestones(&self) -> Vec<(Milestone, Option<Certificate>)> {
         let mut milestones = Vec::new();
-        let (solver, network, bounds) =
-            self.start(|| self.solve(self.survey()).loads, Leeway::None);
-        solver.find_milestones(bounds, self, |milestone, potentials| {
+        let survey = self.survey();
+        let before = survey.movable_loads();
+        let (start, network) = self.start(survey);
+        let whole = self.is_soft.then(|| start.clone().solver(&network.nodes).run().0);
+        let after = whole.map_or_else(Vec::new, |whole| self.soft_loads(&whole));
+        let loads = Loads::new(before, &network.nodes, &after);
+        let solver = start.solver(&loads.reachable);
+        solver.find_milestones(loads.bounds(Leeway::Any), self, |milestone, potentials| {
             let is_proven = !self.is_soft && milestone.short == 0;
             let certificate = is_proven.then(|| {
                 network.numbers(&self.topology, &self.caps, potentials).by_name(&self.topology)

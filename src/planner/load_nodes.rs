@@ -20,6 +20,8 @@ pub(crate) struct Network {
     domain_node: [Vec<Node>; 4],
     /// For each level, the number of nodes for services and finer domains.
     finer: [usize; 4],
+    /// The fixed replicas of each service, by place.
+    fixed: Vec<u64>,
 }
 
 impl Network {
@@ -29,11 +31,12 @@ impl Network {
         topology: &Topology,
         shares: &Shares,
         caps: &Caps,
-        fixed: &[u64],
+        fixed: Vec<u64>,
         soft: bool,
     ) -> Self {
         let nodes = Vec::with_capacity(2 * caps.places() + 1);
-        let mut network = Self { nodes, domain_node: [const { Vec::new() }; 4], finer: [0; 4] };
+        let domain_node = [const { Vec::new() }; 4];
+        let mut network = Self { nodes, domain_node, finer: [0; 4], fixed: Vec::new() };
         // The topmost node above each place so far.
         let mut top: Vec<Node> = Vec::with_capacity(caps.places());
         let mut parts = Vec::new();
@@ -62,7 +65,12 @@ impl Network {
         let root = NodeSpec { parent: Node::NONE, low: 0, high: 0, weight: 0 };
         find_parts(&top, caps, 0..top.len(), &mut parts);
         network.add(root, &parts);
-        network
+        Self { fixed, ..network }
+    }
+
+    /// Adds the fixed replicas to these loads of services.
+    pub(crate) fn with_fixed(&self, movable: &[i64]) -> Vec<u64> {
+        self.fixed.iter().zip(movable).map(|(fixed, it)| fixed + it.unsigned_abs()).collect()
     }
 
     fn add(&mut self, spec: NodeSpec, parts: &[Node]) -> Node {

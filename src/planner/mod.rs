@@ -23,6 +23,7 @@ mod roles;
 mod select;
 mod sequence;
 mod solution;
+mod start;
 mod survey;
 mod task;
 mod waiver;
@@ -35,11 +36,11 @@ pub(crate) use flow::{Milestone, MoveLimits};
 pub(crate) use one_by_one::Replacement;
 pub(crate) use roles::Role;
 pub(crate) use select::Selection;
-pub(crate) use solution::{Solution, count_moves};
+pub(crate) use solution::{Solution, Whole, count_moves};
 pub(crate) use survey::{Broken, Survey};
 pub(crate) use task::{Baseline, Task};
 
-use flow::{Bases, Changed, LoadTree, Solver};
+use flow::{Bases, Changed};
 use load_nodes::Network;
 use sequence::Sequencer;
 use survey::Intact;
@@ -79,48 +80,43 @@ impl Task<'_> {
     }
 
     /// Solves the flow.
-    pub(crate) fn solve(&self, mut survey: Survey<'_>) -> Solution {
-        let fixed_loads = std::mem::take(&mut survey.fixed_loads);
-        let network = self.network(&fixed_loads);
-        let (bases, potentials) = self.solver(survey, &network).run();
-        let changes = if bases.is_any_changed { self.changes(&bases) } else { Vec::new() };
-        if !self.is_soft && count_moves(&changes) == 0 {
+    pub(crate) fn solve(&self, survey: Survey<'_>) -> Solution {
+        let (start, network) = self.start(survey);
+        let (bases, potentials) = start.solver(&network.nodes).run();
+        self.solution(&bases, &potentials, &network)
+    }
+
+    /// The changes and the proof of a complete flow.
+    fn solution(&self, bases: &Bases<'_>, potentials: &[i64], network: &Network) -> Solution {
+        let changes = if bases.is_any_changed { self.changes(bases) } else { Vec::new() };
+        let moves = count_moves(&changes);
+        if !self.is_soft && moves == 0 {
             return changes.into();
         }
-        let numbers = Some(network.numbers(&self.topology, &self.caps, &potentials));
+        let numbers = network.numbers(&self.topology, &self.caps, potentials);
+        let loads = network.with_fixed(&self.soft_loads(bases));
+        Solution { changes, whole: Some(Whole { moves, loads, numbers }) }
+    }
+
+    /// The number of movable replicas of each service, by place. Empty unless loads may have to be
+    /// outside their bands.
+    fn soft_loads(&self, bases: &Bases<'_>) -> Vec<i64> {
         if !self.is_soft {
-            return Solution { numbers, ..changes.into() };
+            return Vec::new();
         }
-        Solution { numbers, loads: self.loads(&bases), fixed_loads, ..changes.into() }
-    }
-
-    /// The load side of the flow. `fixed` has the fixed loads, by place.
-    fn network(&self, fixed: &[u64]) -> Network {
-        Network::new(&self.topology, &self.shares, &self.caps, fixed, self.is_soft)
-    }
-
-    /// A solver that starts from a survey.
-    fn solver<'s>(&'s self, mut survey: Survey<'s>, network: &Network) -> Solver<'s> {
-        let lacking = survey.short.iter().map(|&(_, lacking)| i64::from(lacking)).sum::<i64>();
-        let (loads, short) = survey.keep(&self.caps, |place| network.nodes[place.index()].high);
-        let Survey { bases, broken, loads: intact_loads, .. } = survey;
-        let needs = broken.iter().map(|broken| i64::from(broken.need)).sum::<i64>();
-        let total = intact_loads.iter().sum::<i64>() + lacking + needs;
-        let tree = LoadTree::new(network.nodes.clone(), &loads, total);
-        Solver::new(&self.caps, bases, tree, short)
+        let mut loads = vec![0; self.caps.places()];
+        bases.for_each_movable(|_, place| loads[place.index()] += 1);
+        loads
     }
 
     /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
     /// code that is independent of the solver.
     pub(crate) fn prove(&self, solution: &Solution) -> Proof {
-        let Some(numbers) = &solution.numbers else {
+        let Some(Whole { moves, loads, numbers }) = &solution.whole else {
             return Proof { certificate: Certificate::default(), lower_bound: 0 };
         };
-        let terms = self.terms();
-        let moves = solution.part_of.unwrap_or_else(|| count_moves(&solution.changes)) as i128;
-        let both = solution.fixed_loads.iter().zip(&solution.loads);
-        let loads: Vec<u64> = both.map(|(fixed, movable)| fixed + movable.unsigned_abs()).collect();
-        let misses = if loads.is_empty() { 0 } else { terms.misses(&loads) };
+        let (terms, moves) = (self.terms(), *moves as i128);
+        let misses = if loads.is_empty() { 0 } else { terms.misses(loads) };
         // No bound is above the cost of the complete solution.
         let bound = terms.bound(numbers, Some(moves + misses)) - misses;
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);

@@ -9,20 +9,25 @@ use crate::util::Id;
 pub(crate) struct Solution {
     /// The changes, with IDs. Those of a base are adjacent and in order.
     pub(crate) changes: Vec<RawChange<Id>>,
-    /// The numbers of the certificate; `None` if there are no moves, or no proof.
-    pub(crate) numbers: Option<Numbers>,
-    /// The number of moves of the complete solution, if this is only a part of it.
-    pub(super) part_of: Option<usize>,
-    /// The numbers of movable and of fixed replicas of each service, by place. Empty unless loads
-    /// may have to be outside their bands.
-    pub(super) loads: Vec<i64>,
-    pub(super) fixed_loads: Vec<u64>,
+    /// `None` if no moves are needed, or if there is no proof.
+    pub(crate) whole: Option<Whole>,
+}
+
+/// The complete solution of a task, as far as a proof needs it. With limits on moves, the changes are
+/// only a part of it.
+#[derive(Debug)]
+pub(crate) struct Whole {
+    pub(crate) moves: usize,
+    /// The load of each service, by place. Empty unless loads may have to be outside their bands.
+    pub(super) loads: Vec<u64>,
+    /// The numbers of the certificate.
+    pub(crate) numbers: Numbers,
 }
 
 impl From<Vec<RawChange<Id>>> for Solution {
     /// A solution without a proof that it has the fewest moves.
     fn from(changes: Vec<RawChange<Id>>) -> Self {
-        Self { changes, numbers: None, part_of: None, loads: Vec::new(), fixed_loads: Vec::new() }
+        Self { changes, whole: None }
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::before::Before;
 use super::changed::Changed;
+use super::move_limits::MoveLimits;
 use crate::planner::blocked::Blocked;
 use crate::planner::caps::Caps;
 use crate::planner::waiver::Waiver;
@@ -14,7 +15,7 @@ use crate::util::{Name, Place};
 /// The table has a row of places for each base, with `Place::NONE` in empty cells. Fixed replicas
 /// stay in their cells. The row of a base that has only fixed replicas may be empty if no replica
 /// is ever added.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Bases<'a> {
     /// The number of cells in a row.
     pub(crate) width: usize,
@@ -153,6 +154,13 @@ impl<'a> Bases<'a> {
         self.before.own(base)
     }
 
+    /// The same without repeats.
+    #[inline]
+    pub(crate) fn distinct_own(&self, base: usize) -> impl Iterator<Item = Place> {
+        let mut last = Place::NONE;
+        self.own(base).filter(move |&own| std::mem::replace(&mut last, own) != own)
+    }
+
     /// The current services of a base that may lose it.
     #[inline]
     pub(crate) fn movable(&self, base: usize) -> impl Iterator<Item = Place> {
@@ -177,16 +185,32 @@ impl<'a> Bases<'a> {
         i64::from(!self.before.held(base, service))
     }
 
-    /// The services that a base holds and did not hold before the plan.
+    /// The number of moves of a base: the services that it holds and did not hold before the plan.
     #[inline]
-    pub(super) fn newcomers(&self, base: usize) -> impl Iterator<Item = Place> {
-        let cells = match self.changed[base] {
-            Changed::Nowhere => 0..0,
-            Changed::Cell(cell) => usize::from(cell)..usize::from(cell) + 1,
-            Changed::Anywhere => 0..self.width,
-        };
-        let row = self.row(base);
-        cells.filter(move |&cell| self.before.is_new(base, cell, row[cell])).map(|cell| row[cell])
+    pub(super) fn moves(&self, base: usize) -> usize {
+        match self.changed[base] {
+            Changed::Nowhere => 0,
+            // All other services are in their cells, so another one here is new.
+            Changed::Cell(cell) => {
+                let cell = usize::from(cell);
+                self.before.differs(base, cell, self.rows[base * self.width + cell]).into()
+            }
+            Changed::Anywhere => self.moves_anywhere(base),
+        }
+    }
+
+    // Few bases need this function, and loops over all bases are faster if it isn't inlined.
+    #[inline(never)]
+    fn moves_anywhere(&self, base: usize) -> usize {
+        let cells = self.row(base).iter().enumerate();
+        cells.filter(|&(cell, &place)| self.before.is_new(base, cell, place)).count()
+    }
+
+    /// The lowest limits that the current moves keep.
+    pub(crate) fn needed(&self) -> MoveLimits {
+        let moves = self.all_changed().map(|(base, _)| self.moves(base));
+        let (all, per_base) = moves.fold((0, 0), |(all, most), it| (all + it, it.max(most)));
+        MoveLimits { all, per_base }
     }
 
     /// Whether a base may have lost own services.

@@ -3,7 +3,7 @@
 //! The *own* services of a base held it before and may lose it. Returning it to an own service
 //! isn't a move. *Fixed* services held it before and have to keep it.
 
-use crate::util::{Name, Place};
+use crate::util::{Id, Name, Place};
 
 /// The services of all bases before the plan: a table of names, with a row for each base. Repeated
 /// names are adjacent.
@@ -11,6 +11,8 @@ use crate::util::{Name, Place};
 pub(crate) struct Before<'a> {
     pub(crate) table: &'a [Name],
     pub(crate) width: usize,
+    /// The ID of each name.
+    pub(crate) ids: &'a [Id],
     /// The place of each name whose replicas may stay or move; none for other names. Empty if there
     /// are no such names.
     pub(crate) own: &'a [Place],
@@ -19,6 +21,7 @@ pub(crate) struct Before<'a> {
 }
 
 impl Before<'_> {
+    #[inline]
     pub(super) fn names(&self, base: usize) -> &[Name] {
         &self.table[base * self.width..][..self.width]
     }
@@ -39,22 +42,26 @@ impl Before<'_> {
     /// Whether a name stands for the service at a place.
     #[inline]
     pub(super) fn is_named(&self, place: Place, name: Name) -> bool {
-        let is = |of: &[Place]| of.get(name.index()) == Some(&place);
-        is(self.own) || is(self.fixed)
+        self.ids.get(name.index()) == Some(&place.into())
     }
 
     /// Whether a base held a service.
+    #[inline]
     pub(super) fn held(&self, base: usize, place: Place) -> bool {
         self.names(base).iter().any(|&name| self.is_named(place, name))
+    }
+
+    /// Whether a cell has another service than before.
+    #[inline]
+    pub(super) fn differs(&self, base: usize, cell: usize, place: Place) -> bool {
+        let is_same = |&name: &Name| self.is_named(place, name);
+        place.is_some() && !self.names(base).get(cell).is_some_and(is_same)
     }
 
     /// Whether a cell has a service that the base did not hold. Most services are still in their cells.
     #[inline]
     pub(super) fn is_new(&self, base: usize, cell: usize, place: Place) -> bool {
-        let is_same = |&name: &Name| self.is_named(place, name);
-        place.is_some()
-            && !self.names(base).get(cell).is_some_and(is_same)
-            && !self.held(base, place)
+        self.differs(base, cell, place) && !self.held(base, place)
     }
 
     /// Whether a cell still has its fixed service.

@@ -61,34 +61,55 @@ impl Bounds {
     }
 
     /// Whether a replica may move from one service to another. This must not take loads further
-    /// beyond their bounds, in all. [`Place::NONE`] stands for no service: the replica is added or
-    /// removed.
+    /// beyond their bounds, in all.
+    #[inline]
     pub(super) fn lets(&self, from: Place, to: Place) -> bool {
-        let (mut ends, mut harm) = ([self.node(from), self.node(to)], 0);
-        while let Some((node, by)) = self.climb(&mut ends) {
-            harm += self.harm(node, by);
+        let (mut from, mut to, mut harm) = (self.node(from).index(), self.node(to).index(), 0);
+        // Both ends climb to the node where they meet. Parents come after their children, so the
+        // first of the two is not above the other.
+        while from != to {
+            if from < to {
+                harm += harm_of(&self.nodes[from], self.load[from], -1);
+                from = self.nodes[from].parent.index();
+            } else {
+                harm += harm_of(&self.nodes[to], self.load[to], 1);
+                to = self.nodes[to].parent.index();
+            }
+        }
+        harm <= 0
+    }
+
+    /// The same for a replica that is added.
+    #[inline]
+    pub(super) fn has_room(&self, place: Place) -> bool {
+        let (mut node, mut harm) = (self.node(place).index(), 0);
+        let loads = &self.load[..self.nodes.len()];
+        while let Some(spec) = self.nodes.get(node).filter(|spec| spec.parent.is_some()) {
+            harm += harm_of(spec, loads[node], 1);
+            node = spec.parent.index();
         }
         harm <= 0
     }
 
     /// Counts a replica that moves from one service to another. [`Place::NONE`] stands for no
     /// service.
+    #[inline]
     pub(super) fn shift(&mut self, from: Place, to: Place) {
-        let mut ends = [self.node(from), self.node(to)];
-        while let Some((node, by)) = self.climb(&mut ends) {
-            self.beyond += self.harm(node, by);
-            self.load[node] += by;
-        }
+        self.add(from, -1);
+        self.add(to, 1);
     }
 
-    /// Changes the load of a service, and of the domains around it.
+    /// Changes the load of a service, and of the domains around it, by 1 or -1.
+    #[inline]
     pub(super) fn add(&mut self, place: Place, by: i64) {
-        let mut node = self.node(place).index();
-        while self.nodes[node].parent.is_some() {
-            self.beyond += self.harm(node, by);
-            self.load[node] += by;
-            node = self.nodes[node].parent.index();
+        let (mut node, mut harm) = (self.node(place).index(), 0);
+        let loads = &mut self.load[..self.nodes.len()];
+        while let Some(spec) = self.nodes.get(node).filter(|spec| spec.parent.is_some()) {
+            harm += harm_of(spec, loads[node], by);
+            loads[node] += by;
+            node = spec.parent.index();
         }
+        self.beyond += harm;
     }
 
     /// The places of each domain around a service, the finest domain first.
@@ -97,32 +118,19 @@ impl Bounds {
         iter::successors(above(&self.node(place)), above).map(|it| self.places[it.index()].clone())
     }
 
-    /// The next node whose load changes, and by how much. The ends climb from both services to the
-    /// node where they meet.
-    fn climb(&self, ends: &mut [Node; 2]) -> Option<(usize, i64)> {
-        let [from, to] = ends;
-        if from == to {
-            return None;
-        }
-        // Parents come after their children, so the first of the two is not above the other.
-        let (node, by) = if *from < *to { (from, -1) } else { (to, 1) };
-        let index = node.index();
-        *node = self.nodes[index].parent;
-        Some((index, by))
-    }
-
-    /// The number of replicas by which a load gets further beyond its bounds if it changes.
-    fn harm(&self, node: usize, by: i64) -> i64 {
-        let NodeSpec { low, high, .. } = self.nodes[node];
-        let beyond = |load: i64| (low - load).max(load - high).max(0);
-        beyond(self.load[node] + by) - beyond(self.load[node])
-    }
-
     /// The node of a place; the root if the place doesn't take part in the balance.
+    #[inline]
     fn node(&self, place: Place) -> Node {
         let takes_part = self.nodes.get(place.index()).is_some_and(|node| node.parent.is_some());
         if takes_part { place.into() } else { Node::new(self.nodes.len() - 1) }
     }
+}
+
+/// The number of replicas by which a load gets further beyond its bounds if it changes by 1 or -1.
+#[inline]
+fn harm_of(&NodeSpec { low, high, .. }: &NodeSpec, load: i64, by: i64) -> i64 {
+    let (away, back) = if by > 0 { (load >= high, load < low) } else { (load <= low, load > high) };
+    i64::from(away) - i64::from(back)
 }
 
 /// Widens the bands of nodes to include these loads of services, by place. Returns the loads of all
@@ -189,6 +197,7 @@ mod tests {
                 let mut next = now.clone();
                 next.get_mut(from).into_iter().for_each(|load| *load -= 1);
                 next.get_mut(to).into_iter().for_each(|load| *load += 1);
+                prop_assert_eq!(bounds.has_room(place(to)), bounds.lets(Place::NONE, place(to)));
                 if bounds.are_kept() && bounds.lets(place(from), place(to)) {
                     let mut worse = distances(&next).into_iter().zip(distances(&held));
                     prop_assert!(worse.all(|(now, before)| now <= before));

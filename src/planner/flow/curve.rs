@@ -67,15 +67,15 @@ pub(crate) struct Milestone {
 }
 
 impl Solver<'_> {
-    /// Solves the whole flow, even if loads get worse on the way. Shows each milestone with its
-    /// potentials. If all bases are valid, these prove the part after it.
+    /// Solves the whole flow, with bounds that let loads get worse on the way. Shows each milestone
+    /// with its potentials. If all bases are valid, these prove the part after it.
     pub(crate) fn find_milestones(
         mut self,
         loads: Bounds,
         replicas: &dyn Replicas,
         mut show: impl FnMut(Milestone, &[i64]),
     ) {
-        self.gate = Some(Box::new(Gate::new(loads.opened(), usize::MAX, &self.tree)));
+        self.gate = Some(Box::new(Gate::new(loads, usize::MAX, &self.tree)));
         let mut now = self.repair_all(replicas, &mut show);
         self.gate = None;
         let mut price = 0;
@@ -111,7 +111,7 @@ impl Solver<'_> {
             lacking.drain(..lacking.partition_point(|lacking| *lacking <= last));
             self.aim_at_bands();
             self.follow_paths(false);
-            let (moves, misplaced) = (self.count_moves(), self.tree.lacking());
+            let (moves, misplaced) = (self.bases.needed().all, self.tree.lacking());
             let price = lacking.first().copied().map_or(0, usize::from);
             let now = Milestone { moves, short: lacking.len(), misplaced, price };
             let Some(&dearest) = lacking.last() else { return now };

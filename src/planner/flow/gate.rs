@@ -51,26 +51,35 @@ impl Gate {
             Hop::Swap { base, from } => Some((base, from, Place::new(node.index()))),
             _ => None,
         });
-        self.take_swaps(&swaps.collect::<Vec<_>>())
-    }
-
-    /// Like `take`, for the changes of a path.
-    pub(super) fn take_swaps(&mut self, swaps: &[Swap]) -> bool {
+        let swaps: Vec<_> = swaps.collect();
         let beyond = self.bounds.beyond;
-        self.shift(swaps);
+        self.shift(&swaps);
         if self.is_strict && self.bounds.beyond > beyond {
-            self.shift_back(swaps);
+            self.shift_back(&swaps);
             return false;
         }
         self.paths_left -= 1;
+        self.remember(&swaps);
+        true
+    }
+
+    /// Counts the loads of a path that makes nothing worse.
+    #[inline]
+    pub(super) fn count(&mut self, swaps: &[Swap]) {
+        self.shift(swaps);
+        self.remember(swaps);
+    }
+
+    #[inline]
+    fn remember(&mut self, swaps: &[Swap]) {
         if self.bounds.are_kept() {
             self.since.clear();
         } else {
             self.since.push(swaps.to_vec());
         }
-        true
     }
 
+    #[inline]
     pub(super) fn shift(&mut self, swaps: &[Swap]) {
         for &(_, from, to) in swaps {
             self.bounds.shift(from, to);

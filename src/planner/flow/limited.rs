@@ -31,30 +31,17 @@
 use super::bases::Bases;
 use super::bounds::Bounds;
 use super::changed::Changed;
-use super::direct::fullest;
 use super::gate::{Gate, take_back};
 use super::load_tree::LoadTree;
+use super::move_limits::MoveLimits;
 use super::repairs::Replicas;
 use super::solve::Solver;
-use crate::util::Place;
-
-/// The maximum number of services that are tried in a domain for one replica.
-const TRIES: usize = 4;
-
-/// A prime below 2^15, so that a product with the number of a base is below 2^31.
-const MIXING: usize = 20_011;
-
-/// The maximum number of moves, in all and for each base.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct MoveLimits {
-    pub(crate) all: usize,
-    pub(crate) per_base: usize,
-}
 
 /// The state in which a flow stopped.
 #[derive(Debug)]
 pub(crate) struct Limited<'a> {
     pub(crate) bases: Bases<'a>,
+    pub(crate) moves: usize,
     /// The potentials that prove the rest of the plan, if there are any.
     pub(crate) potentials: Option<Vec<i64>>,
     /// Whether all bases are valid and all loads in their bands.
@@ -75,13 +62,16 @@ impl<'a> Solver<'a> {
     ) -> Option<Limited<'a>> {
         let gate = Gate::new(bounds, limits.per_base, &self.tree);
         self.gate = Some(Box::new(gate));
-        let mut repairs = self.repair(limits.all, replicas);
+        let most = limits.of(self.bases.changed.len());
+        let mut repairs = self.repair(most, replicas);
         if !self.gate().bounds.are_kept() {
             return None;
         }
-        self.balance(repairs.moves_left);
-        self.go_back();
-        repairs.moves_left = limits.all - self.count_moves();
+        self.balance(&mut repairs.moves_left);
+        if !self.gate().bounds.are_kept() {
+            self.go_back();
+            repairs.moves_left = most - self.bases.needed().all;
+        }
         self.repair_refused(&mut repairs);
         let broken = repairs.broken();
         let is_complete = broken[2] == 0;
@@ -93,44 +83,41 @@ impl<'a> Solver<'a> {
         let is_free = limits.per_base >= self.bases.width && !repairs.has_moved_others;
         let potentials = is_complete && is_free;
         let potentials = potentials.then(|| self.tree.potential.clone());
-        self.aim_at_bands();
-        let is_whole = is_complete && !self.has_source();
+        let is_whole = is_complete && {
+            self.aim_at_bands();
+            !self.has_source()
+        };
         // Bases that were not repaired stay as they are.
         for repair in repairs.list.iter().filter(|repair| repair.newcomers.is_none()) {
             self.bases.changed[repair.base()] = Changed::Nowhere;
         }
-        Some(Limited { bases: self.bases, potentials, is_whole, broken })
+        Some(Limited {
+            bases: self.bases,
+            moves: most - repairs.moves_left,
+            potentials,
+            is_whole,
+            broken,
+        })
     }
 
-    /// The number of services that bases hold and did not hold before.
-    pub(super) fn count_moves(&self) -> usize {
-        self.bases.all_changed().map(|(base, _)| self.moves_of(base)).sum()
-    }
-
-    // The loop over all bases is faster if this isn't inlined.
-    #[inline(never)]
-    fn moves_of(&self, base: usize) -> usize {
-        self.bases.newcomers(base).count()
-    }
-
-    /// Moves misplaced replicas by at most `left` moves, the cheapest first.
-    fn balance(&mut self, mut left: usize) {
+    /// Moves misplaced replicas, the cheapest first, as long as there are moves `left`.
+    fn balance(&mut self, left: &mut usize) {
         self.aim_at_bands();
         let mut price = 0;
         // Paths of cost 0 exchange the new services of repaired bases.
         let mut may_raise = self.follow_paths_within(usize::MAX);
-        while may_raise && self.has_source() && price <= left {
+        while may_raise && self.has_source() && price <= *left {
             let step = if price == 0 { Some(1) } else { self.least_step() };
             // If some bases may not move, there may be no further path.
             let Some(step) = step else { return };
             self.raise_by(step);
             price += usize::try_from(step).expect("potentials never fall");
             if price == 1 {
-                left -= self.move_nearby(left);
+                *left -= self.move_nearby(*left);
             }
             let before = self.tree.beyond();
-            may_raise = self.follow_paths_within(left / price);
-            left -= price * (before - self.tree.beyond());
+            may_raise = self.follow_paths_within(*left / price);
+            *left -= price * (before - self.tree.beyond());
         }
     }
 
@@ -155,74 +142,9 @@ impl<'a> Solver<'a> {
         false
     }
 
-    /// Takes paths that are a single change of one base and make nothing worse, to nearby services
-    /// if possible. Returns their number.
-    fn move_nearby(&mut self, most: usize) -> usize {
-        let mut lacking = self.lacking_services();
-        // These moves don't update the bases by service.
-        self.holders = None;
-        let mut moves = 0;
-        for pass in 0.. {
-            let before = moves;
-            for base in 0..self.bases.changed.len() {
-                if moves == most || lacking.is_empty() {
-                    return moves;
-                }
-                // The first pass skips bases that already have a move.
-                if pass > 0 || !self.bases.is_changed(base) {
-                    moves += usize::from(self.move_one(base, &mut lacking));
-                }
-            }
-            if pass > 0 && moves == before {
-                break;
-            }
-        }
-        moves
-    }
-
-    /// Moves a replica of a base from its service with the most excess to one of the services in
-    /// `lacking`, which ascend.
-    fn move_one(&mut self, base: usize, lacking: &mut Vec<Place>) -> bool {
-        let row = self.bases.row(base);
-        let Some(from) = fullest(row, &self.tree.excess).map(|cell| row[cell]) else {
-            return false;
-        };
-        if self.bases.cost(base, from) == 1 || !self.may_move(base, from) {
-            return false;
-        }
-        let Some(at) = self.find_near(base, from, lacking) else { return false };
-        let to = lacking[at];
-        let number = u32::try_from(base).expect("at most 65,536 bases");
-        self.gate_mut().take_swaps(&[(number, from, to)]);
-        self.bases.replace(base, from, to);
-        self.tree.excess[from.index()] -= 1;
-        self.tree.excess[to.index()] += 1;
-        if self.tree.excess[to.index()] == 0 {
-            lacking.remove(at);
-        }
-        true
-    }
-
-    /// Finds a service in `lacking` that the base can hold in place of `from` without making
-    /// anything worse. Finer domains around `from` come first.
-    fn find_near(&self, base: usize, from: Place, lacking: &[Place]) -> Option<usize> {
-        let bounds = &self.gate().bounds;
-        let fits = |&at: &usize| {
-            bounds.lets(from, lacking[at]) && self.bases.lets(base, from, lacking[at], self.caps)
-        };
-        bounds.around(from).find_map(|places| {
-            let bound = |end: usize| lacking.partition_point(|place| place.index() < end);
-            let (start, end) = (bound(places.start), bound(places.end));
-            let count = end - start;
-            // Consecutive bases start at services that are far apart.
-            let first = base * MIXING;
-            (0..count.min(TRIES)).map(|at| start + (first + at) % count).find(fits)
-        })
-    }
-
     /// Undoes paths that took loads beyond their bounds, the last first. If this isn't enough,
     /// undoes all paths since all loads were within their bounds.
-    pub(super) fn go_back(&mut self) {
+    fn go_back(&mut self) {
         let gate = self.gate.as_mut().expect("a limited plan has one");
         let mut since = std::mem::take(&mut gate.since);
         for path in since.iter_mut().rev() {

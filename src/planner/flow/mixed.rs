@@ -10,8 +10,15 @@ fn angle(number: usize) -> u64 {
 /// By the three-distance theorem, neighbours on the circle differ in one of three ways. These follow
 /// from the two neighbours of 0.
 pub(super) fn mixed(count: usize) -> impl Iterator<Item = usize> {
-    let first = (1..count).min_by_key(|&number| angle(number)).unwrap_or(0);
-    let last = (1..count).max_by_key(|&number| angle(number)).unwrap_or(0);
+    // The next number that is nearer to 0 is the sum of its two neighbours so far.
+    let (mut first, mut last) = (1, 1);
+    while first + last < count {
+        if angle(first + last) < angle(first) {
+            first += last;
+        } else {
+            last += first;
+        }
+    }
     let next = move |&number: &usize| {
         Some(if number + first < count {
             number + first

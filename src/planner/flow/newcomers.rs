@@ -24,7 +24,7 @@ pub(super) struct State {
 impl Solver<'_> {
     /// Whether a base has the wanted number of newcomers.
     pub(super) fn has(&self, repairs: &Repairs<'_>, (at, newcomers): Wanted) -> bool {
-        self.bases.newcomers(repairs.list[at].base()).count() == usize::from(newcomers)
+        self.bases.moves(repairs.list[at].base()) == usize::from(newcomers)
     }
 
     /// Gives a base the wanted number of newcomers, and removes services that it can't keep beside
@@ -54,7 +54,7 @@ impl Solver<'_> {
         skipped: usize,
     ) -> State {
         let (base, width) = (repairs.list[at].base(), self.bases.width);
-        let (repair, kept) = (&mut repairs.list[at], &repairs.kept[at * width..][..width]);
+        let (repair, kept) = (&mut repairs.list[at], &repairs.kept[base * width..][..width]);
         let before = self.set_row(repair, Some(newcomers), kept, &mut repairs.moves_left);
         let waiver = repairs.waivers.get(&base);
         self.bases.waivers.extend(waiver.map(|waiver| (base, waiver.clone())));
@@ -82,7 +82,8 @@ impl Solver<'_> {
                 }
             }
             let Some(place) = place else { break };
-            repairs.moves_left -= 1;
+            // Where domains may be as crowded as before, an own service can return for free.
+            repairs.moves_left -= usize::from(fewer == 0 || self.bases.cost(base, place) == 1);
             self.bases.replace(base, Place::NONE, place);
             self.count(place, 1);
             if self.tree.excess[place.index()] == 0 {
@@ -130,6 +131,9 @@ impl Solver<'_> {
     /// Adds the changes of a base to the loads, or subtracts them if `sign` is -1. Returns the number of
     /// its moves.
     fn count_changes(&mut self, base: usize, sign: i64) -> usize {
+        if !self.bases.is_changed(base) {
+            return 0;
+        }
         let (before, mut last, mut moves) = (self.bases.before, Place::NONE, 0);
         for own in before.own(base) {
             if std::mem::replace(&mut last, own) != own && !self.bases.holds(base, own) {
@@ -147,6 +151,7 @@ impl Solver<'_> {
     }
 
     /// Changes the load of a service.
+    #[inline]
     fn count(&mut self, place: Place, by: i64) {
         self.gate_mut().bounds.add(place, by);
         self.tree.excess[place.index()] += by;
@@ -154,11 +159,8 @@ impl Solver<'_> {
 
     /// Lets a base keep `count` more own services than the rules allow.
     fn keep_more(&mut self, base: usize, count: usize) {
-        let own = self.bases.own(base).filter(|&own| !self.bases.holds(base, own));
-        let mut own: Vec<_> = own.collect();
-        own.dedup();
-        own.truncate(count);
-        for place in own {
+        let own = self.bases.distinct_own(base).filter(|&own| !self.bases.holds(base, own));
+        for place in own.take(count).collect::<Vec<_>>() {
             self.bases.replace(base, Place::NONE, place);
             self.count(place, 1);
         }
@@ -188,7 +190,7 @@ impl Solver<'_> {
         let picks = &mut choices.picks;
         for choice in &mut choices.roomy {
             while let Some(place) = choice.pick_evenly(ANY, &self.blocked, picks) {
-                if self.gate().bounds.lets(Place::NONE, place) {
+                if self.gate().bounds.has_room(place) {
                     return Some(place);
                 }
                 choice.remove(place);

@@ -44,16 +44,22 @@ impl Solver<'_> {
                 *step = self.tree.down(child).min(*step);
             }
         }
-        if let Some(place) = self.as_place(node) {
-            self.find_holders();
-            let holders = self.holders.take().expect("found above");
-            for base in holders.of(place) {
-                if *step > 1 && self.bases.holds(base as usize, place) {
-                    self.least_from_base(self.asked_to_replace(base, place), step);
-                }
+        let Some(place) = self.as_place(node) else { return };
+        let here = self.potential(place);
+        // A change of a base costs at least -1. This limits the reduced costs of all arcs from here.
+        let low = (here - 1).saturating_sub(*step);
+        let Some(nearest) = self.unreached.highest_between(Layer::NONE, low, here + 1) else {
+            return;
+        };
+        let least = (here - 1 - nearest).max(1);
+        self.find_holders();
+        let holders = self.holders.take().expect("found above");
+        for base in holders.of(place) {
+            if *step > least && self.bases.holds(base as usize, place) {
+                self.least_from_base(self.asked_to_replace(base, place), step);
             }
-            self.holders = Some(holders);
         }
+        self.holders = Some(holders);
     }
 
     fn least_from_base(&mut self, asked: Asked, step: &mut i64) {
@@ -72,10 +78,9 @@ impl Solver<'_> {
         // Own services are among these, at a cost that is too high by 1. Their real cost was
         // considered above.
         let mut below = price;
-        while let Some(potential) = self.unreached.next_below(Layer::NONE, below) {
-            if price - potential >= *step {
-                break;
-            }
+        while let Some(potential) =
+            self.unreached.highest_between(Layer::NONE, price - *step, below)
+        {
             if self.unreached.pick((Layer::NONE, potential), &self.blocked, 0).is_some() {
                 *step = price - potential;
             }

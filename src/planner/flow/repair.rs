@@ -125,11 +125,9 @@ impl Solver<'_> {
         }
         list.sort_by_key(|it| (it.lacking, !it.can_be_valid, it.up));
         self.short = Vec::new();
-        let mut kept = Vec::with_capacity(list.len() * self.bases.width);
+        let kept = if list.is_empty() { Vec::new() } else { self.bases.rows.clone() };
         for repair in &list {
-            let row = self.bases.row_mut(repair.base());
-            kept.extend_from_slice(row);
-            row.fill(Place::NONE);
+            self.bases.row_mut(repair.base()).fill(Place::NONE);
         }
         let (waivers, refused) = (self.bases.waivers.clone(), VecDeque::new());
         let (has_moved_others, choices) = (false, Choices::default());
@@ -374,7 +372,7 @@ impl Solver<'_> {
                 left -= taken * price;
                 continue;
             }
-            let Some(step) = self.least_step() else { break };
+            let Some(step) = (price < left).then(|| self.least_step()).flatten() else { break };
             price = price.saturating_add(usize::try_from(step).expect("above 0"));
             if price > left {
                 break;

@@ -70,7 +70,7 @@ pub(super) struct Repairs<'r> {
     /// The bases, ascending by the number of newcomers that they need. Among these, bases with few
     /// replicas up come first.
     pub(super) list: Vec<Repair>,
-    /// The services that each base keeps within the rules. One row follows the other.
+    /// The services that each base keeps within the rules, as a table of all bases.
     pub(super) kept: Vec<Place>,
     /// The rules that bases waive from the start.
     pub(super) waivers: BTreeMap<usize, Waiver>,

@@ -27,7 +27,7 @@ impl Solver<'_> {
             let is_free = match self.bases.changed[base] {
                 Changed::Nowhere => true,
                 Changed::Cell(_) => false,
-                Changed::Anywhere => self.bases.newcomers(base).next().is_none(),
+                Changed::Anywhere => self.bases.moves(base) == 0,
             };
             if is_free {
                 self.take_one(base, &mut givers);
@@ -53,10 +53,8 @@ impl Solver<'_> {
         givers
     }
 
-    // Few bases need this function, and the loop over all bases is faster if it isn't inlined.
-    #[inline(never)]
     fn has_several(&self, base: usize) -> bool {
-        self.bases.newcomers(base).nth(1).is_some()
+        self.bases.moves(base) > 1
     }
 
     /// Lets a base without a move take one over, if possible.
@@ -113,7 +111,8 @@ mod tests {
         let caps = Caps::new(&topology, rules, vec![true; hosts.len()]);
         let table: Vec<_> = bases.iter().flat_map(|(before, _)| before.map(Name::new)).collect();
         let own: Vec<_> = Place::all(hosts.len()).collect();
-        let before = Before { table: &table, width: 2, own: &own, fixed: &[] };
+        let ids: Vec<_> = own.iter().map(|&place| place.into()).collect();
+        let before = Before { table: &table, width: 2, ids: &ids, own: &own, fixed: &[] };
         let mut held = Bases::new(2, before, bases.len());
         for (base, (before, now)) in bases.iter().enumerate() {
             held.row_mut(base).copy_from_slice(&before.map(Place::new));

@@ -107,7 +107,7 @@ impl<'a> Solver<'a> {
     pub(super) fn may_move(&self, base: usize, leaving: Place) -> bool {
         let Some(gate) = &self.gate else { return true };
         gate.moves_per_base >= self.bases.width
-            || self.bases.newcomers(base).count() < gate.moves_per_base
+            || self.bases.moves(base) < gate.moves_per_base
             || leaving.is_some() && self.bases.cost(base, leaving) == 1
     }
 }

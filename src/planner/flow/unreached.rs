@@ -108,12 +108,18 @@ impl SortedServices {
         (potential - 1..=potential + 1).any(|potential| self.has((layer, potential)))
     }
 
-    /// The highest potential below `value` among the services of a layer, whether or not they are
-    /// left.
-    pub(super) fn next_below(&self, layer: Layer, value: i64) -> Option<i64> {
-        let below = self.ranges.partition_point(|&(key, ..)| key < (layer, value));
-        let key = self.ranges[below.checked_sub(1)?].0;
-        (key.0 == layer).then_some(key.1)
+    /// The highest potential between two values among the services of a layer that are left.
+    pub(super) fn highest_between(&mut self, layer: Layer, low: i64, high: i64) -> Option<i64> {
+        for at in (0..self.ranges.partition_point(|&(key, ..)| key < (layer, high))).rev() {
+            let (key, start, end) = self.ranges[at];
+            if key <= (layer, low) {
+                break;
+            }
+            if self.find(start) < end {
+                return Some(key.1);
+            }
+        }
+        None
     }
 
     /// A service with this key that is left and in no blocked domain. `spread` determines where the
@@ -133,6 +139,10 @@ impl SortedServices {
         spread: &mut usize,
     ) -> Option<Place> {
         let (start, end) = self.range(key);
+        if self.find(start) >= end {
+            *spread += TRIES;
+            return None;
+        }
         for _ in 0..TRIES {
             *spread += 1;
             let at = self.find(middle(start, end, *spread));

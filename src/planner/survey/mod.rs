@@ -49,7 +49,7 @@ pub(crate) struct Broken {
 impl<'a> Survey<'a> {
     pub(crate) fn new(
         mapping: &'a PrefixMapping,
-        ids: &Ids,
+        ids: &'a Ids,
         roles: &'a Roles,
         caps: &Caps,
         replicas: u16,
@@ -59,6 +59,7 @@ impl<'a> Survey<'a> {
         let before = Before {
             table: mapping.table(),
             width: mapping.width(),
+            ids: &ids.of_names,
             own: &roles.own_place,
             fixed: &roles.fixed_place,
         };
@@ -115,6 +116,15 @@ impl<'a> Survey<'a> {
         if roles.still().next().is_some() {
             self.short.retain(|&(base, _)| !roles.is_still(base as usize));
         }
+    }
+
+    /// The number of replicas of each service that may move or leave, by place.
+    pub(crate) fn movable_loads(&self) -> Vec<i64> {
+        let mut loads = self.loads.clone();
+        for broken in &self.broken {
+            self.bases.distinct_own(broken.base as usize).for_each(|own| loads[own.index()] += 1);
+        }
+        loads
     }
 
     /// Lets the broken bases keep own services, as far as possible. Services furthest below their

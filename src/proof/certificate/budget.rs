@@ -46,17 +46,15 @@
 //! them to pass on `x`. The claim is true for a service. It is true for a domain if it is true for
 //! its parts, since either all of them can be asked for more replicas, or all for fewer.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use super::SERVICE_WEIGHT;
-use super::kept::KeptReplicas;
+use super::census::{Invalid, Needs};
 use super::numbers::Numbers;
-use super::parts::NameParts;
-use super::terms::Terms;
-use crate::mapping::{PrefixMapping, distinct, moves_to_quorum, with_rows};
+use super::terms::{Node, Terms};
+use crate::mapping::PrefixMapping;
 use crate::placement::Band;
-use crate::util::{Name, grouped, plural};
+use crate::util::{grouped, plural};
 
 /// The results of a plan with a maximum number of moves, and the best results that any plan with as
 /// many moves can have.
@@ -78,20 +76,22 @@ pub struct Budget {
 }
 
 impl Terms<'_> {
-    /// The results of a plan that leads to `after` and can have this number of moves. `numbers`
-    /// prove that the whole goal takes at least `bound` moves. `None` if loads may have to be
-    /// outside their bands.
+    /// The results of a plan that can have this number of moves. It leads to `after`, and changes
+    /// the bases with a flag in `changed`. `numbers` prove that the whole goal takes at least `bound`
+    /// moves. `None` if loads may have to be outside their bands.
     pub(crate) fn budget(
         &self,
-        after: &PrefixMapping,
+        (after, changed): (&PrefixMapping, &[bool]),
         (numbers, bound): (&Numbers, usize),
         moves: usize,
     ) -> Option<Budget> {
         if self.is_soft {
             return None;
         }
-        let (bases, misplaced_before) = self.undone(self.mapping, &self.names);
-        let (still, misplaced) = self.undone(after, &self.names_of(after));
+        let mut nodes = Vec::new();
+        self.for_each_node(numbers, |node| nodes.push(node));
+        let [(bases, misplaced_before), (still, misplaced)] =
+            self.censuses(after, changed).map(|it| (it.invalid, self.misplaced(&nodes, &it.loads)));
         let (least_to_revive, least_to_mend) = least_left(&bases, moves);
         let (lacking, spread) = (bound.saturating_sub(moves), self.spread(numbers));
         let at_least = misplaced_before.saturating_sub(moves);
@@ -127,46 +127,6 @@ impl Terms<'_> {
         revivals.fold((0, 0), |(bases, moves), revival| (bases + 1, moves + revival))
     }
 
-    /// The number of moves that restore the quorum of a base. `None` if it has one, or no replica up.
-    fn revival(&self, row: &[Name], names: &NameParts) -> Option<usize> {
-        let up = distinct(row).filter(|name| names.up[name.index()]).count();
-        moves_to_quorum(distinct(row).count(), up, self.replicas)
-    }
-
-    /// The bases that are not as the rules want them, and the number of misplaced replicas.
-    fn undone(&self, mapping: &PrefixMapping, names: &NameParts) -> (Invalid, usize) {
-        let mut bases = Invalid::new();
-        let has_down = self.names.up.contains(&false);
-        let mut add = |base: usize, kept: usize| {
-            let price = self.replicas.saturating_sub(kept);
-            // A base without a replica up before the plan may have one after it. Its quorum does
-            // not count here.
-            let is_first = has_down && self.revival(self.mapping.row(base), &self.names).is_some();
-            let revival = is_first.then(|| self.revival(mapping.row(base), names)).flatten();
-            let revival = revival.map(|moves| moves.min(price));
-            *bases.entry(ToMend { price, revival }).or_default() += 1;
-        };
-        with_rows!(mapping, rows => self.find_invalid(rows, names, &mut add));
-        let loads = mapping.tally(names.place.iter().map(|_| false)).loads;
-        (bases, self.misplaced(&self.by_place(names, loads)))
-    }
-
-    /// Shows each invalid base, with the number of its replicas that the caps let it keep.
-    fn find_invalid<'a>(
-        &self,
-        rows: impl Iterator<Item = &'a [Name]>,
-        names: &NameParts,
-        show: &mut dyn FnMut(usize, usize),
-    ) {
-        let mut counter = KeptReplicas::new(&self.caps, names);
-        for (base, row) in rows.enumerate() {
-            let kept = counter.count(row);
-            if kept < self.replicas || row.get(self.replicas).is_some_and(|extra| extra.is_some()) {
-                show(base, kept);
-            }
-        }
-    }
-
     /// The largest difference between the numbers of two services that can get replicas.
     fn spread(&self, numbers: &Numbers) -> usize {
         let services = numbers.services.iter().zip(&self.parts.open);
@@ -176,9 +136,7 @@ impl Terms<'_> {
     }
 
     /// The number of misplaced replicas for these loads, which are by place.
-    fn misplaced(&self, loads: &[u64]) -> usize {
-        let mut nodes = Vec::new();
-        self.for_each_node(&Numbers::zeros(self.topology), |node| nodes.push(node));
+    fn misplaced(&self, nodes: &[Node], loads: &[u64]) -> usize {
         // The parts that are in no domain yet, each at its first place.
         let mut parts = vec![Passed::default(); loads.len()];
         let mut misplaced = 0;
@@ -201,18 +159,6 @@ impl Terms<'_> {
     }
 }
 
-/// The number of invalid bases, by the moves that they need.
-type Invalid = BTreeMap<ToMend, usize>;
-
-/// The moves that an invalid base needs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct ToMend {
-    /// The number of moves that repair it. 0 if it only has replicas that must go.
-    price: usize,
-    /// The number of these moves that restore its quorum, if this comes first.
-    revival: Option<usize>,
-}
-
 fn count_to_revive(bases: &Invalid) -> usize {
     bases.iter().filter(|(base, _)| base.revival.is_some()).map(|(_, count)| count).sum()
 }
@@ -221,8 +167,8 @@ fn count_to_revive(bases: &Invalid) -> usize {
 /// of bases that a plan with the most restored quorums does not repair.
 fn least_left(bases: &Invalid, moves: usize) -> (usize, usize) {
     let (revived, left) = afford(bases, |base| base.revival, moves);
-    let is_by_revival = |base: ToMend| base.revival == Some(base.price);
-    let rest = |base: ToMend| base.price - base.revival.unwrap_or(0);
+    let is_by_revival = |base: Needs| base.revival == Some(base.price);
+    let rest = |base: Needs| base.price - base.revival.unwrap_or(0);
     let (by_revival, _) = afford(bases, |base| is_by_revival(base).then_some(0), 0);
     let (others, _) = afford(bases, |base| (!is_by_revival(base)).then(|| rest(base)), left);
     let (most, _) = afford(bases, |base| Some(base.price), moves);
@@ -232,11 +178,7 @@ fn least_left(bases: &Invalid, moves: usize) -> (usize, usize) {
 
 /// The number of bases whose price this many moves can pay, the lowest first, and the number of moves
 /// that are left. Bases without a price don't count.
-fn afford(
-    bases: &Invalid,
-    price: impl Fn(ToMend) -> Option<usize>,
-    moves: usize,
-) -> (usize, usize) {
+fn afford(bases: &Invalid, price: impl Fn(Needs) -> Option<usize>, moves: usize) -> (usize, usize) {
     let mut prices: Vec<_> =
         bases.iter().filter_map(|(&base, &count)| Some((price(base)?, count))).collect();
     prices.sort_unstable();

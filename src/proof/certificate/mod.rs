@@ -40,9 +40,9 @@
 mod bound;
 mod budget;
 mod caps;
+mod census;
 mod format;
 mod greed;
-mod kept;
 mod numbers;
 mod outcome;
 mod parts;

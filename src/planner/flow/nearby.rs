@@ -1,0 +1,110 @@
+//! Single moves of a limited plan, to services near those that they leave.
+//!
+//! They are the paths of one change at cost 1. A move within a domain doesn't change the load of
+//! this domain or of those around it. So it is the least likely to make a load worse.
+
+use std::ops::Range;
+
+use super::direct::fullest;
+use super::solve::Solver;
+use crate::util::Place;
+
+/// The maximum number of services that are tried in a domain for one replica.
+const TRIES: usize = 4;
+
+/// A prime below 2^15, so that a product with the number of a base is below 2^31.
+const MIXING: usize = 20_011;
+
+/// The services that lack replicas.
+#[derive(Debug)]
+struct Lacking {
+    /// Ascending.
+    places: Vec<Place>,
+    /// For each place and for the end, the number of these services before it.
+    before: Vec<u16>,
+}
+
+impl Lacking {
+    fn new(places: Vec<Place>, all: usize) -> Self {
+        let mut before = Vec::with_capacity(all + 1);
+        for (count, end) in (0..=u16::MAX).zip(places.iter().map(|it| it.index()).chain([all])) {
+            before.resize(end + 1, count);
+        }
+        Self { places, before }
+    }
+
+    #[inline]
+    fn within(&self, places: Range<usize>) -> &[Place] {
+        &self.places[self.before[places.start].into()..self.before[places.end].into()]
+    }
+
+    fn remove(&mut self, place: Place) {
+        self.places.remove(self.before[place.index()].into());
+        self.before[place.index() + 1..].iter_mut().for_each(|count| *count -= 1);
+    }
+}
+
+impl Solver<'_> {
+    /// Takes at most `most` paths that are a single change of one base and make nothing worse. Returns
+    /// their number.
+    pub(super) fn move_nearby(&mut self, most: usize) -> usize {
+        let mut lacking = Lacking::new(self.lacking_services(), self.caps.places());
+        // These moves don't update the bases by service.
+        self.holders = None;
+        let mut moves = 0;
+        for pass in 0.. {
+            let before = moves;
+            for base in 0..self.bases.changed.len() {
+                if moves == most || lacking.places.is_empty() {
+                    return moves;
+                }
+                // The first pass skips bases that already have a move.
+                if pass > 0 || !self.bases.is_changed(base) {
+                    moves += usize::from(self.move_one(base, &mut lacking));
+                }
+            }
+            if pass > 0 && moves == before {
+                break;
+            }
+        }
+        moves
+    }
+
+    /// Moves a replica of a base from its service with the most excess to one that lacks replicas.
+    #[inline]
+    fn move_one(&mut self, base: usize, lacking: &mut Lacking) -> bool {
+        let row = self.bases.row(base);
+        let Some(cell) = fullest(row, &self.tree.excess) else { return false };
+        let from = row[cell];
+        if self.bases.is_changed(base) && self.bases.before.is_new(base, cell, from)
+            || !self.may_move(base, from)
+        {
+            return false;
+        }
+        let Some(to) = self.find_near(base, from, lacking) else { return false };
+        let number = u32::try_from(base).expect("at most 65,536 bases");
+        self.gate_mut().count(&[(number, from, to)]);
+        self.bases.set(base, cell, to);
+        self.tree.excess[from.index()] -= 1;
+        self.tree.excess[to.index()] += 1;
+        if self.tree.excess[to.index()] == 0 {
+            lacking.remove(to);
+        }
+        true
+    }
+
+    /// Finds a service that lacks replicas, and that the base can hold in place of `from` without
+    /// making anything worse. Finer domains around `from` come first.
+    #[inline]
+    fn find_near(&self, base: usize, from: Place, lacking: &Lacking) -> Option<Place> {
+        let bounds = &self.gate().bounds;
+        let fits =
+            |&to: &Place| bounds.lets(from, to) && self.bases.lets(base, from, to, self.caps);
+        bounds.around(from).find_map(|places| {
+            let near = lacking.within(places);
+            // Consecutive bases start at services that are far apart.
+            let (last, first) = near.split_at((base * MIXING).checked_rem(near.len())?);
+            first.iter().chain(last).copied().take(TRIES).find(fits)
+        })
+    }
+}
