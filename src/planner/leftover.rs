@@ -6,7 +6,7 @@
 //! names. Any replica with room is a right choice, since the sets of services that a base can have are
 //! the independent sets of a matroid.
 
-use super::flow::{Bases, Replicas};
+use super::flow::{Bases, Repair, Replicas};
 use super::roles::{Counts, Role};
 use super::task::Task;
 use crate::mapping::{distinct, moves_to_quorum};
@@ -41,9 +41,7 @@ impl Task<'_> {
             }
         }
     }
-}
 
-impl Replicas for Task<'_> {
     fn counts(&self, base: usize) -> Counts {
         let mut counts = Counts::default();
         for id in distinct(self.mapping.row(base)).map(|name| self.ids.of_name(name)) {
@@ -52,14 +50,10 @@ impl Replicas for Task<'_> {
         counts
     }
 
-    fn to_quorum(&self, counts: Counts) -> Option<usize> {
-        moves_to_quorum(counts.all, counts.up, self.replicas.into())
-    }
-
+    /// Whether a base with fixed replicas is valid once it has `placed` others. The fixed ones can break
+    /// rules themselves.
+    #[inline(never)]
     fn can_be_valid(&self, base: usize, placed: usize) -> bool {
-        if self.roles.fixed_place.is_empty() {
-            return true;
-        }
         let fixed = self.ids_of(base, Role::Fixed).map(|id| self.ids.place(id));
         let fixed: Vec<Place> = fixed.collect();
         let is_sound = |(at, &place): (usize, &Place)| {
@@ -67,6 +61,22 @@ impl Replicas for Task<'_> {
                 && self.caps.lets(&fixed[..at].iter().copied(), place)
         };
         fixed.len() + placed == usize::from(self.replicas) && fixed.iter().enumerate().all(is_sound)
+    }
+}
+
+impl Replicas for Task<'_> {
+    fn repair(&self, bases: &Bases<'_>, base: usize, lacking: u16) -> Repair {
+        let is_up = |name| usize::from(self.caps.is_up(self.ids.of_name(name)));
+        let names = distinct(self.mapping.row(base));
+        let (all, up) = names.fold((0, 0), |(all, up), name| (all + 1, up + is_up(name)));
+        let short = |number| u16::try_from(number).expect("bases and names have 16 bits");
+        let quorum =
+            moves_to_quorum(all, up, self.replicas.into()).map(|it| short(it).min(lacking));
+        let placed = || bases.movable(base).count() + usize::from(lacking);
+        let can_be_valid = !bases.waivers.contains_key(&base)
+            && (self.roles.fixed_place.is_empty() || self.can_be_valid(base, placed()));
+        let (base, all, up) = (short(base), short(all), short(up));
+        Repair { base, lacking, can_be_valid, all, up, quorum, newcomers: None }
     }
 
     fn had(&self, base: usize) -> Vec<Place> {

@@ -38,6 +38,8 @@ impl Size {
     pub(crate) const SMALL: Self = Self { services: 14, max_digits: 1, replicas: 6 };
     /// Loads of some dozens.
     pub(crate) const MIDDLE: Self = Self { services: 30, max_digits: 2, replicas: 6 };
+    /// So many bases that they are repaired together.
+    pub(crate) const LARGE: Self = Self { services: 60, max_digits: 3, replicas: 5 };
 }
 
 /// A cluster, its rules, and its mapping.

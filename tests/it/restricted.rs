@@ -163,6 +163,47 @@ fn most_moves_of_a_base_are_kept_to() {
     }
 }
 
+/// Of more than 256 bases, most are repaired at once, and not one by one.
+#[test]
+fn limits_make_nothing_worse_if_many_bases_are_invalid() {
+    let instances = (0..).map(|seed| (seed, Instance::satisfiable(seed, Size::LARGE)));
+    let is_large = |it: &Instance| count_invalid(&it.mapping, &it.topology, it.rules) > 600;
+    for (seed, instance) in instances.filter(|(_, it)| is_large(it)).take(24) {
+        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let all = mapping.rebalance(topology, &options).unwrap().moves();
+        for (most, per_base) in [(all / 3, 5), (all - all / 9, 5), (all, 1)] {
+            let limited = options.clone().max_moves(most).max_moves_per_base(per_base);
+            let plan = mapping.rebalance(topology, &limited).unwrap();
+            let moves = plan.changes().filter(|it| it.to.is_some()).map(|it| it.base);
+            assert!(plan.moves() <= most && moves.counts().values().all(|it| *it <= per_base));
+            let after = mapping.apply(&plan).unwrap();
+            assert_no_worse(mapping, &after, topology, *rules, *tolerance, seed);
+            let budget = *plan.verify(mapping, topology).unwrap().budget().unwrap();
+            assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules), "seed {seed}");
+            assert!(per_base == 1 || budget.to_mend() == budget.least_to_mend(), "seed {seed}");
+        }
+    }
+}
+
+/// In these clusters, an early path takes a domain out of its band, and no later one corrects this.
+/// So it is undone, and with it all paths after it.
+#[test]
+fn moves_of_undone_paths_are_spent_again() {
+    for seed in [9_245, 10_325] {
+        let Instance { topology, mapping, rules, tolerance } =
+            Instance::satisfiable(seed, Size::MIDDLE);
+        let options = RebalanceOptions::new(rules).tolerance(tolerance);
+        let all = mapping.rebalance(&topology, &options).unwrap().moves();
+        for most in [all / 2, all - all / 8 - 1] {
+            let plan = mapping.rebalance(&topology, &options.clone().max_moves(most)).unwrap();
+            assert_eq!(plan.moves(), most, "seed {seed}");
+            let after = mapping.apply(&plan).unwrap();
+            assert_no_worse(&mapping, &after, &topology, rules, tolerance, seed);
+        }
+    }
+}
+
 /// After 15 moves, each shortest path needs two moves of the last base without one.
 #[test]
 fn a_plan_ends_if_only_paths_with_too_many_moves_of_a_base_are_left() {

@@ -161,6 +161,13 @@ impl<'a> Bases<'a> {
         self.own(base).filter(move |&own| std::mem::replace(&mut last, own) != own)
     }
 
+    /// The own services that a base doesn't hold, without repeats.
+    #[inline]
+    pub(super) fn lost(&self, base: usize) -> impl Iterator<Item = Place> {
+        let own = self.is_changed(base).then(|| self.distinct_own(base));
+        own.into_iter().flatten().filter(move |&own| !self.holds(base, own))
+    }
+
     /// The current services of a base that may lose it.
     #[inline]
     pub(crate) fn movable(&self, base: usize) -> impl Iterator<Item = Place> {

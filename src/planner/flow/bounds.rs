@@ -44,6 +44,14 @@ impl Bounds {
         self
     }
 
+    /// Sets the loads of all services, by place.
+    pub(super) fn set(&mut self, loads: &[i64]) {
+        self.load = sums(&self.nodes, loads);
+        let nodes = self.nodes.iter().zip(&self.load).filter(|(node, _)| node.parent.is_some());
+        self.beyond =
+            nodes.map(|(node, load)| (node.low - load).max(load - node.high).max(0)).sum();
+    }
+
     /// Whether all loads are within their bounds.
     pub(super) const fn are_kept(&self) -> bool {
         self.beyond == 0
@@ -136,14 +144,19 @@ fn harm_of(&NodeSpec { low, high, .. }: &NodeSpec, load: i64, by: i64) -> i64 {
 /// Widens the bands of nodes to include these loads of services, by place. Returns the loads of all
 /// nodes.
 pub(crate) fn widen(nodes: &mut [NodeSpec], loads: &[i64]) -> Vec<i64> {
+    let sums = sums(nodes, loads);
+    for (node, &load) in nodes.iter_mut().zip(&sums) {
+        (node.low, node.high) = (node.low.min(load), node.high.max(load));
+    }
+    sums
+}
+
+/// The loads of all nodes, from those of the services.
+fn sums(nodes: &[NodeSpec], loads: &[i64]) -> Vec<i64> {
     let mut sums = loads.to_vec();
     sums.resize(nodes.len(), 0);
-    for (at, node) in nodes.iter_mut().enumerate() {
-        let load = sums[at];
-        (node.low, node.high) = (node.low.min(load), node.high.max(load));
-        if let Some(above) = sums.get_mut(node.parent.index()) {
-            *above += load;
-        }
+    for (at, node) in nodes.iter().enumerate().filter(|(_, node)| node.parent.is_some()) {
+        sums[node.parent.index()] += sums[at];
     }
     sums
 }

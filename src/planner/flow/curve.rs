@@ -106,7 +106,7 @@ impl Solver<'_> {
         let mut lacking: Vec<_> = repairs.list.iter().map(|repair| repair.lacking).collect();
         let mut last = 0;
         loop {
-            let wanted = repairs.wanted(|it| (it.lacking <= last).then_some(it.lacking));
+            let wanted = repairs.wanted(0..=last, |it| Some(it.lacking));
             self.repair_some(&mut repairs, wanted, false);
             lacking.drain(..lacking.partition_point(|lacking| *lacking <= last));
             self.aim_at_bands();
@@ -126,8 +126,6 @@ impl Solver<'_> {
         let before = self.tree.beyond();
         if is_after_first_raise {
             self.move_directly();
-            // Direct moves don't update the bases by service.
-            self.holders = None;
         }
         while self.has_source() && self.find_layers() {
             self.take_paths();

@@ -70,7 +70,19 @@ impl Ring {
 
 impl Solver<'_> {
     pub(super) fn move_directly(&mut self) {
-        let mut places = self.lacking_services();
+        let lacking = self.lacking_services().filter(|&place| self.potential(place) == 1);
+        let ring = self.ring(lacking.collect(), 0);
+        self.move_to(ring, true);
+    }
+
+    /// Only gives new services to bases that lack replicas. This is exact for the number of moves
+    /// whatever the potentials are. `start` selects the first service.
+    pub(super) fn fill_directly(&mut self, start: usize) {
+        let ring = self.ring(self.lacking_services().collect(), start);
+        self.move_to(ring, false);
+    }
+
+    fn ring(&self, mut places: Vec<Place>, start: usize) -> Ring {
         let mixed = |index: usize| (index as u64).wrapping_mul(0x9E37_79B1) & u64::from(u32::MAX);
         places.sort_by_key(|place| mixed(place.index()));
         // A base can have any service of an exclusive domain, or none of them. So one try is enough
@@ -78,25 +90,26 @@ impl Solver<'_> {
         let domain = |place: &Place| self.caps.exclusive().domain(*place);
         let is_one_domain = places.iter().all(|place| domain(place) == domain(&places[0]));
         let tries = if is_one_domain { 1 } else { RING_TRIES };
-        let mut ring = Ring { places, at: 0, tries };
+        Ring { at: start.checked_rem(places.len()).unwrap_or(0), places, tries }
+    }
+
+    fn move_to(&mut self, mut ring: Ring, moves_excess: bool) {
+        self.outdate_holders();
         let width = self.bases.width;
-        by_width!(width, WIDTH => self.move_in_rows::<WIDTH>(&mut ring), else {
-            self.move_in_rows::<0>(&mut ring);
+        by_width!(width, WIDTH => self.move_in_rows::<WIDTH>(&mut ring, moves_excess), else {
+            self.move_in_rows::<0>(&mut ring, moves_excess);
         });
         self.short.retain(|&(_, lacking)| lacking > 0);
     }
 
-    /// The services at potential 1 that lack replicas.
-    pub(super) fn lacking_services(&self) -> Vec<Place> {
-        let Self { tree, caps, .. } = self;
-        let is_lacking =
-            |place: &Place| tree.excess[place.index()] < 0 && self.potential(*place) == 1;
-        caps.open().filter(is_lacking).collect()
+    /// The services that lack replicas, ascending.
+    pub(super) fn lacking_services(&self) -> impl Iterator<Item = Place> {
+        self.caps.open().filter(|place| self.tree.excess[place.index()] < 0)
     }
 
     /// Makes all direct moves in rows of a constant width. 0 stands for any other width.
     #[inline(never)]
-    fn move_in_rows<const WIDTH: usize>(&mut self, ring: &mut Ring) {
+    fn move_in_rows<const WIDTH: usize>(&mut self, ring: &mut Ring, moves_excess: bool) {
         let width = if WIDTH == 0 { self.bases.width } else { WIDTH };
         let (exclusive, wider) = (self.caps.exclusive(), self.caps.wider());
         let has_wider = !wider.is_empty();
@@ -120,6 +133,9 @@ impl Solver<'_> {
                     *lacking -= 1;
                 }
             }
+        }
+        if !moves_excess {
+            return;
         }
         for pass in 0.. {
             let before = left;

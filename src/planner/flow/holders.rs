@@ -18,13 +18,18 @@ impl Holders {
     /// Finds the bases by service. `services` is the number of services.
     pub(super) fn new(bases: &Bases<'_>, services: usize) -> Self {
         let (start, list) = bases.by_service(services);
-        let mut holders = Self { start, list, changed: vec![Vec::new(); services] };
+        Self { start, list, changed: vec![Vec::new(); services] }.updated(bases)
+    }
+
+    /// Finds the changed bases again. All others still have their services.
+    pub(super) fn updated(mut self, bases: &Bases<'_>) -> Self {
+        self.changed.iter_mut().for_each(Vec::clear);
         for (base, _) in bases.all_changed() {
             for place in bases.movable(base) {
-                holders.add(place, u32::try_from(base).expect("at most 65,536 bases"));
+                self.add(place, u32::try_from(base).expect("at most 65,536 bases"));
             }
         }
-        holders
+        self
     }
 
     /// Adds a changed base to the bases of a service.

@@ -26,7 +26,8 @@
 //!    those that make nothing worse come first. Among these, paths of one move first try to end
 //!    near their start, since this doesn't change the domains around both ends.
 //! 3. Other paths may make something worse, which a later path can correct. Paths that are not
-//!    corrected are undone at the end.
+//!    corrected are undone at the end, and so are those that depend on them.
+//! 4. The moves that this frees are spent on paths of one move that make nothing worse.
 
 use super::bases::Bases;
 use super::bounds::Bounds;
@@ -68,11 +69,17 @@ impl<'a> Solver<'a> {
             return None;
         }
         self.balance(&mut repairs.moves_left);
-        if !self.gate().bounds.are_kept() {
+        let potentials = self.tree.potential.clone();
+        let goes_back = !self.gate().bounds.are_kept();
+        if goes_back {
             self.go_back();
             repairs.moves_left = most - self.bases.needed().all;
         }
         self.repair_refused(&mut repairs);
+        if goes_back {
+            self.aim_at_bands();
+            repairs.moves_left -= self.move_nearby(repairs.moves_left);
+        }
         let broken = repairs.broken();
         let is_complete = broken[2] == 0;
         if is_complete {
@@ -81,8 +88,7 @@ impl<'a> Solver<'a> {
         // The potentials prove nothing if some bases may not move, or if bases moved to make room.
         // To undo such a move would have a negative cost.
         let is_free = limits.per_base >= self.bases.width && !repairs.has_moved_others;
-        let potentials = is_complete && is_free;
-        let potentials = potentials.then(|| self.tree.potential.clone());
+        let potentials = (is_complete && is_free).then_some(potentials);
         let is_whole = is_complete && {
             self.aim_at_bands();
             !self.has_source()
@@ -181,8 +187,7 @@ impl<'a> Solver<'a> {
 
     fn aim_at(&mut self, tree: LoadTree) {
         self.tree = tree;
-        // Repairs don't update the bases by service.
-        self.holders = None;
+        self.outdate_holders();
     }
 
     pub(super) fn gate(&self) -> &Gate {

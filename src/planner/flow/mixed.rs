@@ -20,13 +20,12 @@ pub(super) fn mixed(count: usize) -> impl Iterator<Item = usize> {
         }
     }
     let next = move |&number: &usize| {
-        Some(if number + first < count {
-            number + first
-        } else if number >= last {
-            number - last
-        } else {
-            number + first - last
-        })
+        // No branches, since they can't be predicted.
+        let is_beyond = number + first >= count;
+        Some(
+            number + usize::from(!is_beyond | (number < last)) * first
+                - usize::from(is_beyond) * last,
+        )
     };
     std::iter::successors(Some(0), next).take(count)
 }

@@ -142,6 +142,7 @@ mod bounds;
 mod changed;
 mod curve;
 mod direct;
+mod force;
 mod gate;
 mod holders;
 mod layer;
@@ -169,7 +170,7 @@ pub(crate) use curve::Milestone;
 pub(crate) use limited::Limited;
 pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use move_limits::MoveLimits;
-pub(crate) use repairs::Replicas;
+pub(crate) use repairs::{Repair, Replicas};
 pub(crate) use solve::Solver;
 
 pub(crate) use crate::util::Node;

@@ -48,9 +48,8 @@ impl Solver<'_> {
     /// Takes at most `most` paths that are a single change of one base and make nothing worse. Returns
     /// their number.
     pub(super) fn move_nearby(&mut self, most: usize) -> usize {
-        let mut lacking = Lacking::new(self.lacking_services(), self.caps.places());
-        // These moves don't update the bases by service.
-        self.holders = None;
+        let mut lacking = Lacking::new(self.lacking_services().collect(), self.caps.places());
+        self.outdate_holders();
         let mut moves = 0;
         for pass in 0.. {
             let before = moves;

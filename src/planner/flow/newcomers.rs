@@ -24,7 +24,56 @@ pub(super) struct State {
 impl Solver<'_> {
     /// Whether a base has the wanted number of newcomers.
     pub(super) fn has(&self, repairs: &Repairs<'_>, (at, newcomers): Wanted) -> bool {
-        self.bases.moves(repairs.list[at].base()) == usize::from(newcomers)
+        self.bases.moves(repairs.get(at).base()) == usize::from(newcomers)
+    }
+
+    /// Gives direct moves to the first bases for which there are moves, if they are to get all their
+    /// newcomers at once. Bases for which direct moves are not enough stay as they were.
+    pub(super) fn repair_directly(&mut self, repairs: &mut Repairs<'_>, wanted: &[Wanted]) {
+        let mut loads = self.gate().bounds.loads(self.caps.places()).to_vec();
+        let (width, mut left) = (self.bases.width, repairs.moves_left);
+        for &(at, newcomers) in wanted {
+            let Some(fewer) = left.checked_sub(repairs.price((at, newcomers))) else { break };
+            let repair = &mut repairs.list[usize::from(at)];
+            left = fewer;
+            if repair.newcomers.is_none() && repair.lacking == newcomers {
+                let base = repair.base();
+                self.bases.row_mut(base).copy_from_slice(&repairs.kept[base * width..][..width]);
+                self.bases.lost(base).for_each(|place| loads[place.index()] -= 1);
+                self.short.push((repair.base.into(), newcomers));
+                repair.newcomers = Some(newcomers);
+                repairs.moves_left -= usize::from(newcomers);
+            }
+        }
+        self.fill_short(loads);
+        // These are in the order of `wanted`.
+        let mut wanted = wanted.iter();
+        for (base, lacking) in std::mem::take(&mut self.short) {
+            let is_it = |it: &&Wanted| u32::from(repairs.get(it.0).base) == base;
+            let &(at, _) = wanted.find(is_it).expect("a short base is a wanted one");
+            repairs.moves_left += usize::from(lacking);
+            let waiver = self.bases.waivers.get(&(base as usize)).cloned();
+            self.put(repairs, at, State { newcomers: None, row: Vec::new(), waiver });
+        }
+    }
+
+    /// Fills the short bases by direct moves. `loads` has the loads of the services before this.
+    fn fill_short(&mut self, mut loads: Vec<i64>) {
+        self.gate_mut().bounds.set(&loads);
+        self.aim_at_bands();
+        let before = self.tree.excess.clone();
+        self.fill_directly(self.held());
+        for ((load, before), now) in loads.iter_mut().zip(before).zip(&self.tree.excess) {
+            *load += now - before;
+        }
+        self.gate_mut().bounds.set(&loads);
+    }
+
+    /// The number of movable replicas. The choice of newcomers starts from it, so that the next plan
+    /// goes on where this one ends.
+    fn held(&self) -> usize {
+        let held: i64 = self.gate().bounds.loads(self.caps.places()).iter().sum();
+        usize::try_from(held).unwrap_or_default()
     }
 
     /// Gives a base the wanted number of newcomers, and removes services that it can't keep beside
@@ -35,7 +84,7 @@ impl Solver<'_> {
     pub(super) fn change(&mut self, repairs: &mut Repairs<'_>, wanted: Wanted) -> State {
         let beyond = self.gate().bounds.beyond;
         let mut before = self.change_beside(repairs, wanted, 0);
-        let count = usize::from(repairs.list[wanted.0].lacking - wanted.1);
+        let count = usize::from(repairs.get(wanted.0).lacking - wanted.1);
         for skipped in 1..=count {
             if self.has(repairs, wanted) && self.gate().bounds.beyond <= beyond {
                 break;
@@ -53,8 +102,9 @@ impl Solver<'_> {
         (at, newcomers): Wanted,
         skipped: usize,
     ) -> State {
-        let (base, width) = (repairs.list[at].base(), self.bases.width);
-        let (repair, kept) = (&mut repairs.list[at], &repairs.kept[base * width..][..width]);
+        let (base, width) = (repairs.get(at).base(), self.bases.width);
+        let (repair, kept) =
+            (&mut repairs.list[usize::from(at)], &repairs.kept[base * width..][..width]);
         let before = self.set_row(repair, Some(newcomers), kept, &mut repairs.moves_left);
         let waiver = repairs.waivers.get(&base);
         self.bases.waivers.extend(waiver.map(|waiver| (base, waiver.clone())));
@@ -95,8 +145,8 @@ impl Solver<'_> {
     }
 
     /// Sets the state of a base, and returns its former one.
-    pub(super) fn put(&mut self, repairs: &mut Repairs<'_>, at: usize, state: State) -> State {
-        let repair = &mut repairs.list[at];
+    pub(super) fn put(&mut self, repairs: &mut Repairs<'_>, at: u16, state: State) -> State {
+        let repair = &mut repairs.list[usize::from(at)];
         let before = self.set_row(repair, state.newcomers, &state.row, &mut repairs.moves_left);
         self.bases.waivers.extend(state.waiver.map(|waiver| (repair.base(), waiver)));
         before
@@ -159,8 +209,7 @@ impl Solver<'_> {
 
     /// Lets a base keep `count` more own services than the rules allow.
     fn keep_more(&mut self, base: usize, count: usize) {
-        let own = self.bases.distinct_own(base).filter(|&own| !self.bases.holds(base, own));
-        for place in own.take(count).collect::<Vec<_>>() {
+        for place in self.bases.lost(base).take(count).collect::<Vec<_>>() {
             self.bases.replace(base, Place::NONE, place);
             self.count(place, 1);
         }
@@ -174,12 +223,10 @@ impl Solver<'_> {
             services
         };
         let lacks = |place: Place| self.tree.excess[place.index()] < 0;
-        // The next plan goes on where this one ends, since it has as many replicas more.
-        let held: i64 = self.gate().bounds.loads(self.caps.places()).iter().sum();
         Choices {
             roomy: [of(&lacks), of(&|_| true)],
             any: [of(&lacks), of(&|_| true)],
-            picks: usize::try_from(held).unwrap_or_default(),
+            picks: self.held(),
         }
     }
 

@@ -25,7 +25,15 @@ impl Solver<'_> {
     /// Finds the bases by service, if they are not known.
     pub(super) fn find_holders(&mut self) {
         if self.holders.is_none() {
-            self.holders = Some(Holders::new(&self.bases, self.caps.places()));
+            let updated = self.outdated.take().map(|holders| holders.updated(&self.bases));
+            self.holders = updated.or_else(|| Some(Holders::new(&self.bases, self.caps.places())));
+        }
+    }
+
+    /// Must be called if bases change outside of a path.
+    pub(super) fn outdate_holders(&mut self) {
+        if self.holders.is_some() {
+            self.outdated = self.holders.take();
         }
     }
 

@@ -1,24 +1,17 @@
 //! The bases that break rules, and the state of their repair.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::RangeInclusive;
 
+use super::bases::Bases;
 use super::unreached::SortedServices;
-use crate::planner::roles::Counts;
 use crate::planner::waiver::Waiver;
-use crate::util::Place;
+use crate::util::{Lists, Place};
 
 /// Facts that the flow doesn't have: the replicas of bases on services that may not receive any.
 pub(crate) trait Replicas {
-    /// The replicas of a base before the plan.
-    fn counts(&self, base: usize) -> Counts;
-
-    /// The number of newcomers that restore the quorum of a base with these replicas. `None` if it
-    /// has a quorum, or no replica that is up.
-    fn to_quorum(&self, counts: Counts) -> Option<usize>;
-
-    /// Whether a base is valid once it has `placed` replicas beside its fixed ones. These can break
-    /// rules themselves.
-    fn can_be_valid(&self, base: usize, placed: usize) -> bool;
+    /// Describes a base that breaks rules, and lacks this number of replicas.
+    fn repair(&self, bases: &Bases<'_>, base: usize, lacking: u16) -> Repair;
 
     /// The places of all replicas of a base before the plan.
     fn had(&self, base: usize) -> Vec<Place>;
@@ -39,20 +32,20 @@ pub(super) struct Choices {
 }
 
 /// A base that breaks rules.
-#[derive(Debug)]
-pub(super) struct Repair {
-    pub(super) base: u16,
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Repair {
+    pub(crate) base: u16,
     /// The number of newcomers that complete the base.
-    pub(super) lacking: u16,
+    pub(crate) lacking: u16,
     /// Whether the base is then valid. Beside held services, it can still break rules.
-    pub(super) can_be_valid: bool,
+    pub(crate) can_be_valid: bool,
     /// The number of its replicas before the plan, and of those that are up.
-    pub(super) all: u16,
-    pub(super) up: u16,
+    pub(crate) all: u16,
+    pub(crate) up: u16,
     /// The number of newcomers that restore its quorum; `None` if it isn't to be restored.
-    pub(super) quorum: Option<u16>,
+    pub(crate) quorum: Option<u16>,
     /// The current number of newcomers; `None` while the base is as before the plan.
-    pub(super) newcomers: Option<u16>,
+    pub(crate) newcomers: Option<u16>,
 }
 
 impl Repair {
@@ -61,14 +54,29 @@ impl Repair {
     }
 }
 
+/// Sorts repairs by the number of newcomers that they need. Among these, bases that can become valid
+/// come first, then those with few replicas up. Equal ones keep their order.
+pub(super) fn in_order(list: Vec<Repair>) -> Vec<Repair> {
+    /// With this many replicas up, more make no difference.
+    const PLENTY: usize = 15;
+    let rank = |it: &Repair| {
+        let group = 2 * usize::from(it.lacking) + usize::from(!it.can_be_valid);
+        group * (PLENTY + 1) + usize::from(it.up).min(PLENTY)
+    };
+    if list.is_sorted_by_key(rank) {
+        return list;
+    }
+    let ranks = list.iter().map(rank).max().unwrap_or(0) + 1;
+    Lists::sorted(ranks, list.iter().map(|it| (rank(it), *it)), list[0]).into_items()
+}
+
 /// A repair, by its index in the list, with the wanted number of newcomers.
-pub(super) type Wanted = (usize, u16);
+pub(super) type Wanted = (u16, u16);
 
 /// The bases that break rules, and the state of their repair.
 pub(super) struct Repairs<'r> {
     pub(super) replicas: &'r dyn Replicas,
-    /// The bases, ascending by the number of newcomers that they need. Among these, bases with few
-    /// replicas up come first.
+    /// The bases, [in order](in_order).
     pub(super) list: Vec<Repair>,
     /// The services that each base keeps within the rules, as a table of all bases.
     pub(super) kept: Vec<Place>,
@@ -84,21 +92,36 @@ pub(super) struct Repairs<'r> {
 }
 
 impl Repairs<'_> {
+    #[inline]
+    pub(super) fn get(&self, at: u16) -> &Repair {
+        &self.list[usize::from(at)]
+    }
+
     /// The number of bases whose quorum is not restored, of those that could still become valid,
     /// and of all that are not complete.
     pub(super) fn broken(&self) -> [usize; 3] {
-        let count = |fits: &dyn Fn(&&Repair) -> bool| self.list.iter().filter(fits).count();
-        let is_incomplete = |it: &&Repair| it.newcomers != Some(it.lacking);
-        [
-            count(&|it| it.quorum.is_some() && it.newcomers < it.quorum),
-            count(&|it| it.can_be_valid && is_incomplete(it)),
-            count(&is_incomplete),
-        ]
+        self.list.iter().fold([0; 3], |[stopped, invalid, incomplete], it| {
+            let is_incomplete = it.newcomers != Some(it.lacking);
+            [
+                stopped + usize::from(it.newcomers < it.quorum),
+                invalid + usize::from(it.can_be_valid && is_incomplete),
+                incomplete + usize::from(is_incomplete),
+            ]
+        })
     }
 
     /// The number of additional moves for this repair.
     pub(super) fn price(&self, (at, newcomers): Wanted) -> usize {
-        newcomers.saturating_sub(self.list[at].newcomers.unwrap_or(0)).into()
+        newcomers.saturating_sub(self.get(at).newcomers.unwrap_or(0)).into()
+    }
+
+    pub(super) fn can_afford_any(&self, wanted: &[Wanted]) -> bool {
+        wanted.iter().any(|&wanted| self.price(wanted) <= self.moves_left)
+    }
+
+    /// Whether a base has fewer newcomers than wanted, or is as before the plan.
+    pub(super) fn is_open(&self, (at, newcomers): Wanted) -> bool {
+        self.get(at).newcomers < Some(newcomers)
     }
 
     /// Adds the earlier repairs that were refused, and those without a newcomer. Together, they may
@@ -107,32 +130,37 @@ impl Repairs<'_> {
     pub(super) fn with_earlier(&mut self, wanted: Vec<Wanted>) -> Vec<Wanted> {
         let mut is_listed = vec![false; self.list.len()];
         for &(at, _) in &wanted {
-            is_listed[at] = true;
+            is_listed[usize::from(at)] = true;
         }
         let mut all = Vec::new();
         for (at, newcomers) in std::mem::take(&mut self.refused) {
             if self.price((at, newcomers)) > self.moves_left {
                 self.refused.push_back((at, newcomers));
-            } else if !std::mem::replace(&mut is_listed[at], true)
-                && self.list[at].newcomers.is_none_or(|has| has < newcomers)
+            } else if !std::mem::replace(&mut is_listed[usize::from(at)], true)
+                && self.is_open((at, newcomers))
             {
                 all.push((at, newcomers));
             }
         }
         if !wanted.is_empty() {
             all.extend(wanted);
-            let free = self.wanted(|it| (it.lacking == 0).then_some(0));
-            all.extend(free.into_iter().filter(|&(at, _)| !is_listed[at]));
+            let free = self.wanted(0..=0, |_| Some(0));
+            all.extend(free.into_iter().filter(|&(at, _)| !is_listed[usize::from(at)]));
         }
         all
     }
 
-    /// Lists the repairs for which `newcomers` returns more newcomers than the base has.
-    pub(super) fn wanted(&self, newcomers: impl Fn(&Repair) -> Option<u16>) -> Vec<Wanted> {
-        let more = |(at, repair): (usize, &Repair)| {
-            let newcomers = newcomers(repair)?;
-            repair.newcomers.is_none_or(|has| has < newcomers).then_some((at, newcomers))
-        };
-        self.list.iter().enumerate().filter_map(more).collect()
+    /// Lists the repairs for which `newcomers` returns more newcomers than the base has. Only bases
+    /// that lack a number of replicas in the range count.
+    pub(super) fn wanted(
+        &self,
+        lacking: RangeInclusive<u16>,
+        newcomers: impl Fn(&Repair) -> Option<u16>,
+    ) -> Vec<Wanted> {
+        let start = self.list.partition_point(|it| it.lacking < *lacking.start());
+        let end = self.list.partition_point(|it| it.lacking <= *lacking.end());
+        let wanted = (start..end)
+            .filter_map(|at| Some((u16::try_from(at).ok()?, newcomers(&self.list[at])?)));
+        wanted.filter(|&wanted| self.is_open(wanted)).collect()
     }
 }

@@ -21,6 +21,8 @@ pub(crate) struct Solver<'a> {
     /// The bases that lack replicas, each with the number that it lacks.
     pub(super) short: Vec<(u32, u16)>,
     pub(super) holders: Option<Holders>,
+    /// The same, if bases have changed since.
+    pub(super) outdated: Option<Holders>,
     /// The layer of each node; none if no tight path leads to it.
     pub(super) layer: Vec<Layer>,
     /// The arcs that each node still has to try.
@@ -48,6 +50,7 @@ impl<'a> Solver<'a> {
             bases,
             short,
             holders: None,
+            outdated: None,
             layer: vec![Layer::NONE; tree.nodes.len()],
             cursor: vec![Cursor::START; tree.nodes.len()],
             tree,
@@ -70,8 +73,6 @@ impl<'a> Solver<'a> {
             // is at least 1.
             self.raise_by(1);
             self.move_directly();
-            // Direct moves don't update the bases by service.
-            self.holders = None;
         }
         while self.has_source() {
             if self.find_layers() {

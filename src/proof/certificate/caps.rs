@@ -51,6 +51,36 @@ impl Caps {
     }
 }
 
+/// Counts the replicas of one base after another in each domain. Unlike [`Caps::let_in`], it takes the
+/// same time however many the base has.
+#[derive(Debug)]
+pub(super) struct Filling<'a> {
+    caps: &'a Caps,
+    /// For each cap and domain, the last base with a replica there, and the number of its replicas.
+    counts: Vec<Vec<(usize, usize)>>,
+}
+
+impl<'a> Filling<'a> {
+    pub(super) fn new(caps: &'a Caps) -> Self {
+        Self { caps, counts: vec![vec![(0, 0); caps.exclusive_domains()]; caps.0.len()] }
+    }
+
+    /// Counts a replica if the caps allow it. Returns whether they do.
+    #[inline]
+    pub(super) fn take(&mut self, base: usize, place: Place) -> bool {
+        let mut fits = true;
+        for ((cap, domains), counts) in self.caps.0.iter().zip(&mut self.counts) {
+            let (last, count) = &mut counts[usize::from(domains[place.index()])];
+            *count *= usize::from(std::mem::replace(last, base) == base);
+            fits &= *count < *cap;
+        }
+        for ((_, domains), counts) in self.caps.0.iter().zip(&mut self.counts) {
+            counts[usize::from(domains[place.index()])].1 += usize::from(fits);
+        }
+        fits
+    }
+}
+
 /// The number of the domain of each place.
 pub(super) fn domains(topology: &Topology, level: Level) -> Vec<u16> {
     let mut domains = Vec::with_capacity(topology.services().len());

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use super::caps::Caps;
+use super::caps::{Caps, Filling};
 use super::parts::{NameParts, Part};
 use super::terms::Terms;
 use crate::mapping::{PrefixMapping, by_width, distinct, moves_to_quorum};
@@ -55,10 +55,7 @@ impl Terms<'_> {
     /// Adds some bases of a mapping to a census.
     fn count(&self, mapping: &PrefixMapping, names: &NameParts, bases: &[u16], sum: &mut Census) {
         let mut counter = Counter::new(&self.caps, names, self.replicas);
-        let mut invalid = by_width!(mapping.width(), WIDTH => {
-            let rows = mapping.table().as_chunks::<WIDTH>().0;
-            counter.find_invalid(bases, |base| &rows[base])
-        }, else counter.find_invalid(bases, |base| mapping.cells(base)));
+        let mut invalid = counter.find_invalid(mapping, bases);
         if self.names.up.contains(&false) {
             invalid.retain(|&(base, price)| {
                 // A base without a replica up before the plan may have one after it. Its quorum does
@@ -103,12 +100,14 @@ fn divide(flags: &[bool]) -> [Vec<u16>; 2] {
 /// The replicas of a name.
 #[derive(Debug, Clone, Copy)]
 struct Line {
-    /// Its place, if they can stay.
+    /// Its place and its exclusive domain, if they can stay.
     own: Place,
-    /// Its exclusive domain if they can stay, and the number after all domains otherwise.
     domain: u16,
     load: u32,
 }
+
+/// The domain of replicas that can't stay.
+const NOWHERE: u16 = u16::MAX;
 
 /// Counts the replicas of one base after another.
 struct Counter<'a> {
@@ -120,8 +119,7 @@ struct Counter<'a> {
 
 impl<'a> Counter<'a> {
     fn new(caps: &'a Caps, names: &NameParts, replicas: usize) -> Self {
-        let domain = u16::try_from(caps.exclusive_domains()).expect("at most 65,535 services");
-        let other = Line { own: Place::NONE, domain, load: 0 };
+        let other = Line { own: Place::NONE, domain: NOWHERE, load: 0 };
         let line = |(&own, &part): (&Place, &Part)| match part {
             Part::Own => Line { own, domain: caps.exclusive_domain(own), load: 0 },
             Part::Fixed | Part::Leaving => other,
@@ -132,50 +130,47 @@ impl<'a> Counter<'a> {
 
     /// Adds up the loads of some bases. Returns the invalid ones, each with the number of moves that
     /// repair it.
-    #[inline(never)]
-    fn find_invalid<'r>(
-        &mut self,
-        bases: &[u16],
-        cells: impl Fn(usize) -> &'r [Name],
-    ) -> Vec<(u16, u16)> {
-        let Self { caps, replicas, ref mut lines } = *self;
-        let Some((hole, lines)) = lines.split_last_mut() else { return Vec::new() };
-        let (nowhere, has_wider) = (caps.exclusive_domains(), caps.has_wider());
-        // For each exclusive domain, the last base that had a replica there.
-        let mut last_base = vec![u32::MAX; nowhere + 1];
-        let (mut invalid, mut count, mut taken) = (vec![(0, 0); bases.len()], 0, Vec::new());
-        for &base in bases {
-            let (row, mut last, mut kept) = (cells(base.into()), Name::NONE, 0);
-            last_base[nowhere] = base.into();
-            for &name in row {
-                let line = lines.get_mut(name.index()).unwrap_or(hole);
-                line.load += u32::from(std::mem::replace(&mut last, name) != name);
-                let before =
-                    std::mem::replace(&mut last_base[usize::from(line.domain)], base.into());
-                kept += usize::from(before != u32::from(base));
-            }
-            if has_wider {
-                kept = keep_within_all_caps(caps, row, lines, &mut taken);
-            }
-            let has_extra = row.get(replicas).is_some_and(|cell| cell.is_some());
-            let price =
-                u16::try_from(replicas.saturating_sub(kept)).expect("replicas have 16 bits");
-            invalid[count] = (base, price);
-            count += usize::from(price > 0 || has_extra);
-        }
-        invalid.truncate(count);
-        invalid
+    fn find_invalid(&mut self, mapping: &PrefixMapping, bases: &[u16]) -> Vec<(u16, u16)> {
+        let (lines, numbers) = (&mut self.lines[..], bases.iter().map(|&base| usize::from(base)));
+        let width = if self.caps.has_wider() { usize::MAX } else { mapping.width() };
+        let kept: Vec<u16> = by_width!(width, WIDTH => {
+            let rows = mapping.table().as_chunks::<WIDTH>().0;
+            numbers.map(|base| count_domains(&rows[base], lines)).collect()
+        }, else {
+            let mut filling = Filling::new(self.caps);
+            numbers.map(|base| count_kept(mapping.row(base), lines, |own| filling.take(base, own))).collect()
+        });
+        let is_wide = mapping.width() > self.replicas;
+        let has_extra = |base: u16| is_wide && mapping.cells(base.into())[self.replicas].is_some();
+        let replicas = u16::try_from(self.replicas).expect("replicas have 16 bits");
+        let prices =
+            bases.iter().zip(kept).map(|(&base, kept)| (base, replicas.saturating_sub(kept)));
+        prices.filter(|&(base, price)| price > 0 || has_extra(base)).collect()
     }
 }
 
-/// The number of replicas of a row that all caps let it keep.
-#[inline(never)]
-fn keep_within_all_caps(caps: &Caps, row: &[Name], lines: &[Line], kept: &mut Vec<Place>) -> usize {
-    kept.clear();
-    for own in row.iter().filter_map(|name| Some(lines.get(name.index())?.own)) {
-        if own.is_some() && caps.let_in(kept, own) {
-            kept.push(own);
-        }
+/// Adds up the loads of a row. Returns the number of replicas that can stay and that `take` accepts.
+fn count_kept(row: &[Name], lines: &mut [Line], mut take: impl FnMut(Place) -> bool) -> u16 {
+    let mut count = 0;
+    for name in distinct(row) {
+        let line = &mut lines[name.index()];
+        line.load += 1;
+        count += u16::from(line.own.is_some() && take(line.own));
     }
-    kept.len()
+    count
+}
+
+/// Like `count_kept` for a short row, if only exclusive domains have a cap.
+#[inline]
+fn count_domains<const WIDTH: usize>(row: &[Name; WIDTH], lines: &mut [Line]) -> u16 {
+    let (mut domains, mut count) = ([NOWHERE; WIDTH], 0);
+    let hole = lines.len().saturating_sub(1);
+    for at in 0..WIDTH {
+        let line = &mut lines[row[at].index().min(hole)];
+        line.load += u32::from(at == 0 || row[at - 1] != row[at]);
+        domains[at] = line.domain;
+        let is_other = |is: bool, other: &u16| is & (*other != line.domain);
+        count += u16::from(domains[..at].iter().fold(line.domain != NOWHERE, is_other));
+    }
+    count
 }
