@@ -6,7 +6,7 @@ use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 use std::{fs, thread};
 
-use meta0::{PrefixMapping, Topology};
+use meta0::{Plan, PrefixMapping, Topology};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -125,7 +125,9 @@ fn a_namespace_grows_though_its_runner_is_killed() {
     let services = topology("a:1=h1.v b:1=h2.v c:1=h3.v d:1=h4.v e:1=h5.v");
     let lab = Lab::new(&services, &filled(1, &["a:1", "b:1", "c:1"], ""), &[]);
     lab.plan(&format!("rebalance {RULES}"));
-    let moves = 19;
+    let plan = fs::read_to_string(lab.path().join("plan.json")).unwrap();
+    let moves = Plan::from_json(&plan).unwrap().moves();
+    assert_eq!(moves, 18);
     for copies in [1, 5, 11] {
         lab.kill_runner_after(copies, "admin/copy");
         assert_eq!(lab.summary().lost, []);
@@ -133,7 +135,8 @@ fn a_namespace_grows_though_its_runner_is_killed() {
     lab.carry_out("plan.json");
     assert_eq!(lab.summary(), Summary::default());
     // A step under way when its runner was killed is sent again, and no other.
-    assert!((moves..moves + 3 * 8).contains(&lab.requests("admin/copy")));
+    let copies = lab.requests("admin/copy");
+    assert!((moves..moves + 3 * 8).contains(&copies), "{copies}");
 
     lab.dump();
     let status = "plan status plan.json --mapping mapping.json --format json";
