@@ -8,11 +8,15 @@ use crate::fixture;
 /// One search is enough to time its steps.
 const LARGE: &[Size] = &[Size::new(1000, 3)];
 
-pub(super) const CASES: [Case; 5] = [
+pub(super) const CASES: [Case; 6] = [
     Case::new("lose-any-1", SIZES, |size| worst(size, 1)),
     // Half a million pairs at 1,000 services.
     Case::new("lose-any-2", SIZES, |size| worst(size, 2)),
     Case::new("lose-any-3", LARGE, |size| worst(size, 3)),
+    Case::new("lose-any-4-hosts", LARGE, |size| {
+        let (topology, mapping) = (fixture::cluster(size.services), size.mapping());
+        run(move || mapping.worst_losses(&topology, &WorstOptions::new(Level::Host, 4)))
+    }),
     Case::new("lose-host", SIZES, |size| {
         let (topology, mapping) = (fixture::cluster(size.services), size.mapping());
         let services = topology.select("site0.rack0.host0");

@@ -30,6 +30,7 @@ mod cores;
 mod exposure;
 mod harm;
 mod loss;
+mod pairs;
 mod ranked;
 mod restart;
 mod schedule;

@@ -25,18 +25,18 @@
 //! bound for all choices of `T`. With three replicas on different units, the bound is exact, except
 //! where a base is on three of the units, or where the highest pairs have units outside of `T`.
 //!
+//! Before a unit is lost, the bound for the choices with this unit is made tighter: its pairs are known,
+//! so they count as they are, and not by peaks. This takes far less time than to lose the unit.
+//!
 //! Gains are updated when units are lost and restored, in `O(bases of the unit * replicas)`. With
 //! one unit to choose, they are exact.
 
 use std::cmp::Reverse;
 
 use super::exposure::Exposure;
+use super::pairs::{HURT, Pairs};
 use super::ranked::Ranked;
 use crate::util::Unit;
-
-/// What is paid for one base, as an integer. All numbers up to 16 divide it, so there is little
-/// rounding, which is always upwards.
-const HURT: u64 = 2 * 720_720;
 
 /// The maximum number of visits to units, and to the units of a base.
 pub(super) const STEPS: u64 = 400_000_000;
@@ -70,6 +70,7 @@ struct Search<'a> {
     gains: Vec<Gain>,
     /// For each unit, half of what its highest pairs pay in total: for no pair, for one, and so on.
     peaks: Vec<Vec<u64>>,
+    pairs: Pairs<'a>,
     worst: Option<(u32, Vec<Unit>)>,
     /// No choice that was skipped for lack of steps hurts more bases.
     open: u32,
@@ -78,14 +79,15 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     fn new(exposure: &'a Exposure, count: usize, steps: u64) -> Self {
-        let alone = exposure.hurt_alone().into_iter();
+        let (alone, pairs) = (exposure.hurt_alone().into_iter(), Pairs::new(exposure));
         Self {
             exposure,
             lost: Vec::new(),
             lost_of_base: vec![0; exposure.bases()],
             hurt: 0,
             gains: alone.map(|bases| Gain { bases, pays: u64::from(bases) * HURT }).collect(),
-            peaks: peaks(exposure, count),
+            peaks: Unit::all(exposure.units).map(|unit| pairs.peaks(unit, count)).collect(),
+            pairs,
             worst: None,
             open: 0,
             steps,
@@ -121,6 +123,9 @@ impl<'a> Search<'a> {
                 self.choose_last(units[first], &units[first + 1..]);
                 continue;
             }
+            if count == 3 && self.is_hopeless(units[first], &units[first + 1..]) {
+                continue;
+            }
             self.lose(units[first]);
             self.choose(&units[first + 1..], count - 1);
             // Without steps, no other unit is tried.
@@ -128,6 +133,26 @@ impl<'a> Search<'a> {
                 self.take_back();
             }
         }
+    }
+
+    /// Whether no loss of a unit and two of the others can be worse than the worst known one.
+    fn is_hopeless(&mut self, unit: Unit, others: &[Unit]) -> bool {
+        let Some((worst, _)) = self.worst else { return false };
+        let halves = self.pairs.halves(unit);
+        let pays = |it: &Unit| {
+            self.gains[it.index()].pays + 2 * halves[it.index()] + self.peaks[it.index()][1]
+        };
+        let highest =
+            |(first, second): (u64, u64), it: u64| (first.max(it), second.max(first.min(it)));
+        let (first, second) = others.iter().map(pays).fold((0, 0), highest);
+        let more = (self.gains[unit.index()].pays + first + second) / HURT;
+        let is_hopeless = u64::from(self.hurt) + more <= u64::from(worst);
+        // Otherwise the unit is lost next, which takes more steps than this.
+        if is_hopeless {
+            let steps = self.exposure.held(unit).len() + others.len();
+            self.steps = self.steps.saturating_sub(steps as u64);
+        }
+        is_hopeless
     }
 
     /// Tries the loss of a unit with each of the others. This needs no bounds, so it changes no gains.
@@ -207,46 +232,4 @@ fn gain_of(replicas: u16, lost: u16, spare: u16) -> Gain {
         _ => (u64::from(replicas) * HURT).div_ceil(u64::from(left) + 1),
     };
     Gain { bases, pays }
-}
-
-/// For each unit, half of what its 0, 1, up to `count - 1` highest pairs pay in total.
-fn peaks(exposure: &Exposure, count: usize) -> Vec<Vec<u64>> {
-    let mut replicas = Vec::new();
-    let of_larger: Vec<_> =
-        (0..exposure.bases()).map(|base| of_larger_sets(exposure, base, &mut replicas)).collect();
-    let pays = |base: usize, [ours, theirs]: [u32; 2]| match u32::from(exposure.spare(base)) {
-        spare if ours > spare || theirs > spare => 0,
-        spare if ours + theirs > spare => HURT / 2,
-        _ => of_larger[base],
-    };
-    let peaks_of = |unit| {
-        let mut highest = exposure.shared(unit, pays);
-        highest.sort_unstable_by_key(|&pays| Reverse(pays));
-        highest.resize(count.saturating_sub(1), 0);
-        let mut sum = 0;
-        let sums = highest.into_iter().map(|pays| {
-            sum += pays;
-            sum
-        });
-        std::iter::once(0).chain(sums).collect()
-    };
-    Unit::all(exposure.units).map(peaks_of).collect()
-}
-
-/// Half of what a pair pays for a base that only three or more units hurt. `replicas` is a buffer.
-fn of_larger_sets(exposure: &Exposure, base: usize, replicas: &mut Vec<usize>) -> u64 {
-    let spare = usize::from(exposure.spare(base));
-    replicas.clear();
-    replicas.extend(exposure.parts(base).iter().map(|part| usize::from(part.replicas)));
-    if replicas.iter().sum::<usize>() <= spare {
-        return 0;
-    }
-    replicas.sort_unstable_by_key(|&replicas| Reverse(replicas));
-    let mut lost = 0;
-    let least = replicas.iter().take_while(|&&replicas| {
-        lost += replicas;
-        lost <= spare
-    });
-    let units = (least.count() as u64 + 1).max(3);
-    (HURT / 2).div_ceil(units * (units - 1) / 2)
 }
