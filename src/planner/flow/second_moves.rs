@@ -19,19 +19,25 @@ impl Solver<'_> {
         if !self.bases.is_any_changed {
             return;
         }
+        let bases = 0..self.bases.changed.len();
+        let Some(first) = bases.clone().find(|&base| self.is_without_move(base)) else { return };
         let mut givers = self.givers();
         if givers.is_empty() {
             return;
         }
-        for base in 0..self.bases.changed.len() {
-            let is_free = match self.bases.changed[base] {
-                Changed::Nowhere => true,
-                Changed::Cell(_) => false,
-                Changed::Anywhere => self.bases.moves(base) == 0,
-            };
-            if is_free {
+        for base in bases.skip(first) {
+            if self.is_without_move(base) {
                 self.take_one(base, &mut givers);
             }
+        }
+    }
+
+    #[inline]
+    fn is_without_move(&self, base: usize) -> bool {
+        match self.bases.changed[base] {
+            Changed::Nowhere => true,
+            Changed::Cell(_) => false,
+            Changed::Anywhere => self.bases.moves(base) == 0,
         }
     }
 

@@ -20,7 +20,7 @@ pub(super) fn keep_intact(
 ) -> Vec<u32> {
     let names: Vec<_> = place.iter().map(|&place| OwnName::new(place, caps)).collect();
     let widths = [mapping.width(), survey.bases.width];
-    let mut keeper = Keeper { survey, caps, replicas, least, others: Vec::new() };
+    let mut keeper = Keeper::new(survey, caps, replicas, least);
     if widths == [replicas; 2] {
         by_width!(replicas, WIDTH => {
             let rows = mapping.table().as_chunks::<WIDTH>().0;
@@ -102,7 +102,7 @@ impl Intact {
         survey.loads.clone_from(&self.loads);
         survey.short = self.short.iter().copied().filter(|&(base, _)| is_known(base)).collect();
         let others = self.others.iter().copied().filter(|&base| is_known(base)).collect();
-        let mut keeper = Keeper { survey, caps, replicas, least: 0, others };
+        let mut keeper = Keeper { others, ..Keeper::new(survey, caps, replicas, 0) };
         let mut own = Vec::with_capacity(mapping.width());
         for base in again.into_iter().map(usize::from) {
             keeper.forget(base);
@@ -149,6 +149,12 @@ impl OwnName {
         Place::from_low_bits(self.0)
     }
 
+    /// The first place of the domain. It is beyond all places for [`Self::NONE`].
+    #[inline]
+    const fn domain(self) -> usize {
+        (self.0 >> 16) as usize
+    }
+
     #[inline]
     const fn looks_close(self, other: Self) -> bool {
         (self.0 ^ other.0) >> 16 == 0
@@ -164,9 +170,16 @@ struct Keeper<'a, 'b> {
     least: usize,
     /// The bases that can't keep them.
     others: Vec<u32>,
+    /// For each domain that can have only one replica, the last base that had one there.
+    last_base: Vec<usize>,
 }
 
-impl Keeper<'_, '_> {
+impl<'a, 'b> Keeper<'a, 'b> {
+    fn new(survey: &'b mut Survey<'a>, caps: &'b Caps, replicas: usize, least: usize) -> Self {
+        let last_base = vec![usize::MAX; caps.places()];
+        Self { survey, caps, replicas, least, others: Vec::new(), last_base }
+    }
+
     /// Does the same as `keep` for a whole table, in which each row has as many cells as the wanted
     /// number of replicas. `HAS_WIDER` tells whether there is more than one tier of caps.
     #[inline(never)]
@@ -220,7 +233,12 @@ impl Keeper<'_, '_> {
             *cell = own.place();
         }
         let fits = kept >= self.least && self.replicas >= own.len();
-        if !fits || !are_apart(own) || !keep_caps(row, self.caps.wider()) {
+        // Unlike `are_apart`, this isn't quadratic in the replicas.
+        let is_first = |own: &OwnName| {
+            let last = self.last_base.get_mut(own.domain());
+            last.is_none_or(|last| std::mem::replace(last, base) != base)
+        };
+        if !fits || !own.iter().all(is_first) || !keep_caps(row, self.caps.wider()) {
             row.fill(Place::NONE);
             return self.others.push(number_of(base));
         }
