@@ -29,13 +29,17 @@ const THREADS: usize = 2;
 const NOTHING: Limit = Limit { replicas_16: 0, service: 0, change: 0, besides: 4 << 10 };
 
 /// The limit of the operations whose names begin so; the first that fits.
-const LIMITS: [(&str, Limit); 30] = [
+const LIMITS: [(&str, Limit); 31] = [
     ("bootstrap", Limit { replicas_16: 1, service: 100, ..NOTHING }),
     ("check", Limit { service: 200, ..NOTHING }),
     ("compare", Limit { replicas_16: 16 * 40, service: 1600, ..NOTHING }),
     ("outlive", Limit { replicas_16: 16 * 24, service: 1600, ..NOTHING }),
     // Their clusters grow tenfold, and are counted once.
     ("rebalance-limited", Limit { replicas_16: 16 * 72, service: 8000, ..NOTHING }),
+    (
+        "rebalance-join-tenfold",
+        Limit { replicas_16: 16 * 11, service: 8000, change: 24, ..NOTHING },
+    ),
     ("rebalance-curve", Limit { replicas_16: 16 * 16, service: 1600, ..NOTHING }),
     ("rebalance", Limit { replicas_16: 16 * 11, service: 800, change: 24, ..NOTHING }),
     ("decommission", Limit { replicas_16: 16 * 6, service: 1000, change: 24, ..NOTHING }),

@@ -11,7 +11,7 @@ use crate::fixture;
 /// Lines of 4 and of 8 hosts.
 pub(super) const LINES: &[Size] = &[Size::new(7, 3), Size::new(15, 7)];
 
-pub(super) const CASES: [Case; 25] = [
+pub(super) const CASES: [Case; 27] = [
     Case::new("rebalance-still", SIZES, |size| drain(size, &[])),
     Case::new("rebalance-join", MORE_SIZES, |size| {
         rebalance(size.mapping(), fixture::cluster(grown(size)), options(size.rules()))
@@ -90,7 +90,14 @@ pub(super) const CASES: [Case; 25] = [
     Case::new("rebalance-limited-all", TENFOLD, |size| {
         limited(size, options(size.rules()).max_moves(60_000))
     }),
-    // About half of the moves of `rebalance-join` and of `rebalance-drain-site`.
+    Case::new("rebalance-join-tenfold", TENFOLD, |size| {
+        rebalance(size.mapping(), fixture::cluster(10 * size.services), options(size.rules()))
+    }),
+    // About half of the moves of `rebalance-tighten`, `rebalance-join` and `rebalance-drain-site`.
+    Case::new("rebalance-limited-tighten", &[Size::new(1000, 3)], |size| {
+        let topology = fixture::cluster(size.services);
+        part(slices(&topology, 3, 3), topology, options(size.rules()).max_moves(49_000))
+    }),
     Case::new("rebalance-limited-join", &[Size::new(1000, 3)], |size| {
         part(size.mapping(), fixture::cluster(grown(size)), options(size.rules()).max_moves(9000))
     }),

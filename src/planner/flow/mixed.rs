@@ -23,7 +23,7 @@ pub(super) fn mixed(count: usize) -> impl Iterator<Item = usize> {
         // No branches, since they can't be predicted.
         let is_beyond = number + first >= count;
         Some(
-            number + usize::from(!is_beyond | (number < last)) * first
+            number + usize::from(!is_beyond || number < last) * first
                 - usize::from(is_beyond) * last,
         )
     };

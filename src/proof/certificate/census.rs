@@ -169,8 +169,12 @@ fn count_domains<const WIDTH: usize>(row: &[Name; WIDTH], lines: &mut [Line]) ->
         let line = &mut lines[row[at].index().min(hole)];
         line.load += u32::from(at == 0 || row[at - 1] != row[at]);
         domains[at] = line.domain;
-        let is_other = |is: bool, other: &u16| is & (*other != line.domain);
-        count += u16::from(domains[..at].iter().fold(line.domain != NOWHERE, is_other));
+        // There is no branch per cell, since which replica counts can't be predicted.
+        let mut counts = line.domain != NOWHERE;
+        for &other in &domains[..at] {
+            counts &= other != line.domain;
+        }
+        count += u16::from(counts);
     }
     count
 }
