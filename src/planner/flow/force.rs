@@ -27,9 +27,10 @@ struct Snapshot {
 }
 
 impl Solver<'_> {
-    /// Repairs the first bases for which there are moves, and removes them from `wanted`. Does nothing if
-    /// other bases would have to move for this. Nor if it takes loads far beyond their bounds, while the
-    /// moves could go to other bases.
+    /// Repairs the first bases for which there are moves, and removes them from `wanted`.
+    ///
+    /// Does nothing if other bases would have to move for this. It also does nothing if loads get far
+    /// beyond their bounds and some bases are left, since these may be a better choice.
     pub(super) fn force_all(&mut self, repairs: &mut Repairs<'_>, wanted: &mut Vec<Wanted>) {
         let before = self.snapshot(repairs);
         self.repair_directly(repairs, wanted);

@@ -26,7 +26,7 @@
 //!    those that make nothing worse come first. Among these, paths of one move first try to end
 //!    near their start, since this doesn't change the domains around both ends.
 //! 3. Other paths may make something worse, which a later path can correct. Paths that are not
-//!    corrected are undone at the end, and so are those that depend on them.
+//!    corrected are undone at the end. If this isn't possible, all later paths are undone too.
 //! 4. The moves that this frees are spent on paths of one move that make nothing worse.
 
 use super::bases::Bases;
@@ -42,6 +42,7 @@ use super::solve::Solver;
 #[derive(Debug)]
 pub(crate) struct Limited<'a> {
     pub(crate) bases: Bases<'a>,
+    /// The number of moves that were spent. The bases have at most so many.
     pub(crate) moves: usize,
     /// The potentials that prove the rest of the plan, if there are any.
     pub(crate) potentials: Option<Vec<i64>>,
