@@ -7,6 +7,9 @@ use meta0::{
     BootstrapOptions, CheckOptions, CheckReport, Digits, DomainsLost, Harm, Level, LossOptions,
     Plan, PrefixMapping, RebalanceOptions, Rules, Service, Topology, WorstOptions,
 };
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use rand::seq::index;
 
 use crate::instance::{Instance, Size};
 use crate::notation::{digits, topology};
@@ -227,6 +230,34 @@ fn a_loss_is_what_a_recount_and_a_rebalance_say() {
         let is_clean = loss.after().map(CheckReport::is_clean);
         assert_eq!(is_clean, plan.is_ok().then_some(true));
         assert!(mapping.lose(topology, &services, &options.temporary()).unwrap().plan().is_none());
+    }
+}
+
+/// In a random mapping, the first losses that the search tries are seldom the worst. So a bound that
+/// is too low would hide it.
+#[test]
+fn the_search_skips_no_loss_that_is_worse() {
+    const HOSTS: usize = 12;
+    let names: Vec<_> = (0..HOSTS).map(|host| format!("h{host}")).collect();
+    let cluster = topology(&names.iter().map(|name| format!("{name}={name}.v")).join(" "));
+    for seed in 0..120 {
+        let mut rng = StdRng::seed_from_u64(seed);
+        let digits = digits(1 + u8::from(seed % 2 == 0));
+        let rows =
+            digits.bases().map(|_| index::sample(&mut rng, HOSTS, 3).into_vec()).collect_vec();
+        let services = rows.iter().map(|row| row.iter().map(|&host| names[host].as_str()));
+        let mapping = PrefixMapping::from_rows(digits, digits.bases().zip(services)).unwrap();
+        let stopped = |lost: Vec<usize>| {
+            let is_stopped =
+                |row: &&Vec<usize>| row.iter().filter(|it| lost.contains(it)).count() > 1;
+            rows.iter().filter(is_stopped).count()
+        };
+        for count in [4, 5] {
+            let worst = (0..HOSTS).combinations(count).map(stopped).max().unwrap();
+            let found = mapping.worst_losses(&cluster, &WorstOptions::new(Level::Host, count));
+            assert_eq!(found.at_most() as usize, worst, "seed {seed}, {count} hosts");
+            assert!(found.is_exact(), "seed {seed}, {count} hosts");
+        }
     }
 }
 
