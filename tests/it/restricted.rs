@@ -181,7 +181,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             assert_no_worse(mapping, &after, topology, *rules, *tolerance, seed);
             let budget = *plan.verify(mapping, topology).unwrap().budget().unwrap();
             assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules), "seed {seed}");
-            let missed = budget.to_mend() - budget.least_to_mend();
+            let missed = budget.to_mend().saturating_sub(budget.least_to_mend());
             assert!(per_base == 1 || missed * 100 <= budget.to_mend_before(), "seed {seed}");
         }
     }

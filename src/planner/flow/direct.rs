@@ -35,7 +35,7 @@ use crate::util::Place;
 /// The maximum number of services that are tried for one replica. The search does the rest.
 const RING_TRIES: usize = 16;
 
-/// Services with too few replicas, at potential 1, in an order that mixes domains.
+/// Services with too few replicas, in an order that mixes domains.
 #[derive(Debug)]
 struct Ring {
     places: Vec<Place>,
@@ -75,8 +75,8 @@ impl Solver<'_> {
         self.move_to(ring, true);
     }
 
-    /// Only gives new services to bases that lack replicas. This is exact for the number of moves
-    /// whatever the potentials are. `start` selects the first service.
+    /// Gives bases the replicas that they lack, and moves no others. Potentials are ignored, since each of
+    /// these replicas costs one move anywhere. `start` selects the first service.
     pub(super) fn fill_directly(&mut self, start: usize) {
         let ring = self.ring(self.lacking_services().collect(), start);
         self.move_to(ring, false);

@@ -13,7 +13,7 @@ use super::solve::Solver;
 use crate::planner::waiver::Waiver;
 use crate::util::Place;
 
-/// Loads are nearly within their bounds if at most one of this many moves is beyond them.
+/// Loads are near their bounds if there are this many moves for each replica beyond them.
 const NEARLY: usize = 64;
 
 /// The state to return to if repairs fail.
@@ -44,7 +44,7 @@ impl Solver<'_> {
             rest = open(repairs);
         }
         let beyond = usize::try_from(self.gate().bounds.beyond).unwrap_or(usize::MAX);
-        let is_near = beyond <= (before.moves_left - repairs.moves_left) / NEARLY;
+        let is_near = beyond <= before.moves_left.saturating_sub(repairs.moves_left) / NEARLY;
         if beyond > 0 && (is_near || rest.is_empty()) {
             self.make_room(0);
         }

@@ -27,7 +27,8 @@
 //!    near their start, since this doesn't change the domains around both ends.
 //! 3. Other paths may make something worse, which a later path can correct. Paths that are not
 //!    corrected are undone at the end. If this isn't possible, all later paths are undone too.
-//! 4. The moves that this frees are spent on paths of one move that make nothing worse.
+//! 4. The moves that this frees are spent on repairs that were refused, then on single moves that
+//!    make nothing worse.
 
 use super::bases::Bases;
 use super::bounds::Bounds;

@@ -40,7 +40,8 @@ impl Lacking {
 
     fn remove(&mut self, place: Place) {
         self.places.remove(self.before[place.index()].into());
-        self.before[place.index() + 1..].iter_mut().for_each(|count| *count -= 1);
+        // No count is 0 here. Without a check for overflow, many are changed at once.
+        self.before[place.index() + 1..].iter_mut().for_each(|it| *it = it.wrapping_sub(1));
     }
 }
 

@@ -27,8 +27,8 @@ impl Solver<'_> {
         self.bases.moves(repairs.get(at).base()) == usize::from(newcomers)
     }
 
-    /// Gives direct moves to the first bases for which there are moves, if they are to get all their
-    /// newcomers at once. Bases for which direct moves are not enough stay as they were.
+    /// Repairs the first bases by direct moves, as far as the limit allows. A base stays as it is if it
+    /// is repaired in several steps, or if direct moves find no services for it.
     pub(super) fn repair_directly(&mut self, repairs: &mut Repairs<'_>, wanted: &[Wanted]) {
         let mut loads = self.gate().bounds.loads(self.caps.places()).to_vec();
         let (width, mut left) = (self.bases.width, repairs.moves_left);
