@@ -17,7 +17,7 @@ pub(super) struct Start<'a> {
     short: Vec<(u32, u16)>,
     /// The number of replicas that stay on each service, by place. Fixed ones don't count.
     kept: Vec<i64>,
-    /// The number of these replicas and of those that bases lack.
+    /// The number of replicas to place: those that stay, and those that bases lack.
     total: i64,
 }
 

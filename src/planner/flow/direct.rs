@@ -4,6 +4,7 @@
 //! change of a base apart. So are bases that lack a replica and services with too few. This file
 //! makes such changes in passes over the table, and doesn't need the bases by service. The number
 //! of passes is about the average number of moves per base. The search does the rest.
+//! A limited plan also uses these moves, to [repair](super::repair) many bases at once.
 //!
 //! # Why it is exact
 //!

@@ -13,7 +13,7 @@ use super::solve::Solver;
 use crate::planner::waiver::Waiver;
 use crate::util::Place;
 
-/// Loads are near their bounds if there are this many moves for each replica beyond them.
+/// Loads count as near their bounds if at most 1 in this many new replicas is beyond them.
 const NEARLY: usize = 64;
 
 /// The state to return to if repairs fail.

@@ -43,7 +43,7 @@ use super::solve::Solver;
 #[derive(Debug)]
 pub(crate) struct Limited<'a> {
     pub(crate) bases: Bases<'a>,
-    /// The number of moves that were spent. The bases have at most so many.
+    /// The number of moves that were counted. The plan can have slightly fewer.
     pub(crate) moves: usize,
     /// The potentials that prove the rest of the plan, if there are any.
     pub(crate) potentials: Option<Vec<i64>>,

@@ -10,7 +10,7 @@ fn angle(number: usize) -> u64 {
 /// By the three-distance theorem, neighbours on the circle differ in one of three ways. These follow
 /// from the two neighbours of 0.
 pub(super) fn mixed(count: usize) -> impl Iterator<Item = usize> {
-    // The next number that is nearer to 0 is the sum of its two neighbours so far.
+    // The sum of the two neighbours of 0 lies between them. So it replaces one of them.
     let (mut first, mut last) = (1, 1);
     while first + last < count {
         if angle(first + last) < angle(first) {
@@ -20,7 +20,7 @@ pub(super) fn mixed(count: usize) -> impl Iterator<Item = usize> {
         }
     }
     let next = move |&number: &usize| {
-        // No branches, since they can't be predicted.
+        // A sum in place of three branches, which can't be predicted.
         let is_beyond = number + first >= count;
         Some(
             number + usize::from(!is_beyond || number < last) * first

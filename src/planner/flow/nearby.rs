@@ -40,7 +40,7 @@ impl Lacking {
 
     fn remove(&mut self, place: Place) {
         self.places.remove(self.before[place.index()].into());
-        // No count is 0 here. Without a check for overflow, many are changed at once.
+        // No count is 0 here. A check for overflow would keep the loop from being vectorized.
         self.before[place.index() + 1..].iter_mut().for_each(|it| *it = it.wrapping_sub(1));
     }
 }

@@ -15,7 +15,7 @@
 //!
 //! Bases that need the same number of newcomers are repaired together:
 //!
-//! 1. If they are many, all for which there are moves are repaired at once. Most get
+//! 1. If there are many, they are repaired at once, as far as the limit allows. Most get
 //!    [direct moves](super::direct), as in the complete plan. If loads then keep their bounds, no plan
 //!    repairs more of these bases. Otherwise this is undone.
 //! 2. One base after the other is repaired, if this takes no load beyond its bounds. Newcomers are

@@ -57,7 +57,7 @@ impl Repair {
 /// Sorts repairs by the number of newcomers that they need. Among these, bases that can become valid
 /// come first, then those with few replicas up. Equal ones keep their order.
 pub(super) fn in_order(list: Vec<Repair>) -> Vec<Repair> {
-    /// With this many replicas up, more make no difference.
+    /// Bases with at least this many replicas up have the same rank.
     const PLENTY: usize = 15;
     let rank = |it: &Repair| {
         let group = 2 * usize::from(it.lacking) + usize::from(!it.can_be_valid);

@@ -21,7 +21,7 @@ pub(crate) struct Solver<'a> {
     /// The bases that lack replicas, each with the number that it lacks.
     pub(super) short: Vec<(u32, u16)>,
     pub(super) holders: Option<Holders>,
-    /// The same, if bases have changed since.
+    /// The former `holders`, after bases have changed outside of a path. Most of it can be reused.
     pub(super) outdated: Option<Holders>,
     /// The layer of each node; none if no tight path leads to it.
     pub(super) layer: Vec<Layer>,

@@ -51,8 +51,8 @@ impl Caps {
     }
 }
 
-/// Counts the replicas of one base after another in each domain. Unlike [`Caps::let_in`], it takes the
-/// same time however many the base has.
+/// Counts the replicas of one base after another in each domain. Unlike [`Caps::let_in`], its time
+/// doesn't depend on the number of replicas.
 #[derive(Debug)]
 pub(super) struct Filling<'a> {
     caps: &'a Caps,

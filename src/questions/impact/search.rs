@@ -25,8 +25,8 @@
 //! bound for all choices of `T`. With three replicas on different units, the bound is exact, except
 //! where a base is on three of the units, or where the highest pairs have units outside of `T`.
 //!
-//! With three units to choose, there is a tighter bound for each choice of the first: its pairs count as
-//! they are, and not by peaks. This takes far less time than to lose the unit.
+//! If three units are left to choose, a tighter bound is tried before the first is lost. It uses the real
+//! pairs of this unit in place of its peak. This is much faster than to lose the unit and take it back.
 //!
 //! Gains are updated when units are lost and restored, in `O(bases of the unit * replicas)`. With
 //! one unit to choose, they are exact.
