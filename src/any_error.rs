@@ -16,6 +16,7 @@ use crate::plan::{ApplyError, DiffError, PlanFileError, RestError, VerifyError};
 use crate::planner::RebalanceError;
 use crate::proof::CertificateError;
 use crate::questions::ScenarioError;
+use crate::run::RunError;
 use crate::util::WordError;
 
 /// Any error of this library.
@@ -78,6 +79,8 @@ pub enum AnyError {
     Rules(RulesError),
     /// A [`RulesFileError`].
     RulesFile(RulesFileError),
+    /// A [`RunError`].
+    Run(RunError),
     /// A [`ScenarioError`].
     Scenario(ScenarioError),
     /// A [`ServiceListError`].
@@ -139,6 +142,7 @@ errors! {
     Rest(RestError),
     Rules(RulesError),
     RulesFile(RulesFileError),
+    Run(RunError),
     Scenario(ScenarioError),
     ServiceList(ServiceListError),
     Tolerance(ToleranceError),

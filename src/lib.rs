@@ -20,7 +20,7 @@
 //! | task | types |
 //! |---|---|
 //! | create a mapping, empty a service | [`BootstrapOptions`], [`DecommissionOptions`] |
-//! | carry out a plan | [`Wave`], [`Step`], [`Progress`] |
+//! | carry out a plan | [`Run`], [`RunOptions`], [`Request`], [`Progress`] |
 //! | see the effects of a loss or a change | [`LossOptions`], [`WorstOptions`], [`Scenario`], [`Comparison`] |
 //! | see the reasons for a placement or a load | [`ExplainedBase`], [`ExplainedLoad`], [`Shares`] |
 //! | share files with the command line | [`RulesFile`], [`ScenarioFile`] |
@@ -149,7 +149,9 @@ mod placement;
 mod plan;
 mod planner;
 mod proof;
+mod proxy;
 mod questions;
+mod run;
 mod util;
 
 pub use any_error::AnyError;
@@ -172,18 +174,23 @@ pub use operations::{
 };
 pub use placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 pub use plan::{
-    ApplyError, Change, DiffError, Otherwise, Partial, Plan, PlanFileError, Progress, RestError,
-    Shortfall, Step, StepKind, Verified, VerifyError, Wave, WavePartial, WithoutSteps,
+    ApplyError, Change, DiffError, Partial, Plan, PlanFileError, Progress, RestError, Shortfall,
+    Verified, VerifyError, Wave, WavePartial, WithoutSteps,
 };
 pub use planner::{Candidate, Freed, RebalanceError};
 pub use proof::{
     Budget, Certificate, CertificateError, DecommissionOptions, Goal, RebalanceOptions, Strategy,
 };
+pub use proxy::{Answer, Otherwise, PeerAnswer, Request, Step, StepKind};
 pub use questions::{
     Alternative, Comparison, Cost, Curve, CurvePoint, DomainsLost, ExpectedNumber, ExpectedOutcome,
     ExplainedBase, ExplainedLoad, FilePart, Harm, Loss, LossOptions, Obstacle, Outcome, Outlook,
     Partner, Portion, Replica, RollingRestart, Round, RoundFile, RoundRebalance, Scenario,
     ScenarioError, ScenarioFile, ServiceState, Way, WeakenedBase, WorstLosses, WorstOptions,
+};
+pub use run::{
+    Call, Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunOptions, RunProgress,
+    RunReport, StuckBase,
 };
 pub use util::WordError;
 

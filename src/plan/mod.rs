@@ -5,6 +5,7 @@
 
 mod apply;
 mod change;
+mod course;
 mod diff;
 mod file;
 mod partial;
@@ -16,7 +17,6 @@ mod safety;
 mod senders;
 mod shortfall;
 mod starting_empty;
-mod steps;
 mod subset;
 mod turns;
 mod verify;
@@ -26,13 +26,15 @@ mod weights;
 
 pub use apply::ApplyError;
 pub use change::Change;
+pub use course::WithoutSteps;
+pub(crate) use course::{Course, Courses, Method, Peers, Station, has_quorum};
 pub use diff::DiffError;
 pub use file::PlanFileError;
 pub use partial::{Partial, WavePartial};
 pub use progress::Progress;
 pub use rest::RestError;
+pub(crate) use senders::spread;
 pub use shortfall::Shortfall;
-pub use steps::{Otherwise, Step, StepKind, WithoutSteps};
 pub use verify::Verified;
 pub use verify_error::VerifyError;
 pub use wave::Wave;
@@ -62,7 +64,7 @@ use crate::util::{PlanName, distinct_sorted, padded, plural};
 /// | What does it change? | [`changes`](Plan::changes), [`waves`](Plan::waves), [`moves`](Plan::moves), [`removals`](Plan::removals) |
 /// | What is it for, and what does it leave undone? | [`goal`](Plan::goal), [`drained`](Plan::drained), [`held`](Plan::held), [`shortfall`](Plan::shortfall), [`starting_empty`](Plan::starting_empty) |
 /// | Why is no plan smaller? | [`lower_bound`](Plan::lower_bound), [`certificate`](Plan::certificate), [`verify`](Plan::verify) |
-/// | How is it carried out? | [`partial`](Plan::partial), [`rollback`](Plan::rollback), [`steps`](Plan::steps), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_service`](Plan::max_per_service), [`max_per_wave`](Plan::max_per_wave) |
+/// | How is it carried out? | [`Run`](crate::Run), [`partial`](Plan::partial), [`rollback`](Plan::rollback), [`steps`](Plan::steps), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_service`](Plan::max_per_service), [`max_per_wave`](Plan::max_per_wave) |
 /// | How is it stored? | [`to_json`](Plan::to_json), [`from_json`](Plan::from_json), [`read_json`](Plan::read_json), [`write_json`](Plan::write_json) |
 /// | How much is done, and how does it continue? | [`progress`](Plan::progress), [`rest_on`](Plan::rest_on), [`undo_on`](Plan::undo_on), [`rest_from`](Plan::rest_from), [`undo_from`](Plan::undo_from), [`split_at`](Plan::split_at) |
 ///
@@ -86,6 +88,7 @@ pub struct Plan {
     has_copies: bool,
     /// The dead bases that start empty on their new services, ascending.
     starting_empty: Vec<u16>,
+    namespace: Option<Box<str>>,
     proof: Option<Box<Proof>>,
     shortfall: Option<Box<Shortfall>>,
 }
@@ -159,6 +162,7 @@ impl Plan {
             origin,
             has_copies: true,
             starting_empty: Vec::new(),
+            namespace: None,
             proof: None,
             shortfall: None,
         }
@@ -175,6 +179,20 @@ impl Plan {
     #[must_use]
     pub const fn has_copies(&self) -> bool {
         self.has_copies
+    }
+
+    /// Returns the plan with the name of its namespace, which its file then has. Plans that are
+    /// made from this one don't have the name. [`Run`](crate::Run) has an example.
+    #[must_use]
+    pub fn with_namespace(mut self, namespace: &str) -> Self {
+        self.namespace = Some(namespace.into()).filter(|_| !namespace.is_empty());
+        self
+    }
+
+    /// The name from [`Plan::with_namespace`].
+    #[must_use]
+    pub fn namespace(&self) -> Option<&str> {
+        self.namespace.as_deref()
     }
 
     pub(crate) fn with_proof(mut self, proof: Proof) -> Self {
@@ -444,6 +462,7 @@ impl PartialEq for Plan {
             && self.weights == other.weights
             && self.has_copies == other.has_copies
             && self.starting_empty == other.starting_empty
+            && self.namespace == other.namespace
             && has_same_changes()
     }
 }

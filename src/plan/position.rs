@@ -18,8 +18,8 @@
 //! 3. [`resolve`](PrefixMapping::resolve) can give a base the same service twice. Then its row may
 //!    match several states, each for another row before the plan. Such a base is assumed to be in a
 //!    state after a whole number of waves. Each number is tried until the digest matches.
-//! 4. The steps of a plan give a base with one replica its new service before the old one leaves.
-//!    So a row with exactly these two names is between two states: the change is [`Stage::Joined`].
+//! 4. A move gives a base its new service before the old one leaves. So a row with both names is
+//!    between two states: the change is [`Stage::Joined`].
 
 use std::ops::Range;
 
@@ -295,7 +295,7 @@ impl Tally {
             }
             let Some(change) = back.next() else { break };
             last -= 1;
-            let is_both = row.len() == 2 && off == Off { above: 1, below: 0 };
+            let is_both = off == Off { above: 1, below: 0 };
             if is_both && change.to.is_some() && self.excess(change.from) == 1 {
                 joined = Some(last);
             }

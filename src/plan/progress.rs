@@ -35,9 +35,9 @@ impl Plan {
     /// While the plan is carried out, a base passes through several states. The changes that lead
     /// to its current state are done, and the later ones are left. A base in none of its states is
     /// *foreign*: somebody else changed it, or changes were made in another order. If the mapping
-    /// has other digits than the plan, all bases of the plan are foreign. The steps of a plan give a
-    /// base with one replica its new service before the old one leaves. Until then, the change is
-    /// left, and a rest or an undo of the plan only does its part.
+    /// has other digits than the plan, all bases of the plan are foreign. A move gives a base its
+    /// new service before the old one leaves. Until then, the change is left, and a rest or an undo
+    /// of the plan only does its part.
     ///
     /// The result is exact if [`is_elsewhere_changed`](Progress::is_elsewhere_changed) is
     /// `Some(false)`. Then `now` is the mapping before the plan with the completed changes, and

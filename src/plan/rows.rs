@@ -38,11 +38,6 @@ impl Rows {
         }
     }
 
-    /// The bases that the plan changes, ascending.
-    pub(super) fn bases(&self) -> impl ExactSizeIterator<Item = u16> {
-        self.by_base.iter().map(|(base, _)| *base)
-    }
-
     /// The position of a base among those that the plan changes.
     pub(super) fn position(&self, base: u16) -> usize {
         self.by_base.partition_point(|(other, _)| *other < base)

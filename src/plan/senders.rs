@@ -10,7 +10,7 @@ use crate::plan::Plan;
 use crate::util::{PlanName, distinct_sorted};
 
 /// Puts the services that can send a base in the order in which they are tried. They ascend before.
-pub(super) fn spread<T>(stay: &mut [T], base: Base) {
+pub(crate) fn spread<T>(stay: &mut [T], base: Base) {
     if !stay.is_empty() {
         stay.rotate_left(base.index() % stay.len());
     }

@@ -42,11 +42,11 @@ impl Failure {
         Self { status: 1, ..Self::because(what, error) }
     }
 
-    /// A signal before any file was written.
-    pub(crate) fn interrupted(signal: usize) -> Self {
+    /// The end after a signal.
+    pub(crate) fn of_signal(signal: usize, message: &str) -> Self {
         // The status that shells report for a program that a signal ended.
         let status = u8::try_from(128 + signal).unwrap_or(u8::MAX);
-        Self { status, ..Self::new("interrupted: no file was written") }
+        Self { status, ..Self::new(message) }
     }
 
     /// Whether the status is 1.

@@ -6,14 +6,14 @@ use std::ffi::OsString;
 /// Words, and the hint for each of them.
 const WORDS: [(&str, &str); 9] = [
     ("--check", "`meta0 check` checks a mapping"),
-    ("--force", "leave it out: `meta0` replaces output files, and contacts no server"),
+    ("--force", "leave it out: `meta0` replaces output files"),
     (
         "--ignore-replicas-number-errors",
         "`--missing place` confirms missing bases, and `--replicas N` sets the number of replicas",
     ),
     (
         "--I-know-what-I-am-doing --meta0-timeout --no-rdir",
-        "leave it out: `meta0` contacts no server",
+        "leave it out: planning contacts no server",
     ),
     (
         "drain",
@@ -25,9 +25,9 @@ const WORDS: [(&str, &str); 9] = [
         "`meta0 plan undo` undoes a plan and copies the databases back; `openio directory restore` \
          only uploads a mapping",
     ),
-    ("warmup", "`meta0 plan runner` carries out a plan and starts the elections"),
+    ("warmup", "`meta0 plan run` carries out a plan and starts the elections"),
     (
-        "apply rest runner show status undo verify waves",
+        "apply rest run runner show status undo verify waves",
         "the commands for plan files begin with `meta0 plan`, like `meta0 plan status`",
     ),
 ];

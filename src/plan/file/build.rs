@@ -23,13 +23,14 @@ macro_rules! take {
 }
 
 /// The keys of plans for any command that are read after the goal.
-const OF_ALL: [&str; 9] = [
+const OF_ALL: [&str; 10] = [
     "copies",
     "digest",
     "digest_after",
     "lower_bound",
     "minimal",
     "moves",
+    "namespace",
     "removals",
     "renamed",
     "starting_empty",
@@ -58,6 +59,7 @@ impl Object {
         let plan = plan.with_aliases(self.renamed.take().map_or_else(Vec::new, |it| it.0));
         let plan = plan.with_weights(weights.map_or(Weights::none(), |it| Weights(it.0)));
         let plan = if self.copies == Some(false) { plan.without_copies() } else { plan };
+        let plan = self.namespace.iter().fold(plan, |plan, name| plan.with_namespace(&name.0));
         let plan = proof.into_iter().fold(plan, Plan::with_proof);
         let starting_empty = bases(self.starting_empty.take(), "starting_empty", digits)?;
         let plan =

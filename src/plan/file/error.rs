@@ -51,7 +51,7 @@ impl PlanFileError {
         self.offset
     }
 
-    /// Whether the text has steps as release 0.1.0 wrote them, which meta0 rejects.
+    /// Whether the text has the steps of an earlier release, which can lose writes.
     /// [`Plan::write_json_with_steps`](crate::Plan::write_json_with_steps) writes new ones.
     #[must_use]
     pub const fn has_outdated_steps(&self) -> bool {

@@ -24,7 +24,8 @@ use error::Refusal;
 use object::{Object, OfObject};
 use path::Path;
 
-use crate::plan::{Plan, Step};
+use crate::plan::Plan;
+use crate::proxy::Step;
 
 const FORMAT: &str = "meta0-plan/1";
 
@@ -117,7 +118,7 @@ impl Plan {
     /// fits a mapping, and [`Plan::verify`] whether it reaches its goal.
     ///
     /// Steps are skipped, since a file can be edited: [`Plan::steps`] makes them again from the
-    /// plan. To carry out those of the file, check them with [`Plan::verify_steps`] first.
+    /// plan, and [`Plan::verify_steps`] checks those of the file.
     ///
     /// Takes linear time in the length of the text. Besides the plan, it allocates a few words for
     /// each name, and for each change if the text is rejected.

@@ -24,6 +24,9 @@ pub(super) struct Object {
     pub(super) format: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
     pub(super) command: Option<Command>,
+    /// Absent unless it was given: earlier releases reject the key.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
+    pub(super) namespace: Option<Name>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "digits")]
     pub(super) digits: Option<Digits>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]

@@ -9,9 +9,8 @@ use serde_json::value::RawValue;
 use super::error::Refusal;
 use super::path::Path;
 use super::{PlanFileError, text_of};
-use crate::mapping::PrefixMapping;
-use crate::nouns::Topology;
-use crate::plan::{Plan, Step};
+use crate::plan::{ApplyError, Plan};
+use crate::proxy::{Step, StepKind};
 
 /// The maximum number of characters of a value in a message.
 const SHOWN: usize = 200;
@@ -23,51 +22,13 @@ struct OfFile<'a> {
 }
 
 impl Plan {
-    /// Checks that the steps in a plan file are those of [`Plan::steps`] for a mapping and the
-    /// current services. Returns their number, which is 0 for a file without steps.
-    ///
-    /// This is for programs that carry out the steps of a file, since reading a plan skips them.
-    /// Steps depend on which services are up. After a change, write new ones with
-    /// [`Plan::write_json_with_steps`].
-    ///
-    /// `text` must be accepted by [`Plan::from_json`]. If it ends without steps, it is not read again.
-    ///
-    /// # Errors
-    ///
-    /// [`PlanFileError`] for the first step that differs, with its path and byte offset; if the text
-    /// has no key for steps; if the plan was made for another mapping; and for the steps of release
-    /// 0.1.0, which meta0 rejects ([`PlanFileError::has_outdated_steps`]).
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// # use meta0::{Digits, PrefixMapping, Service, Topology};
-    /// # let topology = Topology::new([
-    /// #     Service::new("a", "h1.d".parse()?),
-    /// #     Service::new("b", "h2.d".parse()?),
-    /// # ])?;
-    /// # let mut old = PrefixMapping::new(Digits::MAX);
-    /// # let base = old.digits().base(0xAF).ok_or("no such base")?;
-    /// # old.assign_services(base, ["a"])?;
-    /// # let mut new = old.clone();
-    /// # new.assign_services(base, ["b"])?;
-    /// let plan = old.diff(&new)?;
-    /// let mut file = Vec::new();
-    /// plan.write_json_with_steps(&mut file, plan.steps(&old, &topology, "OPENIO")?)?;
-    /// assert_eq!(plan.verify_steps(&file, &old, &topology)?, 13);
-    ///
-    /// let forged = String::from_utf8(file)?.replace(r#"\"to\":\"b\""#, r#"\"to\":\"c\""#);
-    /// let error = plan.verify_steps(&forged, &old, &topology).unwrap_err();
-    /// assert_eq!(error.path(), "steps[1].body");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    pub fn verify_steps(
-        &self,
-        text: impl AsRef<[u8]>,
-        mapping: &PrefixMapping,
-        topology: &Topology,
+    /// Compares the steps in a file with those that `steps` makes for the namespace of the first
+    /// one, which is percent-encoded. Returns their number.
+    pub(crate) fn compare_steps<I: Iterator<Item = Step>>(
+        text: &[u8],
+        steps: impl FnOnce(String) -> Result<I, ApplyError>,
     ) -> Result<usize, PlanFileError> {
-        let (json, skipped) = text_of(text.as_ref())?;
+        let (json, skipped) = text_of(text)?;
         // `Plan::to_json` ends like this. The waves, most of such a file, were checked before.
         if json.trim_ascii_end().ends_with("\"steps\":[]}") {
             return Ok(0);
@@ -78,7 +39,7 @@ impl Plan {
         let Some(first) = file.steps.first() else { return Ok(0) };
         if is_outdated(&file.steps) {
             let message =
-                "these steps are of release 0.1.0, and OpenIO rejects them: make new ones";
+                "these steps are of an earlier release, and can lose writes: make new ones";
             let mut error = refused(Refusal::new(Path::key("steps"), message));
             error.has_outdated_steps = true;
             return Err(error);
@@ -87,7 +48,7 @@ impl Plan {
         let apply = |source| {
             refused(Refusal::of(Path::key("digest"), "the steps can't be checked", source))
         };
-        let mut steps = self.steps_in(mapping, topology, namespace).map_err(apply)?;
+        let mut steps = steps(namespace).map_err(apply)?;
         for (at, found) in file.steps.iter().enumerate() {
             let path = Path::key("steps").at(at);
             let step = steps.next();
@@ -104,12 +65,15 @@ impl Plan {
     }
 }
 
-/// Whether steps are those of release 0.1.0. The bodies of its links had newlines.
+/// Whether steps are those of an earlier release: they link bases, and never look at the result.
 fn is_outdated(steps: &[&RawValue]) -> bool {
-    let read = |step: &&RawValue| serde_json::from_str::<Value>(step.get()).ok();
-    let mut links = steps.iter().filter_map(read).filter(|step| step["kind"] == "link");
-    let body = links.next().map(|link| link["body"].as_str().unwrap_or_default().to_owned());
-    body.is_some_and(|body| body.contains('\n'))
+    #[derive(Deserialize)]
+    struct Kind {
+        kind: StepKind,
+    }
+    let kinds = || steps.iter().filter_map(|step| serde_json::from_str::<Kind>(step.get()).ok());
+    let looks = [StepKind::List, StepKind::Election, StepKind::GetProperties];
+    !kinds().any(|it| looks.contains(&it.kind)) && kinds().any(|it| it.kind == StepKind::Link)
 }
 
 /// The namespace in the route of a step, still encoded.

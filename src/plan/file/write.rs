@@ -14,8 +14,9 @@ use super::object::{
 };
 use super::waves::BaseName;
 use crate::nouns::{Base, Rules, RulesObject};
-use crate::plan::{Origin, Plan, Step, Wave};
+use crate::plan::{Origin, Plan, Wave};
 use crate::proof::{Certificate, DecommissionOptions, Goal, RebalanceOptions, Strategy};
+use crate::proxy::Step;
 
 pub(super) fn write(
     plan: &Plan,
@@ -86,6 +87,7 @@ impl Object {
         let object = Self {
             format: Some(FORMAT.to_owned()),
             command: Some(command(plan.origin())),
+            namespace: plan.namespace().map(|name| Name(name.to_owned())),
             digits: Some(plan.digits()),
             weight: Some(ByName(weights.collect())).filter(|weights| !weights.0.is_empty()),
             renamed: Some(ByName(plan.aliases().to_vec())).filter(|names| !names.0.is_empty()),

@@ -17,6 +17,8 @@ pub(crate) use self::given::{
 };
 pub(crate) use self::help::{Hidden, hide, order};
 pub(crate) use self::imagined::{ImagineArgs, Locations};
-pub(crate) use self::output::{FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs};
+pub(crate) use self::output::{
+    DEFAULT_NAMESPACE, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
+};
 pub(crate) use self::rules::{Kept, RuleArgs, file, refuse_both};
 pub(crate) use self::values::{at_least, at_most, level, name, weight};

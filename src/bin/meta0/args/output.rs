@@ -9,6 +9,9 @@ use crate::input::Placement;
 use crate::output::{Named, Output};
 use crate::report::Format;
 
+/// The namespace of steps, if the user names none.
+pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
+
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Output")]
 pub(crate) struct ReportArgs {
@@ -105,15 +108,14 @@ pub(crate) struct WaveArgs {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) plan: Option<Output>,
 
-    /// Also write the requests that carry out the plan, in the file of --plan: about 1.5 KB for
-    /// each move
+    /// Also write the requests of a run in the file of --plan, for review: about 7 KB for each move
     #[arg(long, requires = "plan")]
     pub(crate) steps: bool,
 
-    /// Namespace for the requests of --steps
-    #[arg(long, value_name = "NS", default_value = "OPENIO", requires = "steps")]
+    /// Namespace to name in the file of --plan. The default for --steps is OPENIO
+    #[arg(long, value_name = "NS", requires = "plan")]
     #[arg(value_parser = NonEmptyStringValueParser::new())]
-    pub(crate) namespace: String,
+    pub(crate) namespace: Option<String>,
 
     /// Maximum number of replicas that a service receives, or sends while it is up, in one wave
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]

@@ -21,11 +21,10 @@ const HELP: &str = "\
 Examples: first look at the result, then write the plan:
   meta0 decommission par1.r01 --services services.json --mapping mapping.json --min-dist 2
   meta0 decommission par1.r01 --services services.json --mapping mapping.json --min-dist 2 \\
-    --plan plan.json --steps --namespace OPENIO
+    --plan plan.json --namespace OPENIO
 
 Next: carry out the plan. Name every proxy of the namespace:
-  meta0 plan runner > carry-out.py
-  python3 carry-out.py plan.json --proxy http://10.0.0.1:6006 --proxy http://10.0.0.2:6006
+  meta0 plan run plan.json --proxy http://10.0.0.1:6006 --proxy http://10.0.0.2:6006
 
 `meta0 rebalance --drain` also empties services. It repairs and balances the rest of the mapping
 too, which takes more moves.

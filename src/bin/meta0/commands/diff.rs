@@ -18,7 +18,7 @@ Example: show what a rebalance changed, and write the mapping that undoes it:
   meta0 diff after.json before.json --output undo.json
 
 Example: write a plan that undoes it, with the requests to carry it out:
-  meta0 diff after.json before.json --services services.json --plan undo.json --steps";
+  meta0 diff after.json before.json --services services.json --plan undo.json";
 
 /// Show the changes from one mapping to another.
 ///

@@ -62,7 +62,7 @@ Exit status:
 /// Plan which meta1 services of an OpenIO SDS namespace hold its bases.
 ///
 /// `meta0` reads a list of services and a dump of the mapping. It reports problems and plans
-/// changes. It contacts no server, and writes only the files that you name.
+/// changes. Only `meta0 plan run` contacts servers: the proxies that you name.
 #[derive(Debug, Parser)]
 #[command(name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
 #[command(subcommand_required = true, arg_required_else_help = true)]

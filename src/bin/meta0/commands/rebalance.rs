@@ -17,11 +17,10 @@ Examples: first look at the result of draining a host, then write the plan:
   meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
     --drain par1.r01.h01
   meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
-    --drain par1.r01.h01 --plan plan.json --steps --namespace OPENIO
+    --drain par1.r01.h01 --plan plan.json --namespace OPENIO
 
 Next: carry out the plan. Name every proxy of the namespace:
-  meta0 plan runner > carry-out.py
-  python3 carry-out.py plan.json --proxy http://10.0.0.1:6006 --proxy http://10.0.0.2:6006
+  meta0 plan run plan.json --proxy http://10.0.0.1:6006 --proxy http://10.0.0.2:6006
 
 Example: show the plan to others as a web page:
   meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\

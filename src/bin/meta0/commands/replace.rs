@@ -20,7 +20,7 @@ Example: see what a new host would receive, before it exists:
 
 Example: two servers have new addresses and kept their disks:
   meta0 replace 10.0.1.1 10.9.1.1 10.0.1.2 10.9.1.2 --no-copy \\
-    --services services.json --mapping mapping.json --plan plan.json --steps";
+    --services services.json --mapping mapping.json --plan plan.json";
 
 /// Move the replicas of old services to new ones.
 ///

@@ -15,7 +15,7 @@ use std::error::Error;
 use std::ffi::OsString;
 use std::fmt;
 use std::fs::File;
-use std::io::{self, Cursor, Read};
+use std::io::{self, BufReader, Cursor, Read};
 use std::path::PathBuf;
 
 use meta0::{Digits, JsonError, MissingLocation, Plan, PrefixMapping, ServiceListError, Topology};
@@ -161,6 +161,16 @@ impl Input {
             Some(plan) => Ok(plan),
             None => self.read_plan_and_text().map(|(plan, _)| plan),
         }
+    }
+
+    /// Like [`Self::read_plan`], but slower and without the text in memory.
+    pub(crate) fn read_large_plan(&self) -> Result<Plan, Failure> {
+        self.read_plan_as()?.map_or_else(|| self.read_plan(), Ok)
+    }
+
+    /// Reads some keys of a plan file, without the text in memory. `None` if they are invalid.
+    pub(crate) fn read_plan_as<T: DeserializeOwned>(&self) -> Result<Option<T>, Failure> {
+        self.read_in_pieces(Kind::PLAN, |pieces| serde_json::from_reader(BufReader::new(pieces)))
     }
 
     /// Reads a plan file, and also returns its text, which has the steps.

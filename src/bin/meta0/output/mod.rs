@@ -178,7 +178,14 @@ fn folder_of(path: &Path) -> &Path {
 
 /// Writes to standard output, even with `--quiet`.
 pub(crate) fn print(content: &[u8]) -> Result<(), Failure> {
-    Staged::default().add("", Some(&Output::Stdout), |out| out.write_all(content))
+    print_with(|out| out.write_all(content))
+}
+
+/// The same for a text that is made while it is written.
+pub(crate) fn print_with(
+    content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> Result<(), Failure> {
+    Staged::default().add("", Some(&Output::Stdout), content)
 }
 
 /// Ignores the error of a pipe whose reader has ended, as in `meta0 … | head`.
@@ -207,16 +214,19 @@ static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(|| {
 });
 
 /// Stores interrupts from here on. Call it before you create a temporary file.
-fn watch_interrupts() {
+pub(crate) fn watch_interrupts() {
     LazyLock::force(&SIGNAL);
 }
 
 /// Fails if there was an interrupt.
 fn fail_if_interrupted() -> Result<(), Failure> {
-    match SIGNAL.load(Ordering::Relaxed) {
-        0 => Ok(()),
-        signal => Err(Failure::interrupted(signal)),
-    }
+    let failure = |signal| Failure::of_signal(signal, "interrupted: no file was written");
+    interrupt().map(failure).map_or(Ok(()), Err)
+}
+
+/// The number of the signal, if there was an interrupt.
+pub(crate) fn interrupt() -> Option<usize> {
+    Some(SIGNAL.load(Ordering::Relaxed)).filter(|&signal| signal != 0)
 }
 
 /// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty. They

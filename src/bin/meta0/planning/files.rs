@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use meta0::{ApplyError, Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
 use serde::Serialize;
 
-use crate::args::{GivenArgs, PageArgs, PlanArgs, WaveArgs};
+use crate::args::{DEFAULT_NAMESPACE, GivenArgs, PageArgs, PlanArgs, WaveArgs};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, distinct};
@@ -102,20 +102,23 @@ impl<'a> Files<'a> {
         (before, cluster): Placement<'_>,
     ) -> Result<(), Failure> {
         let (args, output) = (self.waves, self.waves.plan.as_ref());
-        if !args.steps {
-            return staged.add("plan", output, |out| plan.write_json(out));
+        let namespace = args.namespace.as_deref();
+        if args.steps {
+            staged.notes.extend(without_steps(plan, (before, cluster))?);
+            let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE));
+            let steps = steps.map_err(|error| misfit(&error))?;
+            staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
+        } else {
+            let named = namespace.map(|name| plan.clone().with_namespace(name));
+            staged.add("plan", output, |out| named.as_ref().unwrap_or(plan).write_json(out))?;
         }
-        staged.notes.extend(without_steps(plan, (before, cluster))?);
-        let steps = plan.steps(before, cluster, &args.namespace).map_err(|error| misfit(&error))?;
-        let mut steps = steps.peekable();
-        let has_steps = steps.peek().is_some();
-        staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
         if let Some(output @ Output::File(_)) = output
-            && has_steps
+            && !plan.is_empty()
         {
+            let namespace = if namespace.is_some() { "" } else { " --namespace NS" };
             staged.next = Some(format!(
-                "next: `meta0 plan runner > carry-out.py`, then `python3 carry-out.py {output} --proxy \
-                 http://PROXY:6006`, with a --proxy for each proxy of the namespace"
+                "next: `meta0 plan run {output}{namespace} --proxy http://PROXY:6006`, with a --proxy for \
+                 each proxy"
             ));
         }
         Ok(())

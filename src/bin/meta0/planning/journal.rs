@@ -1,31 +1,120 @@
-//! The journal that the program of `meta0 plan runner` keeps beside a plan.
+//! The journal that `meta0 plan run` keeps beside a plan.
 //!
-//! After an interrupt, some bases can be half changed. A dump of the mapping doesn't show this, and
-//! only the old plan file can finish these bases or take them back.
+//! A run finds the state of each base in the namespace. The journal only locks out a second run, and
+//! tells other commands that bases may be half changed. A dump of the mapping doesn't show this, and
+//! only the plan file can finish these bases or take them back.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::Path;
+use std::fmt::Write as _;
+use std::fs::{self, File, TryLockError};
+use std::io::{self, Read, Seek, Write};
+use std::path::{Path, PathBuf};
 
 use hmac_sha256::Hash;
 use serde::Deserialize;
 
+use crate::failure::Failure;
 use crate::input::Input;
 use crate::note::Note;
 use crate::output::Output;
 
-/// The waves of the steps in a plan file.
-#[derive(Deserialize)]
-struct Steps {
-    steps: Vec<Step>,
+/// The first word of a journal. Its second line is [`BEGUN`] or [`CLEAN`].
+const FORMAT: &str = "meta0-journal/2";
+
+/// The first word of a journal with a line for each event of each step in the plan file.
+const OF_STEPS: &str = "meta0-journal/1";
+
+const BEGUN: &str = "begun";
+const CLEAN: &str = "clean";
+
+/// The locked journal of a run.
+pub(crate) struct Journal {
+    file: File,
+    path: PathBuf,
+    /// The digest of the plan file.
+    digest: String,
+    /// Whether an earlier run may have left bases half changed.
+    was_interrupted: bool,
 }
 
-#[derive(Deserialize)]
-struct Step {
-    wave: usize,
+impl Journal {
+    /// Locks the journal of a plan. Fails if it belongs to another plan that may be unfinished.
+    pub(crate) fn open(plan: &Path) -> Result<Self, Failure> {
+        let path = beside(plan);
+        let unwritable = |error| cant_write(&path, &error).hint("it has to be beside the plan");
+        let digest = digest(plan).map_err(|error| {
+            Failure::because(format_args!("can't read {}", plan.display()), &error)
+        })?;
+        let options =
+            File::options().read(true).write(true).create(true).truncate(false).open(&path);
+        let file = options.map_err(unwritable)?;
+        match file.try_lock() {
+            Ok(()) => {}
+            Err(TryLockError::Error(error)) => return Err(unwritable(error)),
+            Err(TryLockError::WouldBlock) => {
+                let path = path.display();
+                return Err(Failure::new(format!(
+                    "another process is carrying out this plan: it has locked {path}"
+                )));
+            }
+        }
+        let mut start = Vec::new();
+        (&file).take(200).read_to_end(&mut start).map_err(unwritable)?;
+        let start = String::from_utf8_lossy(&start);
+        let words: Vec<_> = start.split_whitespace().collect();
+        let was_interrupted = words.get(2).is_some_and(|&state| state != CLEAN);
+        if was_interrupted && words[1] != digest {
+            return Err(Failure::new(format!("the journal {} belongs to another plan", path.display())).hint(
+                "if that plan is finished or taken back, remove the journal. If not, rename one of the two plans",
+            ));
+        }
+        Ok(Self { file, path, digest, was_interrupted })
+    }
+
+    /// Records that bases may be half changed from here on.
+    pub(crate) fn begin(&mut self) -> Result<(), Failure> {
+        self.write(BEGUN)
+    }
+
+    /// Records the end of a run that left no base half changed. Those of an earlier run are only
+    /// known to be finished if this one has seen all bases.
+    pub(crate) fn end(&mut self, has_seen_all: bool) -> Result<(), Failure> {
+        if has_seen_all || !self.was_interrupted { self.write(CLEAN) } else { Ok(()) }
+    }
+
+    fn write(&mut self, state: &str) -> Result<(), Failure> {
+        let text = format!("{FORMAT} {}\n{state}\n", self.digest);
+        let mut write = || {
+            self.file.rewind()?;
+            self.file.write_all(text.as_bytes())?;
+            self.file.set_len(text.len() as u64)?;
+            self.file.sync_all()
+        };
+        write().map_err(|error| cant_write(&self.path, &error))
+    }
 }
 
-/// A note if the plan of a file was interrupted within a wave.
+fn cant_write(path: &Path, error: &io::Error) -> Failure {
+    Failure::because(format_args!("can't write the journal {}", path.display()), error)
+}
+
+fn beside(plan: &Path) -> PathBuf {
+    plan.with_added_extension("journal")
+}
+
+/// The SHA-256 hash of a file, in hex.
+fn digest(path: &Path) -> io::Result<String> {
+    let (mut file, mut hash, mut piece) = (File::open(path)?, Hash::new(), vec![0; 64 << 10]);
+    while let size @ 1.. = file.read(&mut piece)? {
+        hash.update(&piece[..size]);
+    }
+    Ok(hash.finalize().iter().fold(String::new(), |mut text, byte| {
+        _ = write!(text, "{byte:02x}");
+        text
+    }))
+}
+
+/// A note if the plan of a file was interrupted, or is being carried out.
 pub(crate) fn of_interrupted(plan: &Input) -> Option<Note> {
     let Input::File(path) = plan else { return None };
     of_path(path, "")
@@ -39,29 +128,45 @@ pub(super) fn of_replaced(plan: &Output) -> Option<Note> {
 
 /// `first` is what to do before the bases are repaired.
 fn of_path(path: &Path, first: &str) -> Option<Note> {
-    let mut journal = path.to_path_buf().into_os_string();
-    journal.push(".journal");
+    let journal = beside(path);
     let text = fs::read_to_string(&journal).ok()?;
-    let wave = interrupted_wave(&fs::read(path).ok()?, &text)? + 1;
+    let mut lines = text.lines();
+    let (format, of_plan) = lines.next()?.split_once(' ')?;
+    if of_plan != digest(path).ok()? {
+        return None;
+    }
+    let state = match format {
+        FORMAT if lines.next()? == BEGUN => "is running or was interrupted".to_owned(),
+        OF_STEPS => format!(
+            "was interrupted in wave {}",
+            interrupted_wave(&fs::read(path).ok()?, lines)? + 1
+        ),
+        _ => return None,
+    };
     let plan = path.display();
-    let text = format!(
-        "{plan}: this plan was interrupted in wave {wave}, and some bases are half changed"
-    );
+    let text = format!("{plan}: this plan {state}, and some bases may be half changed");
     let hint = format!(
-        "{first}finish the wave with the runner, or take it back with its option --back. If the bases \
-         are all right, remove {}",
-        Path::new(&journal).display()
+        "{first}finish them with `meta0 plan run {plan} --settle`, or take them back with --back too. \
+         If the bases are all right, remove {}",
+        journal.display()
     );
     Some(Note::with_hint("interrupted", text, hint))
 }
 
-/// The wave of a plan in which some steps are done or begun, and others not.
-fn interrupted_wave(plan: &[u8], journal: &str) -> Option<usize> {
-    let mut lines = journal.lines();
-    let digest = Hash::hash(plan).iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>();
-    if lines.next()? != format!("meta0-journal/1 {}", digest.concat()) {
-        return None;
-    }
+/// The waves of the steps in a plan file.
+#[derive(Deserialize)]
+struct Steps {
+    steps: Vec<Step>,
+}
+
+#[derive(Deserialize)]
+struct Step {
+    wave: usize,
+}
+
+/// The wave of a plan in which some steps are done or begun, and others not. `lines` are the events
+/// in a journal of steps.
+fn interrupted_wave<'a>(plan: &[u8], lines: impl Iterator<Item = &'a str>) -> Option<usize> {
     let Steps { steps } = serde_json::from_slice(plan).ok()?;
     // Whether each step is begun, and whether it is done.
     let mut states = vec![(false, false); steps.len()];

@@ -16,7 +16,7 @@ pub(crate) use self::difference::Difference;
 pub(crate) use self::files::{
     Files, NOTHING, Written, cluster_of_names, misfit, of_unchanged, of_unsaid,
 };
-pub(crate) use self::journal::of_interrupted;
+pub(crate) use self::journal::{Journal, of_interrupted};
 pub(crate) use self::remarks::{of_fixed, of_limit, of_refill, of_weight};
 use crate::args::{GivenArgs, PlanArgs, Unknown};
 use crate::failure::Failure;

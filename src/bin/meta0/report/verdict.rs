@@ -36,7 +36,7 @@ impl Verdict {
     /// The plan reaches a part of its goal.
     pub(crate) const PARTLY: Self = Self::new(true, "partly", "PARTLY", BAD);
     /// Changes of the plan are left.
-    const OPEN: Self = Self::new(false, "open", "OPEN", STRONG);
+    pub(crate) const OPEN: Self = Self::new(false, "open", "OPEN", STRONG);
     /// Changes are left, and somebody else changed the mapping too.
     const FOREIGN: Self = Self::new(false, "foreign", "FOREIGN", BAD);
 

@@ -3,6 +3,7 @@
 mod apply;
 mod files;
 mod rest_undo;
+mod run;
 mod runner;
 mod show;
 mod status;
@@ -15,11 +16,11 @@ use crate::failure::Failure;
 use crate::report::Verdict;
 
 const HELP: &str = "\
-Example: write a plan, verify it, and follow its progress:
+Example: write a plan, verify it, and carry it out:
   meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
     --drain 10.0.1.1:6111 --plan plan.json
   meta0 plan verify plan.json --services services.json --mapping mapping.json
-  meta0 plan status plan.json --mapping mapping-now.json";
+  meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006";
 
 /// Show, verify, carry out, continue or undo a plan file.
 #[derive(Debug, Args)]
@@ -33,6 +34,7 @@ pub(crate) struct PlanCommandArgs {
 enum PlanCommand {
     Show(show::ShowArgs),
     Verify(verify::VerifyArgs),
+    Run(run::RunArgs),
     Status(status::StatusArgs),
     Apply(apply::ApplyArgs),
     /// Plan the remaining changes of a plan.
@@ -54,6 +56,7 @@ pub(crate) fn run(args: &PlanCommandArgs) -> Result<Verdict, Failure> {
     match &args.command {
         PlanCommand::Show(args) => show::run(args),
         PlanCommand::Verify(args) => verify::run(args),
+        PlanCommand::Run(args) => run::run(args),
         PlanCommand::Status(args) => status::run(args),
         PlanCommand::Apply(args) => apply::run(args),
         PlanCommand::Rest(args) => rest_undo::run(args, false),

@@ -21,14 +21,14 @@ Example: continue an interrupted plan with the current services:
   openio cluster list meta1 -f json > services-now.json
   openio directory dump > mapping-now.json
   meta0 plan rest plan.json --mapping mapping-now.json --services services-now.json \\
-    --plan rest.json --steps";
+    --plan rest.json";
 
 pub(super) const UNDO_HELP: &str = "\
 Example: undo the finished changes of an interrupted plan:
   openio cluster list meta1 -f json > services-now.json
   openio directory dump > mapping-now.json
   meta0 plan undo plan.json --mapping mapping-now.json --services services-now.json \\
-    --plan undo.json --steps";
+    --plan undo.json";
 
 #[derive(Debug, Args)]
 #[command(mut_arg("mapping", |mapping| mapping.help("Current mapping; - is standard input")))]

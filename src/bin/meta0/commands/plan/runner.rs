@@ -1,28 +1,31 @@
-//! `meta0 plan runner`: the program that carries out a plan.
+//! `meta0 plan runner`: a script that starts `meta0 plan run`.
+
+use std::env;
 
 use clap::Args;
+use serde_json::Value;
 
 use crate::failure::Failure;
 use crate::output::print;
 use crate::report::Verdict;
 
 const HELP: &str = "\
-Example: write a plan with its steps, then carry it out. Name every proxy of the namespace:
-  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
-    --plan plan.json --steps --namespace OPENIO
+Example: replace a carry-out.py of an earlier release, which can lose writes:
   meta0 plan runner > carry-out.py
   python3 carry-out.py plan.json --proxy http://10.0.0.1:6006 --proxy http://10.0.0.2:6006";
 
-/// Print the Python program that carries out plans.
+/// Print a Python script that starts `meta0 plan run`.
 ///
-/// The program needs only Python 3. It sends the steps of a plan to a proxy, wave by wave, and
-/// checks each answer. If you start it again, it continues where it stopped. `python3 carry-out.py
-/// --help` lists its options.
+/// The script is for programs that call carry-out.py. It never asks, and its --back takes back only
+/// the changes that are half done.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 pub(crate) struct RunnerArgs {}
 
 pub(super) fn run(_: &RunnerArgs) -> Result<Verdict, Failure> {
-    print(include_bytes!("carry-out.py"))?;
+    let program = env::current_exe().ok();
+    let program = Value::from(program.as_ref().and_then(|path| path.to_str()).unwrap_or("meta0"));
+    let line = format!("PROGRAM = {program}");
+    print(include_str!("carry-out.py").replacen("PROGRAM = \"meta0\"", &line, 1).as_bytes())?;
     Ok(Verdict::DONE)
 }

@@ -52,8 +52,9 @@ fn refuse_added(_: &str) -> Result<Locations, &'static str> {
 }
 
 /// The message about steps of an earlier release.
-const OUTDATED: &str = "outdated, OpenIO rejects them. `meta0 plan rest PLAN --mapping FILE \
-                        --services FILE --plan NEW --steps` writes new ones";
+const OUTDATED: &str = "outdated, they can lose writes. `meta0 plan run` doesn't use them, and \
+                        `meta0 plan rest PLAN --mapping FILE --services FILE --plan NEW --steps` \
+                        writes new ones";
 
 pub(super) fn run(args: &VerifyArgs) -> Result<Verdict, Failure> {
     let mut rules = args.file.rules.0.clone().unwrap_or_default();
@@ -121,7 +122,7 @@ struct Found<'a> {
     verified: &'a Verified,
     /// The number of steps in the file.
     steps: usize,
-    /// Whether the file has steps that OpenIO rejects.
+    /// Whether the file has the steps of an earlier release.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     outdated_steps: bool,
     losses: &'a [Loss],

@@ -1,4 +1,4 @@
-//! One request to a proxy, and its expected answer.
+//! A request as a step in a plan file, with its expected answer.
 
 use std::fmt;
 use std::slice;
@@ -6,6 +6,8 @@ use std::str::FromStr;
 
 use serde::ser::{Serialize, SerializeMap, Serializer};
 
+use super::request::Request;
+use super::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
 use crate::nouns::Base;
 use crate::util::{WordError, read_word};
 
@@ -17,8 +19,7 @@ use crate::util::{WordError, read_word};
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum StepKind {
-    /// Ask a service whether it has the base. Plans don't have this step, since the answer is "no"
-    /// for each base that was never written to.
+    /// Ask services whether they have a file of the base.
     #[serde(rename = "has base")]
     HasBase,
     /// Tell the replicas of a base which services hold it.
@@ -26,7 +27,7 @@ pub enum StepKind {
     SetPeers,
     /// Copy the base from one service to another.
     Copy,
-    /// Tell meta0 the new services of all bases of a wave.
+    /// Tell meta0 the new services of all bases of a batch.
     Link,
     /// Make peers leave the election, so that the next election reads the new peers.
     Leave,
@@ -39,6 +40,13 @@ pub enum StepKind {
     Flush,
     /// Make a service read from meta0 which bases it holds.
     Load,
+    /// Read the mapping from meta0, to see that a link is in effect.
+    List,
+    /// Ask services with which peers they are in the election.
+    Election,
+    /// Read the peers and the versions of one copy.
+    #[serde(rename = "get properties")]
+    GetProperties,
 }
 
 impl StepKind {
@@ -53,21 +61,28 @@ impl StepKind {
         Self::Status,
         Self::Flush,
         Self::Load,
+        Self::List,
+        Self::Election,
+        Self::GetProperties,
     ];
 
-    /// The end of the route.
-    pub(super) const fn action(self) -> &'static str {
-        match self {
-            Self::HasBase => "admin/has",
-            Self::SetPeers => "admin/set_properties",
-            Self::Copy => "admin/copy",
-            Self::Link => "admin/meta0_force",
-            Self::Leave => "admin/leave",
-            Self::Remove => "admin/remove",
-            Self::Status => "admin/status",
-            Self::Flush => "cache/flush/high",
-            Self::Load => "reference/show",
-        }
+    /// `None` for the requests that only check a namespace before a run.
+    const fn of(request: &Request) -> Option<Self> {
+        Some(match request {
+            Request::Config | Request::Info { .. } | Request::Version { .. } => return None,
+            Request::List { .. } => Self::List,
+            Request::Link { .. } => Self::Link,
+            Request::Flush => Self::Flush,
+            Request::Load { .. } => Self::Load,
+            Request::Has { .. } => Self::HasBase,
+            Request::Status { .. } => Self::Status,
+            Request::Election { .. } => Self::Election,
+            Request::Leave { .. } => Self::Leave,
+            Request::Properties { .. } => Self::GetProperties,
+            Request::SetPeers { .. } => Self::SetPeers,
+            Request::Copy { .. } => Self::Copy,
+            Request::Remove { .. } => Self::Remove,
+        })
     }
 }
 
@@ -108,22 +123,42 @@ pub enum Otherwise {
 /// [`Plan::steps`](crate::Plan::steps) has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    pub(super) wave: usize,
-    pub(super) base: Base,
+    pub(crate) wave: usize,
+    base: Base,
     /// The bases of a step for several; otherwise empty.
-    pub(super) bases: Vec<Base>,
-    pub(super) kind: StepKind,
-    pub(super) route: String,
-    pub(super) query: Option<String>,
-    pub(super) body: Option<String>,
-    pub(super) alternatives: Vec<String>,
-    pub(super) expected: &'static [u16],
-    pub(super) down: Vec<String>,
-    pub(super) otherwise: Otherwise,
+    bases: Vec<Base>,
+    kind: StepKind,
+    route: String,
+    query: Option<String>,
+    body: Option<String>,
+    pub(crate) alternatives: Vec<String>,
+    pub(crate) down: Vec<String>,
 }
 
 impl Step {
-    /// The wave of the step, counted from 0.
+    /// The step of a request. `namespace` is percent-encoded. A request without a base of its own
+    /// gets `latest`.
+    pub(crate) fn new(request: &Request, namespace: &str, latest: Option<Base>) -> Option<Self> {
+        let mut bases = Vec::new();
+        if let Request::Link { rows } = request {
+            bases.extend(rows.iter().filter(|(_, row)| row.len() > 0).map(|(base, _)| base));
+        }
+        let base = request.base().or(bases.first().copied()).or(latest)?;
+        Some(Self {
+            wave: 0,
+            base,
+            bases: if bases.len() > 1 { bases } else { Vec::new() },
+            kind: StepKind::of(request)?,
+            route: request.route(namespace),
+            query: request.query(),
+            body: request.body(),
+            alternatives: Vec::new(),
+            down: Vec::new(),
+        })
+    }
+
+    /// The latest wave that has begun, counted from 0. The last steps of a wave overlap with the
+    /// first ones of the next.
     #[must_use]
     pub const fn wave(&self) -> usize {
         self.wave
@@ -151,7 +186,7 @@ impl Step {
     #[must_use]
     pub const fn method(&self) -> &'static str {
         match self.kind {
-            StepKind::Load => "GET",
+            StepKind::Load | StepKind::List => "GET",
             _ => "POST",
         }
     }
@@ -193,7 +228,12 @@ impl Step {
     /// `status` is expected.
     #[must_use]
     pub const fn expected(&self) -> &[u16] {
-        self.expected
+        match self.kind {
+            StepKind::HasBase | StepKind::Remove => &[OK, NO_BASE],
+            StepKind::Status => &[OK, SLAVE],
+            StepKind::Load => &[NO_CONTAINER],
+            _ => &[OK],
+        }
     }
 
     /// The peers that are down. Their statuses don't count.
@@ -205,7 +245,10 @@ impl Step {
     /// The reaction to an unexpected answer.
     #[must_use]
     pub const fn otherwise(&self) -> Otherwise {
-        self.otherwise
+        match self.kind {
+            StepKind::Remove => Otherwise::Continue,
+            _ => Otherwise::Repeat { back: 0 },
+        }
     }
 }
 
@@ -238,16 +281,14 @@ impl Serialize for Step {
         if !self.alternatives.is_empty() {
             object.serialize_entry("alternatives", &self.alternatives)?;
         }
-        if self.expected != super::DONE {
-            object.serialize_entry("expect", self.expected)?;
+        if self.expected() != [OK] {
+            object.serialize_entry("expect", self.expected())?;
         }
         if !self.down.is_empty() {
             object.serialize_entry("down", &self.down)?;
         }
-        match self.otherwise {
-            Otherwise::Repeat { back: 0 } => {}
-            Otherwise::Repeat { back } => object.serialize_entry("back", &back)?,
-            Otherwise::Continue => object.serialize_entry("optional", &true)?,
+        if self.otherwise() == Otherwise::Continue {
+            object.serialize_entry("optional", &true)?;
         }
         object.end()
     }

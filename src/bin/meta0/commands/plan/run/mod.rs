@@ -1,0 +1,310 @@
+//! `meta0 plan run`: carries out a plan on a running namespace.
+
+mod progress;
+mod proxies;
+mod report;
+
+use std::io::{self, IsTerminal};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Args, ValueHint, value_parser};
+use meta0::{Next, Plan, Preview, Run, RunError, RunOptions, RunReport};
+use percent_encoding::percent_decode_str;
+use serde::Deserialize;
+use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
+
+use self::progress::Meter;
+use self::proxies::{Proxies, Proxy};
+use self::report::Subject;
+use crate::args::{DEFAULT_NAMESPACE, FormatArgs, at_least};
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::output::{interrupt, watch_interrupts};
+use crate::planning::Journal;
+use crate::report::{Verdict, print_text};
+use crate::shown::Shown;
+use crate::terminal;
+
+const HELP: &str = "\
+Example: look at what it would do, then do it:
+  meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006 --dry-run
+  meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006
+
+After any stop, the same command continues. Ctrl-C stops at a clean point.
+
+Exit status:
+  0    done
+  1    changes are left: the time is up, or bases are stuck
+  2    not started: nothing was changed
+  130  interrupted";
+
+/// The longest time between two looks for an interrupt.
+const TICK: Duration = Duration::from_millis(100);
+
+/// Carry out a plan on a running namespace.
+///
+/// Each base gets its new service before it loses an old one, and no copy is given up before the
+/// others were seen to be up to date. Only the proxies that you name are contacted.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
+pub(crate) struct RunArgs {
+    /// Plan file. It needs no steps
+    #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
+    plan: PathBuf,
+
+    /// A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each has a cache to flush
+    #[arg(long, value_name = "URL", required = true, value_delimiter = ',')]
+    proxy: Vec<Proxy>,
+
+    /// Namespace, if the plan file doesn't name it
+    #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
+    namespace: Option<String>,
+
+    /// Check the namespace, print the requests, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+
+    /// Don't ask before the first change
+    #[arg(short, long)]
+    yes: bool,
+
+    /// Begin no change after this time, such as 2h or 30m
+    #[arg(long = "for", value_name = "TIME", value_parser = duration, help_heading = "Parts")]
+    limit: Option<Duration>,
+
+    /// Only wave N, counted from 1
+    #[arg(long, value_name = "N", value_parser = at_least(1), help_heading = "Parts")]
+    wave: Option<usize>,
+
+    /// Take back what is done of the plan
+    #[arg(long, help_heading = "Parts")]
+    back: bool,
+
+    /// Begin no change: only finish half-done ones, or take them back with --back
+    #[arg(long, help_heading = "Parts")]
+    settle: bool,
+
+    /// Also remove the old copies of bases that were restored or started empty
+    #[arg(long, help_heading = "Safety")]
+    remove_kept: bool,
+
+    /// Go on if somebody else changed replicas that the plan doesn't move
+    #[arg(long, help_heading = "Safety")]
+    allow_changed: bool,
+
+    /// Maximum number of requests at the same time
+    #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Pace")]
+    #[arg(value_parser = value_parser!(u16).range(1..=9999))]
+    jobs: u16,
+
+    /// Maximum number of bases that begin a change together
+    #[arg(long, value_name = "N", default_value_t = 200, help_heading = "Pace")]
+    #[arg(value_parser = at_least(1))]
+    batch: usize,
+
+    /// How long to wait for a service that stops answering
+    #[arg(long, value_name = "TIME", default_value = "60s", help_heading = "Pace")]
+    #[arg(value_parser = duration)]
+    patience: Duration,
+
+    /// Maximum time of one request
+    #[arg(long, value_name = "TIME", default_value = "70s", help_heading = "Pace")]
+    #[arg(value_parser = duration)]
+    timeout: Duration,
+
+    #[command(flatten)]
+    shape: FormatArgs,
+}
+
+/// Parses a time with units, or a number of seconds.
+fn duration(text: &str) -> Result<Duration, &'static str> {
+    let time = text.parse().map(Duration::from_secs).or_else(|_| humantime::parse_duration(text));
+    let time = time.ok().filter(|time| !time.is_zero() && *time <= Duration::from_hours(24 * 28));
+    time.ok_or("expected a time above 0 and up to 28 days, such as 90s, 30m or 2h")
+}
+
+pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
+    if args.plan.as_os_str() == "-" {
+        return Err(Failure::new("the plan has to be a file: its journal is written beside it"));
+    }
+    let file = Input::File(args.plan.clone());
+    let plan = file.read_large_plan()?;
+    let namespace = args.namespace(&file, &plan)?;
+    let subject = Subject { args, namespace: &namespace, waves: plan.waves().len() };
+    let mut driver = Driver {
+        run: Run::new(&plan, &args.options(&namespace)),
+        proxies: Proxies::new(&args.proxy, args.jobs.into(), args.timeout),
+        start: Instant::now(),
+    };
+    drop(plan);
+    let preview = match driver.until_event(|_| {}) {
+        Event::Preview(preview) => preview,
+        Event::End(result) => {
+            return result.map_err(|error| subject.refusal(&error)).map(|_| Verdict::DONE);
+        }
+    };
+    if args.dry_run {
+        return subject.print_dry_run(&preview, driver.run.steps());
+    }
+    let mut journal = Journal::open(&args.plan)?;
+    confirm(&subject, &preview)?;
+    journal.begin()?;
+    let report = driver.carry_out(args.limit).map_err(|error| subject.refusal(&error))?;
+    let is_half_changed = report.stuck.iter().any(|stuck| stuck.half_changed);
+    if !is_half_changed && report.failure.is_none() {
+        journal.end(!report.stopped && args.wave.is_none())?;
+    }
+    let verdict = subject.print(&preview, &report, driver.start.elapsed())?;
+    interrupt().filter(|_| !verdict.is_ok()).map_or(Ok(verdict), |signal| {
+        Err(Failure::of_signal(signal, "interrupted: the same command continues"))
+    })
+}
+
+/// Shows what the run will do. On a terminal, fails unless the user agrees.
+fn confirm(subject: &Subject<'_>, preview: &Preview) -> Result<(), Failure> {
+    let asks = !subject.args.yes && io::stdin().is_terminal() && io::stderr().is_terminal();
+    subject.print_preview(preview, asks)?;
+    if !asks {
+        return Ok(());
+    }
+    print_text("Go on? [y/N] ", true)?;
+    let mut line = String::new();
+    let is_read = io::stdin().read_line(&mut line).is_ok();
+    if is_read && ["y", "yes"].contains(&&*line.trim().to_lowercase()) {
+        return Ok(());
+    }
+    Err(Failure::new("not confirmed: nothing was changed"))
+}
+
+impl RunArgs {
+    fn options(&self, namespace: &str) -> RunOptions {
+        let options = RunOptions::new(namespace)
+            .proxies(self.proxy.len())
+            .jobs(self.jobs.into())
+            .batch(self.batch)
+            .patience(self.patience)
+            .back(self.back)
+            .settle(self.settle)
+            .remove_kept(self.remove_kept)
+            .allow_changed(self.allow_changed);
+        self.wave.into_iter().fold(options, |options, wave| options.wave(wave - 1))
+    }
+
+    /// The namespace of the option, of the plan, or of its steps. They have to agree.
+    fn namespace(&self, file: &Input, plan: &Plan) -> Result<String, Failure> {
+        // Steps have a default, which the user may never have seen.
+        let is_meant = |name: &String| name != DEFAULT_NAMESPACE || self.namespace.is_none();
+        let of_file = match plan.namespace() {
+            Some(name) => Some(name.to_owned()),
+            None => file.read_plan_as::<Steps>()?.and_then(Steps::namespace).filter(is_meant),
+        };
+        match (of_file, &self.namespace) {
+            (Some(own), Some(given)) if own != *given => Err(Failure::new(format!(
+                "{file} is for the namespace {}, not {}",
+                Shown(&own),
+                Shown(given)
+            ))),
+            (own, given) => own.or_else(|| given.clone()).ok_or_else(|| {
+                Failure::new(format!("{file} doesn't name its namespace"))
+                    .hint("add --namespace NS")
+            }),
+        }
+    }
+}
+
+/// The first step of a plan file.
+#[derive(Deserialize)]
+struct Steps {
+    #[serde(deserialize_with = "first_step")]
+    steps: Option<Step>,
+}
+
+#[derive(Deserialize)]
+struct Step {
+    route: String,
+}
+
+impl Steps {
+    fn namespace(self) -> Option<String> {
+        let route = self.steps?.route;
+        let name = route.strip_prefix("/v3.0/")?.split('/').next()?;
+        Some(percent_decode_str(name).decode_utf8().ok()?.into_owned())
+    }
+}
+
+fn first_step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Step>, D::Error> {
+    struct First;
+
+    impl<'de> Visitor<'de> for First {
+        type Value = Option<Step>;
+
+        fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            f.write_str("steps")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut steps: A) -> Result<Self::Value, A::Error> {
+            let first = steps.next_element()?;
+            while steps.next_element::<IgnoredAny>()?.is_some() {}
+            Ok(first)
+        }
+    }
+    deserializer.deserialize_seq(First)
+}
+
+/// Gives a run its answers and the time.
+struct Driver {
+    run: Run,
+    proxies: Proxies,
+    start: Instant,
+}
+
+enum Event {
+    Preview(Preview),
+    End(Result<RunReport, RunError>),
+}
+
+impl Driver {
+    /// Sends requests until the run has something to say. Calls `watch` whenever it waits.
+    fn until_event(&mut self, mut watch: impl FnMut(&mut Run)) -> Event {
+        loop {
+            match self.run.next(self.start.elapsed()) {
+                Next::Send(call) => self.proxies.send(call),
+                Next::Wait(time) => {
+                    watch(&mut self.run);
+                    if let Some((call, answer)) = self.proxies.receive(time.min(TICK)) {
+                        self.run.answer(&call, answer);
+                    }
+                }
+                Next::Confirm(preview) => return Event::Preview(preview),
+                Next::Done(result) => return Event::End(result),
+            }
+        }
+    }
+
+    /// Goes on after the preview, until the end, an interrupt or the time limit.
+    fn carry_out(&mut self, limit: Option<Duration>) -> Result<RunReport, RunError> {
+        terminal::end_progress();
+        watch_interrupts();
+        let (mut meter, mut is_stopping) = (Meter::new(), false);
+        loop {
+            let event = self.until_event(|run| {
+                let progress = run.progress();
+                // Each run makes some progress, and the last one also checks the earlier changes.
+                let is_late = limit.is_some_and(|limit| meter.elapsed() >= limit)
+                    && (1..progress.changes).contains(&progress.begun);
+                if !is_stopping && (is_late || interrupt().is_some()) {
+                    is_stopping = true;
+                    run.stop();
+                    meter.say_stopping(is_late);
+                }
+                meter.show(progress);
+            });
+            if let Event::End(result) = event {
+                return result;
+            }
+        }
+    }
+}

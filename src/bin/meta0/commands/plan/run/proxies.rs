@@ -1,0 +1,151 @@
+//! Sends the requests of a run over HTTP. Nothing else in the program uses the network.
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::Duration;
+
+use meta0::{Answer, Call, Request};
+use ureq::http::{self, Uri};
+use ureq::{Agent, Error};
+
+/// The maximum size of a mapping in bytes, as for a file, and of any other answer.
+const MAPPING_SIZE: u64 = 200_000_000;
+const ANSWER_SIZE: u64 = 4_000_000;
+
+const CONNECT_TIME: Duration = Duration::from_secs(5);
+
+/// The host and the port of a proxy. Prints as a URL.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Proxy(String);
+
+impl FromStr for Proxy {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let text = text.trim().to_ascii_lowercase();
+        if text.starts_with("https://") {
+            return Err("a proxy of OpenIO speaks plain HTTP: expected http://HOST:PORT");
+        }
+        let address = text.strip_prefix("http://").unwrap_or(&text);
+        let address = address.strip_suffix('/').unwrap_or(address);
+        let uri = format!("http://{address}").parse::<Uri>().ok();
+        let parts = uri.as_ref().and_then(|uri| uri.host().zip(uri.port()));
+        let is_whole = parts.is_some_and(|(host, port)| {
+            !host.is_empty() && port.as_u16() > 0 && address == format!("{host}:{}", port.as_str())
+        });
+        is_whole.then(|| Self(address.to_owned())).ok_or("expected http://HOST:PORT")
+    }
+}
+
+impl fmt::Display for Proxy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "http://{}", self.0)
+    }
+}
+
+type Answered = (Call, Answer);
+
+/// The proxies, and a thread for each request that is under way.
+pub(super) struct Proxies {
+    all: Arc<[Proxy]>,
+    agent: Agent,
+    calls: (Sender<Call>, Arc<Mutex<Receiver<Call>>>),
+    answers: (Sender<Answered>, Receiver<Answered>),
+    threads: usize,
+    busy: usize,
+}
+
+impl Proxies {
+    pub(super) fn new(all: &[Proxy], jobs: usize, timeout: Duration) -> Self {
+        let config = Agent::config_builder()
+            // Neither the environment nor an answer may lead to another host.
+            .proxy(None)
+            .max_redirects(0)
+            .http_status_as_error(false)
+            .timeout_global(Some(timeout))
+            .timeout_connect(Some(CONNECT_TIME))
+            .max_idle_connections(jobs + all.len())
+            .max_idle_connections_per_host(jobs + 1);
+        let (sender, receiver) = mpsc::channel();
+        Self {
+            all: all.into(),
+            agent: config.build().into(),
+            calls: (sender, Arc::new(Mutex::new(receiver))),
+            answers: mpsc::channel(),
+            threads: 0,
+            busy: 0,
+        }
+    }
+
+    /// Sends a request in the background.
+    pub(super) fn send(&mut self, call: Call) {
+        self.busy += 1;
+        if self.busy > self.threads
+            && let Err(error) = self.add_thread()
+            && self.threads == 0
+        {
+            _ = self.answers.0.send((call, Answer::none(error)));
+            return;
+        }
+        // The receiver lives as long as `self`.
+        _ = self.calls.0.send(call);
+    }
+
+    fn add_thread(&mut self) -> std::io::Result<()> {
+        let (all, agent) = (Arc::clone(&self.all), self.agent.clone());
+        let (calls, answers) = (Arc::clone(&self.calls.1), self.answers.0.clone());
+        thread::Builder::new().spawn(move || {
+            while let Some(call) = calls.lock().ok().and_then(|calls| calls.recv().ok()) {
+                let answer = exchange(&agent, &all[call.proxy()], &call);
+                _ = answers.send((call, answer.unwrap_or_else(Answer::none)));
+            }
+        })?;
+        self.threads += 1;
+        Ok(())
+    }
+
+    /// The next answer, if one arrives in time.
+    pub(super) fn receive(&mut self, time: Duration) -> Option<Answered> {
+        let answer = self.answers.1.recv_timeout(time).ok()?;
+        self.busy -= 1;
+        Some(answer)
+    }
+}
+
+fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> {
+    let request = http::Request::builder()
+        .method(call.method())
+        .uri(format!("{proxy}{}", call.path()))
+        // Otherwise the proxy closes each connection.
+        .header("Connection", "Keep-Alive");
+    let mut response = if call.method() == "GET" {
+        agent.run(request.body(())?)?
+    } else {
+        agent.run(request.body(call.body().unwrap_or_default())?)?
+    };
+    let limit =
+        if matches!(call.request(), Request::List { .. }) { MAPPING_SIZE } else { ANSWER_SIZE };
+    let body = response.body_mut().with_config().limit(limit).read_to_vec()?;
+    Ok(call.request().answer(response.status().as_u16(), &body))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Proxy;
+
+    #[test]
+    fn a_proxy_is_a_host_and_a_port() {
+        for text in ["p1:6006", "http://p1:6006", "HTTP://P1:6006/", " p1:6006 "] {
+            assert_eq!(text.parse::<Proxy>().unwrap().to_string(), "http://p1:6006");
+        }
+        assert!("[::1]:6006".parse::<Proxy>().is_ok());
+        for text in
+            ["", "p1", ":1", "p1:0", "p1:65536", "https://p1:1", "p1:1/v3.0", "p1:1@p2:2", "p1:1?a"]
+        {
+            assert!(text.parse::<Proxy>().is_err(), "{text}");
+        }
+    }
+}

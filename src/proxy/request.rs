@@ -1,0 +1,267 @@
+//! A request to a proxy, and its form in HTTP.
+
+use std::fmt::Write;
+
+use serde_json::json;
+
+use crate::mapping::PrefixMapping;
+use crate::nouns::{Base, Digits};
+
+/// The property in which each copy of a base stores the services of the base.
+pub(crate) const PEERS_KEY: &str = "sys.peers";
+
+/// The property of a base that names services whose old copies may have data that the base lacks.
+pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
+
+/// A request to a proxy of a namespace. Services are named by their address.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Answer, Digits, Request};
+///
+/// let base = Digits::try_from(2)?.base(0xAF).ok_or("no such base")?;
+/// let request = Request::Status { base, services: vec!["10.0.0.1:6001".to_owned()] };
+/// assert_eq!(request.method(), "POST");
+/// assert!(request.path("OPENIO").starts_with("/v3.0/OPENIO/admin/status?type=meta1&cid=AF00"));
+///
+/// let body = br#"{"10.0.0.1:6001": {"status": {"status": 303, "message": "10.0.0.2:6001"}}}"#;
+/// let Answer::Peers(peers) = request.answer(200, body) else { panic!("a list of peers") };
+/// assert_eq!(peers["10.0.0.1:6001"].status, 303);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Request {
+    /// Read the settings of the proxy.
+    Config,
+    /// Ask a service whether it replicates its bases, and for its version.
+    Info {
+        /// The service.
+        service: String,
+    },
+    /// Ask a service for its version. [`Request::Info`] lacks it before OpenIO 5.
+    Version {
+        /// The service.
+        service: String,
+    },
+    /// Read the mapping from meta0.
+    List {
+        /// The digits of the namespace.
+        digits: Digits,
+    },
+    /// Tell meta0 the services of some bases. Two links must never overlap.
+    Link {
+        /// The bases to change. Those that it lacks stay as they are.
+        rows: PrefixMapping,
+    },
+    /// Clear the cache of the proxy, which has the services of each base.
+    Flush,
+    /// Make a service that has received a base read from meta0 which bases it holds. Proxies of
+    /// OpenIO 7 and older ask any service of the base instead.
+    Load {
+        /// The base.
+        base: Base,
+        /// The service.
+        service: String,
+    },
+    /// Ask services whether they have a file of a base.
+    Has {
+        /// The base.
+        base: Base,
+        /// The services. If there are none, the proxy asks those that meta0 names.
+        services: Vec<String>,
+    },
+    /// Make services join the election of a base, and ask for its result.
+    Status {
+        /// The base.
+        base: Base,
+        /// The services.
+        services: Vec<String>,
+    },
+    /// Ask services with which peers they are in the election of a base. Starts none.
+    Election {
+        /// The base.
+        base: Base,
+        /// The services.
+        services: Vec<String>,
+    },
+    /// Make services leave the election of a base. They read its peers when they join again.
+    Leave {
+        /// The base.
+        base: Base,
+        /// The services.
+        services: Vec<String>,
+    },
+    /// Read the peers and the versions of one copy of a base.
+    Properties {
+        /// The base.
+        base: Base,
+        /// The service that has the copy.
+        service: String,
+    },
+    /// Make the master of a base store its peers.
+    SetPeers {
+        /// The base.
+        base: Base,
+        /// All its services.
+        peers: Vec<String>,
+        /// The services whose old copies must be kept. `None` leaves this list as it is.
+        kept: Option<Vec<String>>,
+    },
+    /// Copy a base. This overwrites the file of the receiver.
+    Copy {
+        /// The base.
+        base: Base,
+        /// The source.
+        from: String,
+        /// The receiver.
+        to: String,
+    },
+    /// Delete the file of a base on one service.
+    Remove {
+        /// The base.
+        base: Base,
+        /// The service.
+        service: String,
+    },
+}
+
+impl Request {
+    /// The HTTP method.
+    #[must_use]
+    pub const fn method(&self) -> &'static str {
+        match self {
+            Self::Config
+            | Self::Info { .. }
+            | Self::Version { .. }
+            | Self::List { .. }
+            | Self::Load { .. } => "GET",
+            _ => "POST",
+        }
+    }
+
+    /// The path and the query, percent-encoded. They follow `http://PROXY`.
+    #[must_use]
+    pub fn path(&self, namespace: &str) -> String {
+        let route = self.route(&percent_encode(namespace));
+        match self.query() {
+            Some(query) => format!("{route}?{query}"),
+            None => route,
+        }
+    }
+
+    /// The body, as JSON on one line.
+    #[must_use]
+    pub fn body(&self) -> Option<String> {
+        match self {
+            Self::Link { rows } => Some(rows.to_json()),
+            Self::Copy { from, to, .. } => Some(json!({"from": from, "to": to}).to_string()),
+            Self::SetPeers { peers, kept, .. } => {
+                let mut system = json!({PEERS_KEY: peers.join(",")});
+                if let Some(kept) = kept {
+                    system[KEPT_KEY] = kept.join(",").into();
+                }
+                Some(json!({"system": system}).to_string())
+            }
+            _ => None,
+        }
+    }
+
+    /// The end of the route, which names the request in messages.
+    pub(crate) const fn action(&self) -> &'static str {
+        match self {
+            Self::Config => "config",
+            Self::Info { .. } => "forward/info",
+            Self::Version { .. } => "forward/version",
+            Self::Flush => "cache/flush/high",
+            Self::List { .. } => "admin/meta0_list",
+            Self::Link { .. } => "admin/meta0_force",
+            Self::Load { .. } => "reference/show",
+            Self::Has { .. } => "admin/has",
+            Self::Status { .. } => "admin/status",
+            Self::Election { .. } => "admin/debug",
+            Self::Leave { .. } => "admin/leave",
+            Self::Properties { .. } => "admin/get_properties",
+            Self::SetPeers { .. } => "admin/set_properties",
+            Self::Copy { .. } => "admin/copy",
+            Self::Remove { .. } => "admin/remove",
+        }
+    }
+
+    /// The path without the query. `namespace` is percent-encoded.
+    pub(super) fn route(&self, namespace: &str) -> String {
+        match self {
+            Self::Config | Self::Info { .. } | Self::Version { .. } | Self::Flush => {
+                format!("/v3.0/{}", self.action())
+            }
+            _ => format!("/v3.0/{namespace}/{}", self.action()),
+        }
+    }
+
+    pub(super) fn query(&self) -> Option<String> {
+        let services: Vec<_> = self.services().iter().map(|name| percent_encode(name)).collect();
+        let services = services.join(",");
+        let Some(cid) = self.base().map(Base::cid) else {
+            return (!services.is_empty()).then(|| format!("id={services}"));
+        };
+        Some(match self {
+            Self::Load { .. } => format!("cid={cid}&service_id={services}"),
+            _ if services.is_empty() => format!("type=meta1&cid={cid}"),
+            // A proxy skips a service for some seconds after it is back, unless told otherwise.
+            _ => {
+                let local = if matches!(self, Self::Properties { .. }) { "&local=1" } else { "" };
+                format!(
+                    "type=meta1&cid={cid}&service_id={services}{local}&bypass_service_down=true"
+                )
+            }
+        })
+    }
+
+    /// The base of a request for one base.
+    pub(crate) const fn base(&self) -> Option<Base> {
+        match self {
+            Self::Load { base, .. }
+            | Self::Has { base, .. }
+            | Self::Status { base, .. }
+            | Self::Election { base, .. }
+            | Self::Leave { base, .. }
+            | Self::Properties { base, .. }
+            | Self::SetPeers { base, .. }
+            | Self::Copy { base, .. }
+            | Self::Remove { base, .. } => Some(*base),
+            _ => None,
+        }
+    }
+
+    /// The services that the query names.
+    pub(crate) fn services(&self) -> &[String] {
+        match self {
+            Self::Has { services, .. }
+            | Self::Status { services, .. }
+            | Self::Election { services, .. }
+            | Self::Leave { services, .. } => services,
+            Self::Info { service }
+            | Self::Version { service }
+            | Self::Load { service, .. }
+            | Self::Properties { service, .. }
+            | Self::Remove { service, .. } => std::slice::from_ref(service),
+            _ => &[],
+        }
+    }
+}
+
+/// Encodes all characters that a path segment or a query value can't contain (RFC 3986). The colon
+/// of an address is allowed.
+pub(crate) fn percent_encode(text: &str) -> String {
+    let mut encoded = String::with_capacity(text.len());
+    for byte in text.bytes() {
+        match byte {
+            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' | b':' => {
+                encoded.push(char::from(byte));
+            }
+            _ => write!(encoded, "%{byte:02X}").expect("a string takes whatever is written"),
+        }
+    }
+    encoded
+}

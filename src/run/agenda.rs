@@ -1,0 +1,229 @@
+//! What a run has to do, found from the plan and the present mapping.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, VecDeque};
+
+use super::options::RunOptions;
+use super::report::{Preview, RunError};
+use super::state::{Link, State};
+use crate::mapping::PrefixMapping;
+use crate::nouns::Base;
+use crate::plan::{Course, Courses, Method, Peers, Plan, Station};
+
+/// A job that has not begun.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Item {
+    pub(super) base: Base,
+    /// The number of changes after which the base is to be.
+    pub(super) goal: usize,
+    /// The wave of the change. `None` if the mapping has the change, and the job only checks that
+    /// the replicas have it too.
+    pub(super) wave: Option<usize>,
+}
+
+/// The plan in the direction of a run.
+#[derive(Debug, Clone)]
+pub(super) struct Agenda {
+    pub(super) courses: Courses,
+    starting_empty: Vec<Base>,
+    /// The only wave to carry out.
+    wave: Option<usize>,
+    pub(super) is_back: bool,
+    is_settling: bool,
+    /// The bases to leave out, ascending.
+    pub(super) left_out: Vec<Base>,
+    /// Whether an earlier run may have been stopped in a link.
+    pub(super) is_resumed: bool,
+}
+
+/// A base with its place in the plan.
+struct Standing {
+    base: Base,
+    row: Peers,
+    course: Course,
+    station: Station,
+}
+
+impl Agenda {
+    /// Fails if the plan doesn't fit the mapping.
+    pub(super) fn new(
+        plan: Plan,
+        mapping: &PrefixMapping,
+        options: &RunOptions,
+    ) -> Result<Self, RunError> {
+        let (progress, waves) = (plan.progress(mapping), plan.waves().len());
+        let foreign = progress.foreign().to_vec();
+        if !(progress.is_on_the_way()
+            || options.settle
+            || options.allow_changed && foreign.is_empty())
+        {
+            return Err(RunError::OtherMapping { foreign });
+        }
+        if options.wave.is_some_and(|wave| wave >= waves) {
+            return Err(RunError::NoSuchWave { waves });
+        }
+        let starting_empty = plan.starting_empty().collect();
+        let courses = Courses::new(if options.back { plan.inverse() } else { plan }, mapping);
+        let mut agenda = Self {
+            starting_empty,
+            wave: options.wave.map(|wave| if options.back { waves - 1 - wave } else { wave }),
+            is_back: options.back,
+            is_settling: options.settle,
+            left_out: foreign,
+            ..Self::whole(courses)
+        };
+        let is_begun = |it: Standing| it.row != it.course.rows[0];
+        agenda.is_resumed =
+            options.back || options.settle || agenda.standings(mapping).any(is_begun);
+        Ok(agenda)
+    }
+
+    /// All of a plan that has not begun.
+    pub(super) fn whole(courses: Courses) -> Self {
+        Self {
+            starting_empty: courses.plan().starting_empty().collect(),
+            courses,
+            wave: None,
+            is_back: false,
+            is_settling: false,
+            left_out: Vec::new(),
+            is_resumed: false,
+        }
+    }
+
+    pub(super) fn starts_empty(&self, base: Base) -> bool {
+        self.starting_empty.binary_search(&base).is_ok()
+    }
+
+    /// The bases of the plan, ascending, without foreign ones.
+    fn standings(&self, mapping: &PrefixMapping) -> impl Iterator<Item = Standing> {
+        let bases = self.courses.plan().changed_bases();
+        bases.filter(|base| self.left_out.binary_search(base).is_err()).filter_map(|base| {
+            let (row, course) =
+                (mapping.services_of(base).map(str::to_owned).collect(), self.courses.get(base));
+            Some(Standing { base, station: course.station(&row)?, row, course })
+        })
+    }
+
+    /// The bases that somebody else has changed during the run.
+    pub(super) fn foreign(&self, state: &State) -> Vec<Base> {
+        let bases = self.courses.plan().changed_bases();
+        let is_foreign = |base: &Base| {
+            self.left_out.binary_search(base).is_err()
+                && self.courses.get(*base).station(&state.row(*base)).is_none()
+        };
+        bases.filter(is_foreign).collect()
+    }
+
+    fn covers(&self, wave: usize) -> bool {
+        self.wave.is_none_or(|only| only == wave)
+    }
+
+    /// The changes of a base that the run has yet to make.
+    fn open(&self, standing: &Standing) -> impl Iterator<Item = Item> {
+        let Standing { base, course, station, .. } = standing;
+        let count = if self.is_settling { usize::from(station.is_joined) } else { usize::MAX };
+        let changes = course.waves.iter().enumerate().skip(station.done).take(count);
+        let changes = changes.filter(|(_, wave)| self.covers(**wave));
+        changes.map(|(done, &wave)| Item { base: *base, goal: done + 1, wave: Some(wave) })
+    }
+
+    /// The changes that the run has yet to make, in their order.
+    pub(super) fn changes(&self, mapping: &PrefixMapping) -> Vec<Item> {
+        let mut changes = Vec::new();
+        self.standings(mapping).for_each(|standing| changes.extend(self.open(&standing)));
+        changes.sort_by_key(|item| item.wave);
+        changes
+    }
+
+    /// All jobs in their order. An interrupted run leaves up to `recent` bases half changed, next
+    /// to the first open change. They are checked first, and the other finished bases last.
+    pub(super) fn items(&self, mapping: &PrefixMapping, recent: usize) -> VecDeque<Item> {
+        let mut checks = Vec::new();
+        for Standing { base, course, station: Station { done, is_joined }, .. } in
+            self.standings(mapping)
+        {
+            let seen = if self.is_settling { &course.waves[..] } else { &course.waves[..done] };
+            if let Some(&wave) = seen.iter().rfind(|wave| !is_joined && self.covers(**wave)) {
+                let order = if self.is_back { base.number() } else { !base.number() };
+                checks.push((Reverse(wave), order, Item { base, goal: 0, wave: None }));
+            }
+        }
+        checks.sort_unstable_by_key(|&(wave, order, _)| (wave, order));
+        let mut checks = checks.into_iter().map(|(_, _, item)| item);
+        let mut items: VecDeque<_> = checks.by_ref().take(recent).collect();
+        items.extend(self.changes(mapping));
+        items.extend(checks);
+        items
+    }
+
+    /// The rows of all missing bases. meta0 accepts no link while others are missing.
+    pub(super) fn missing(&self, mapping: &PrefixMapping) -> Vec<Link> {
+        let missing = self.standings(mapping).filter(|it| it.row.is_empty() && !self.is_settling);
+        let links = missing.map(|it| Link::new(it.base, it.row, it.course.last().clone()));
+        links.filter(|link| !link.new.is_empty()).collect()
+    }
+
+    /// Stands for the last link of an earlier run, which may not have announced it. For each
+    /// service, it has the last base that the service has received.
+    pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<Link> {
+        let (mut links, mut last) = (Vec::new(), BTreeMap::new());
+        for Standing { base, row, course, station } in self.standings(mapping) {
+            let Some(begun) = (station.done + usize::from(station.is_joined)).checked_sub(1) else {
+                continue;
+            };
+            if self.is_back && self.starts_empty(base) {
+                // Nothing may make the old services join before the others have left.
+                let old = course.rows[0].clone();
+                links.push(Link { ends_election: true, ..Link::new(base, old, Peers::new()) });
+                continue;
+            }
+            for service in &row - &course.rows[0] {
+                let latest = last.entry(service).or_insert((0, base));
+                *latest = (course.waves[begun], base).max(*latest);
+            }
+        }
+        for (service, (_, base)) in last {
+            let new: Peers = mapping.services_of(base).map(str::to_owned).collect();
+            links.push(Link::new(base, &new - &Peers::from([service]), new));
+        }
+        links
+    }
+
+    /// What the run is about to do. Fails if another wave has to come first.
+    pub(super) fn preview(&self, state: &State) -> Result<Preview, RunError> {
+        let mut preview = Preview {
+            down: state.dead.iter().cloned().collect(),
+            foreign: self.left_out.clone(),
+            ..Preview::default()
+        };
+        let mut earlier: Option<usize> = None;
+        for standing in self.standings(&state.mapping) {
+            let Standing { base, ref row, ref course, station } = standing;
+            let method = course.method(row, station.done, |service| !state.dead.contains(service));
+            let next = course.waves.get(station.done).copied();
+            if method.is_ok() && !self.is_settling && next.is_some() && next < self.wave {
+                earlier = next.into_iter().chain(earlier).min();
+            }
+            let changes = self.open(&standing).count();
+            preview.changes += changes;
+            preview.done_before += station.done;
+            let kind = match (method, self.starts_empty(base)) {
+                _ if changes == 0 => continue,
+                (_, true) if self.is_back => &mut preview.returning,
+                (Ok(Method::StartEmpty), true) => &mut preview.starting_empty,
+                (Err(_) | Ok(Method::StartEmpty), _) | (_, true) => &mut preview.blocked,
+                (Ok(Method::Restore(_)), _) => &mut preview.restored,
+                (Ok(Method::Move | Method::Link), _) => continue,
+            };
+            kind.push(base);
+        }
+        let waves = self.courses.plan().waves().len();
+        match earlier {
+            Some(wave) => Err(RunError::WaveOrder {
+                wave: if self.is_back { waves - 1 - wave } else { wave },
+            }),
+            None => Ok(preview),
+        }
+    }
+}

@@ -1,0 +1,274 @@
+//! The main task of a run: it starts the jobs in batches, and sends one link for all that wait.
+//!
+//! A move needs two links, one to add a service and one to drop another. The next batch begins
+//! while a link is under way. So each link adds the services of one batch, and drops those of the
+//! batch before.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use super::agenda::{Agenda, Item};
+use super::exchange::MAIN;
+use super::job::{Aim, Job, PARTS};
+use super::link::{self, LINK_TIME};
+use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
+use super::state::{Line, Outcome};
+use crate::nouns::Base;
+use crate::plan::Peers;
+use crate::proxy::{Answer, Request};
+
+/// The number of batches that can be under way: adding, dropping, and removing.
+const OPEN_BATCHES: usize = 3;
+
+/// The time without progress after which a link goes without the bases that are late.
+const LULL: Duration = Duration::from_secs(2);
+
+/// The maximum time that a base waits for the others of its link.
+const MAX_WAIT: Duration = Duration::from_secs(30);
+
+/// The number of times that a run returns to unfinished bases.
+const RETURNS: usize = 2;
+
+/// The number of bases in a row whose requests fail, after which a run gives up.
+const MAX_FAILURES: usize = 200;
+
+/// Carries out an agenda on a namespace that has passed the checks.
+pub(super) async fn carry_out(line: &Line, agenda: &Agenda) -> RunReport {
+    let changes = line.with(|state| agenda.changes(&state.mapping).len());
+    if prepare(line, agenda).await.is_ok() {
+        let mut only = None;
+        for _ in 0..=RETURNS {
+            work(line, agenda, only.as_ref()).await;
+            only = unfinished(line, agenda).await;
+            if only.is_none() {
+                break;
+            }
+        }
+    }
+    if line.with(|state| !state.report.unflushed.is_empty()) {
+        link::flush(line).await;
+    }
+    report(line, agenda, changes)
+}
+
+/// Ends what an earlier run may have left of a link, and links the missing bases.
+async fn prepare(line: &Line, agenda: &Agenda) -> Result<(), Hindrance> {
+    if agenda.is_resumed {
+        line.sleep(LINK_TIME.saturating_sub(line.now())).await;
+        link::list(line).await?;
+        link::announce(line, &line.with(|state| agenda.last_links(&state.mapping))).await;
+    }
+    let missing = line.with(|state| agenda.missing(&state.mapping));
+    if line.with(|state| state.stop.is_some()) { Ok(()) } else { link::link(line, missing).await }
+}
+
+/// Does the jobs of all bases, or of `only` some.
+async fn work(line: &Line, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
+    let items = line.with(|state| {
+        let mut items =
+            agenda.items(&state.mapping, state.options.batch.saturating_mul(OPEN_BATCHES));
+        items.retain(|item| only.is_none_or(|bases| bases.contains(&item.base)));
+        state.progress.parts += items.iter().map(parts).sum::<usize>();
+        if only.is_none() {
+            state.progress.changes = items.iter().filter(|item| item.wave.is_some()).count();
+        }
+        items
+    });
+    let mut queue = Queue { items, begun: BTreeSet::new() };
+    loop {
+        let links = line.with(|state| std::mem::take(&mut state.links));
+        if links.is_empty() {
+            _ = link::refresh(line).await;
+        }
+        queue.start_batch(line, agenda);
+        if !links.is_empty() {
+            let tasks: Vec<_> = links.iter().map(|link| link.task).collect();
+            let result = link::link(line, links).await;
+            line.both(|exchange, state| {
+                state.linked.extend(tasks.iter().map(|&task| (task, result.clone())));
+                exchange.woken.extend(tasks);
+                state.last_event = exchange.now;
+            });
+        }
+        if line.with(|state| {
+            state.active.is_empty() && (queue.items.is_empty() || state.stop.is_some())
+        }) {
+            return line.with(|state| state.report.stopped |= !queue.items.is_empty());
+        }
+        wait_for_jobs(line).await;
+    }
+}
+
+const fn parts(item: &Item) -> usize {
+    if item.wave.is_some() { PARTS } else { 1 }
+}
+
+/// Waits until all jobs wait for a link, or until the others are late.
+async fn wait_for_jobs(line: &Line) {
+    let (start, mut alarm) = (line.now(), Duration::ZERO);
+    line.until(|exchange, state| {
+        let now = exchange.now;
+        let is_lull =
+            !exchange.has_unsent() && now >= state.last_event.max(start).saturating_add(LULL);
+        let is_overdue =
+            !state.links.is_empty() && now >= state.first_link.saturating_add(MAX_WAIT);
+        if now >= alarm {
+            alarm = now.saturating_add(LULL / 4);
+            exchange.set_alarm(alarm, MAIN);
+        }
+        (state.links.len() == state.active.len() || is_lull || is_overdue).then_some(())
+    })
+    .await;
+}
+
+/// The jobs that have not begun.
+struct Queue {
+    items: VecDeque<Item>,
+    /// The bases of which a change has begun.
+    begun: BTreeSet<Base>,
+}
+
+impl Queue {
+    /// Starts the next jobs of one wave. Those of bases that are still changing wait.
+    fn start_batch(&mut self, line: &Line, agenda: &Agenda) {
+        let mut room = line.both(|exchange, state| {
+            let batch = state.options.batch;
+            let is_full =
+                exchange.has_unsent() || state.active.len() > batch.saturating_mul(OPEN_BATCHES);
+            if is_full || state.stop.is_some() { 0 } else { batch }
+        });
+        let (wave, mut waiting) = (self.items.front().map(|item| item.wave), Vec::new());
+        while room > 0
+            && let Some(item) = self.items.pop_front_if(|item| Some(item.wave) == wave)
+        {
+            if line.with(|state| state.active.contains(&item.base)) {
+                waiting.push(item);
+            } else if self.start(line, agenda, item) {
+                room -= 1;
+            }
+        }
+        waiting.into_iter().rev().for_each(|item| self.items.push_front(item));
+    }
+
+    /// Starts a job, unless an earlier one has done its work or is stuck.
+    fn start(&mut self, line: &Line, agenda: &Agenda, item: Item) -> bool {
+        let Item { base, goal, wave } = item;
+        let course = agenda.courses.get(base);
+        let is_needed = line.both(|exchange, state| {
+            let is_stuck = state.outcomes.get(&base).is_some_and(|it| it.hindrance.is_some());
+            let is_done = course.station(&state.row(base)).is_some_and(|it| it.done >= goal);
+            if self.begun.contains(&base) && (is_stuck || is_done) {
+                state.progress.parts_done += parts(&item);
+                state.progress.begun += usize::from(wave.is_some());
+                state.progress.done += usize::from(wave.is_some() && is_done);
+                return false;
+            }
+            state.last_event = exchange.now;
+            state.active.insert(base)
+        });
+        if is_needed {
+            self.begun.extend(wave.map(|_| base));
+            let starts_empty = agenda.starts_empty(base);
+            line.start(wave.unwrap_or(0), |line| {
+                let job = Job::new(
+                    line.copy(),
+                    base,
+                    course,
+                    Aim::Forward(goal),
+                    starts_empty,
+                    parts(&item),
+                );
+                Box::pin(async move { record(&line, base, job.carry_out().await) })
+            });
+        }
+        is_needed
+    }
+}
+
+/// Records the end of a job. It has no outcome if the run stopped before it began.
+fn record(line: &Line, base: Base, outcome: Option<Outcome>) {
+    line.both(|exchange, state| {
+        state.active.remove(&base);
+        state.last_event = exchange.now;
+        let Some(outcome) = outcome else { return state.report.stopped = true };
+        match &outcome.hindrance {
+            None => state.failures = 0,
+            Some(reason @ (Hindrance::Failed { .. } | Hindrance::NoMaster)) => {
+                state.failures += 1;
+                if state.failures == MAX_FAILURES {
+                    state.give_up(
+                        format!("{MAX_FAILURES} bases in a row failed: {reason}"),
+                        exchange.now,
+                    );
+                }
+            }
+            Some(_) => {}
+        }
+        if outcome.hindrance.is_some() || !outcome.old_copies.is_empty() {
+            state.outcomes.insert(base, outcome);
+        } else {
+            state.outcomes.remove(&base);
+        }
+    });
+}
+
+/// The bases for which another attempt makes sense: a service that they lacked is back, or an
+/// overlapping link has undone their change. `None` if there are none.
+async fn unfinished(line: &Line, agenda: &Agenda) -> Option<BTreeSet<Base>> {
+    if line.with(|state| state.stop.is_some()) {
+        return None;
+    }
+    let silent = line.with(|state| state.silent());
+    let silent = if line.with(|state| state.outcomes.is_empty()) { Peers::new() } else { silent };
+    let info = |service: &String| (None, Request::Info { service: service.clone() });
+    let answers = line.send_all(silent.iter().map(info).collect()).await;
+    link::list(line).await.ok()?;
+    let bases = line.both(|exchange, state| {
+        for (service, _) in
+            silent.iter().zip(answers).filter(|(_, it)| matches!(it, Answer::Info { .. }))
+        {
+            state.heard(service, true, exchange.now);
+        }
+        let silent = state.silent();
+        let is_possible = |outcome: &Outcome| !outcome.lacked.is_subset(&silent);
+        let open = agenda.changes(&state.mapping).into_iter().map(|item| item.base);
+        let mut bases: BTreeSet<_> = open
+            .filter(|base| state.outcomes.get(base).is_none_or(|it| it.hindrance.is_none()))
+            .collect();
+        bases.extend(state.outcomes.iter().filter(|(_, it)| is_possible(it)).map(|(base, _)| base));
+        bases
+    });
+    (!bases.is_empty()).then_some(bases)
+}
+
+/// `changes` is the number of changes that the run was to make.
+fn report(line: &Line, agenda: &Agenda, changes: usize) -> RunReport {
+    line.with(|state| {
+        for base in agenda.foreign(state) {
+            state.outcomes.insert(
+                base,
+                Outcome { hindrance: Some(Hindrance::Foreign), ..Outcome::default() },
+            );
+        }
+        let mut report = std::mem::take(&mut state.report);
+        report.left = agenda.changes(&state.mapping).len();
+        report.done = changes.saturating_sub(report.left);
+        let mut old_copies = BTreeMap::<(String, Retention), Vec<Base>>::new();
+        for (base, outcome) in std::mem::take(&mut state.outcomes) {
+            let half_changed = outcome.is_half_changed;
+            report.stuck.extend(outcome.hindrance.map(|reason| StuckBase {
+                base,
+                reason,
+                half_changed,
+            }));
+            for key in outcome.old_copies {
+                old_copies.entry(key).or_default().push(base);
+            }
+        }
+        let old_copies = old_copies.into_iter();
+        report.old_copies = old_copies
+            .map(|((service, reason), bases)| OldCopies { service, reason, bases })
+            .collect();
+        report
+    })
+}

@@ -1,0 +1,127 @@
+//! The changes that no master can make: of bases without a quorum, of dead bases, and to new
+//! addresses. Here the link comes first. The job then finds a master, and stores the peers.
+
+use super::job::Job;
+use super::replicas::{Files, only};
+use super::report::Hindrance;
+use crate::plan::{Method, Peers, Station, has_quorum};
+
+impl Job {
+    /// Gives the base a new row where its master can't do that. Returns false where it can.
+    pub(super) async fn bypass_master(
+        &mut self,
+        row: &Peers,
+        station: Station,
+        files: &Files,
+    ) -> Result<bool, Hindrance> {
+        if self.starts_empty && self.is_back {
+            return self.return_to_data(row, files).await.map(|()| true);
+        }
+        let method = self.course.method(row, station.done, |service| files.up.contains(service));
+        if self.starts_empty && !files.up.is_disjoint(row) {
+            return Err(Hindrance::Returned);
+        }
+        let next = match method? {
+            Method::Move => return Ok(false),
+            Method::Restore(later) => {
+                self.confirm_dead(&(row - &files.up))?;
+                let next = self.course.rows[later].clone();
+                self.copy_from_survivor(row, &next, files).await?;
+                self.kept.extend(row - &next);
+                next
+            }
+            Method::StartEmpty => {
+                self.confirm_dead(row)?;
+                self.starts_empty.then(|| self.course.last().clone()).ok_or(Hindrance::Dead)?
+            }
+            Method::Link => {
+                if let Some(service) = (&(row & &files.held) - self.course.last()).pop_first() {
+                    return Err(Hindrance::OldAddress { service });
+                }
+                self.course.last().clone()
+            }
+        };
+        self.link(row, &next, false).await?;
+        self.outcome.is_half_changed = true;
+        if !files.held.is_empty() {
+            self.favour_receiver(&next, files).await?;
+        }
+        Ok(true)
+    }
+
+    /// Fails unless services have been down since the start, and for long enough. The preview names
+    /// the bases that lose such services. Any others wait: these may only be restarting.
+    fn confirm_dead(&self, services: &Peers) -> Result<(), Hindrance> {
+        let is_dead = self.line().both(|exchange, state| {
+            let is_dead =
+                |it: &String| state.dead.contains(it) && !state.is_awaited(it, exchange.now);
+            state.stop.is_none() && services.iter().all(is_dead)
+        });
+        is_dead.then_some(()).ok_or(Hindrance::NoQuorum)
+    }
+
+    async fn copy_from_survivor(
+        &self,
+        row: &Peers,
+        next: &Peers,
+        files: &Files,
+    ) -> Result<(), Hindrance> {
+        let Some(survivor) = row.intersection(&files.held).next() else { return Ok(()) };
+        for receiver in next - row {
+            if files.held.contains(&receiver) {
+                // OpenIO 7 and older can't tell this without a master.
+                let kept = self.replicas.properties(survivor).await.map(|it| it.kept);
+                self.overwrite(&receiver, &kept.unwrap_or_default(), row, files).await?;
+            } else {
+                self.replicas.copy(self.sources(row, files), &receiver, false).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Links a base that started empty with its old services. Nothing is copied.
+    async fn return_to_data(&mut self, row: &Peers, files: &Files) -> Result<(), Hindrance> {
+        let old = self.course.last().clone();
+        if !has_quorum(&old, |service| files.up.contains(service)) {
+            return Err(Hindrance::NoQuorum);
+        }
+        self.wait_for(&old)?;
+        if files.held.is_disjoint(&old) {
+            return Err(Hindrance::NoOldCopy);
+        }
+        self.outcome.is_half_changed = true;
+        if has_quorum(row, |service| files.held.contains(service)) {
+            // With these peers, the present services can't join an election after the link.
+            self.replicas.set_peers(&old, None).await?;
+        }
+        self.link(row, &old, true).await
+    }
+
+    /// Makes a service that has received the base the first candidate. If the stored peers have no
+    /// quorum, only this service can be elected: it isn't among them, and so uses the row.
+    pub(super) async fn favour_receiver(
+        &self,
+        row: &Peers,
+        files: &Files,
+    ) -> Result<(), Hindrance> {
+        let receivers = &(row & &files.up) - &self.course.rows[0];
+        let Some(receiver) = receivers.first() else {
+            self.replicas.leave(&(&files.up - row)).await;
+            return Ok(());
+        };
+        self.replicas.leave(&(&files.up - &only(receiver))).await;
+        self.replicas.master(&only(receiver)).await.map(drop)
+    }
+
+    /// Fails until no service outside the row is in the election of a base that started empty. Its
+    /// old and its new services have different data, and each would overwrite the other's.
+    pub(super) async fn separate(&self, row: &Peers, files: &Files) -> Result<(), Hindrance> {
+        let mut others = self.replicas.elections(&(&files.up - row)).await?;
+        others.retain(|_, peers| peers.is_some());
+        if others.is_empty() {
+            return Ok(());
+        }
+        self.replicas.leave(&others.into_keys().collect()).await;
+        Err(Hindrance::NoMaster)
+    }
+}

@@ -1,0 +1,263 @@
+//! Runs procedures that wait for answers and for time, without I/O.
+//!
+//! Each procedure is an `async` function, so it reads as its requests in their order. Nothing else
+//! of asynchronous Rust is used: [`Run`](super::Run) polls a task when the exchange has woken it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::Poll;
+use std::time::Duration;
+
+use crate::proxy::{Answer, Request};
+
+pub(super) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+
+/// The number of the task that starts all others.
+pub(super) const MAIN: usize = 0;
+
+/// A request that a [`Run`](crate::Run), which has an example, wants to have sent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Call {
+    id: u64,
+    /// The wave of the change that it is for.
+    pub(super) wave: usize,
+    proxy: usize,
+    namespace: Arc<str>,
+    request: Request,
+}
+
+impl Call {
+    /// The proxy that has to get the request, counted from 0.
+    #[must_use]
+    pub const fn proxy(&self) -> usize {
+        self.proxy
+    }
+
+    /// The request. [`Request::answer`] reads its answer.
+    #[must_use]
+    pub const fn request(&self) -> &Request {
+        &self.request
+    }
+
+    /// The HTTP method.
+    #[must_use]
+    pub const fn method(&self) -> &'static str {
+        self.request.method()
+    }
+
+    /// The path and the query, percent-encoded. They follow `http://PROXY`.
+    #[must_use]
+    pub fn path(&self) -> String {
+        self.request.path(&self.namespace)
+    }
+
+    /// The body, as JSON on one line.
+    #[must_use]
+    pub fn body(&self) -> Option<String> {
+        self.request.body()
+    }
+}
+
+/// Requests are sent in this order, and then by task: a base that has begun comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    /// A link takes seconds, and doesn't count as a job.
+    Link,
+    /// All bases of a batch wait for the request.
+    Batch,
+    /// Between a flush and a leave, clients can read from a replica that gets no writes.
+    Leave,
+    Other,
+}
+
+struct Unsent {
+    request: Request,
+    wave: usize,
+    /// `None` if any proxy will do.
+    proxy: Option<usize>,
+}
+
+pub(super) struct Exchange {
+    pub(super) now: Duration,
+    namespace: Arc<str>,
+    jobs: usize,
+    proxies: usize,
+    /// The proxy that gets the requests, until it fails to answer one.
+    proxy: usize,
+    next_id: u64,
+    unsent: BTreeMap<(Urgency, usize, u64), Unsent>,
+    /// The urgency and the task of each request that is under way.
+    sent: BTreeMap<u64, (Urgency, usize)>,
+    answers: BTreeMap<u64, Answer>,
+    alarms: BTreeSet<(Duration, usize)>,
+    pub(super) woken: BTreeSet<usize>,
+    /// New tasks with their numbers, until the run takes them.
+    pub(super) started: Vec<(usize, Task<()>)>,
+    tasks: usize,
+}
+
+impl Exchange {
+    pub(super) fn new(namespace: &str, proxies: usize, jobs: usize) -> Self {
+        Self {
+            now: Duration::ZERO,
+            namespace: namespace.into(),
+            jobs,
+            proxies,
+            proxy: 0,
+            next_id: 0,
+            unsent: BTreeMap::new(),
+            sent: BTreeMap::new(),
+            answers: BTreeMap::new(),
+            alarms: BTreeSet::new(),
+            woken: BTreeSet::new(),
+            started: Vec::new(),
+            tasks: MAIN,
+        }
+    }
+
+    /// Lets time pass, and wakes the tasks that waited for it.
+    pub(super) fn advance(&mut self, now: Duration) {
+        self.now = self.now.max(now);
+        while let Some(&(_, task)) = self.alarms.first().filter(|(time, _)| *time <= self.now) {
+            self.alarms.pop_first();
+            self.woken.insert(task);
+        }
+    }
+
+    pub(super) fn set_alarm(&mut self, time: Duration, task: usize) {
+        self.alarms.insert((time, task));
+    }
+
+    /// The time until a task wakes by itself.
+    pub(super) fn next_alarm(&self) -> Option<Duration> {
+        self.alarms.first().map(|(time, _)| time.saturating_sub(self.now))
+    }
+
+    pub(super) fn has_unsent(&self) -> bool {
+        !self.unsent.is_empty()
+    }
+
+    /// Takes the next request, if it may be sent now.
+    pub(super) fn next_call(&mut self) -> Option<Call> {
+        let first = self.unsent.first_entry()?;
+        let (urgency, task, id) = *first.key();
+        let busy = self.sent.values().filter(|(urgency, _)| *urgency != Urgency::Link).count();
+        if urgency != Urgency::Link && busy >= self.jobs {
+            return None;
+        }
+        let Unsent { request, wave, proxy } = first.remove();
+        self.sent.insert(id, (urgency, task));
+        let (proxy, namespace) = (proxy.unwrap_or(self.proxy), Arc::clone(&self.namespace));
+        Some(Call { id, wave, proxy, namespace, request })
+    }
+
+    pub(super) fn answer(&mut self, call: &Call, answer: Answer) {
+        let Some((_, task)) = self.sent.remove(&call.id) else { return };
+        if call.proxy == self.proxy && matches!(answer, Answer::None { .. }) {
+            self.proxy = (self.proxy + 1) % self.proxies;
+        }
+        self.answers.insert(call.id, answer);
+        self.woken.insert(task);
+    }
+}
+
+/// What one task uses to send requests, to wait, and to reach the `S` that all tasks share.
+pub(super) struct Line<S> {
+    shared: Arc<Mutex<(Exchange, S)>>,
+    pub(super) task: usize,
+    wave: usize,
+}
+
+impl<S: Send> Line<S> {
+    /// The line of the main task.
+    pub(super) fn new(exchange: Exchange, state: S) -> Self {
+        Self { shared: Arc::new(Mutex::new((exchange, state))), task: MAIN, wave: 0 }
+    }
+
+    /// Another line of the same task.
+    pub(super) fn copy(&self) -> Self {
+        Self { shared: Arc::clone(&self.shared), ..*self }
+    }
+
+    /// The lock only makes a run `Send`: tasks never run at the same time.
+    pub(super) fn both<T>(&self, access: impl FnOnce(&mut Exchange, &mut S) -> T) -> T {
+        let (exchange, state) = &mut *self.shared.lock().unwrap_or_else(PoisonError::into_inner);
+        access(exchange, state)
+    }
+
+    pub(super) fn with<T>(&self, access: impl FnOnce(&mut S) -> T) -> T {
+        self.both(|_, state| access(state))
+    }
+
+    pub(super) fn now(&self) -> Duration {
+        self.both(|exchange, _| exchange.now)
+    }
+
+    /// Starts a task for a change of a wave.
+    pub(super) fn start(&self, wave: usize, task: impl FnOnce(Self) -> Task<()>) {
+        let number = self.both(|exchange, _| {
+            exchange.tasks += 1;
+            exchange.tasks
+        });
+        let task = task(Self { shared: Arc::clone(&self.shared), task: number, wave });
+        self.both(|exchange, _| {
+            exchange.started.push((number, task));
+            exchange.woken.insert(number);
+        });
+    }
+
+    /// Waits until `find` returns a value. It is called whenever the task is woken. The main task
+    /// is woken after every event.
+    pub(super) async fn until<T>(
+        &self,
+        mut find: impl FnMut(&mut Exchange, &mut S) -> Option<T>,
+    ) -> T {
+        poll_fn(|_| self.both(&mut find).map_or(Poll::Pending, Poll::Ready)).await
+    }
+
+    pub(super) async fn sleep(&self, time: Duration) {
+        let end = self.now().saturating_add(time);
+        self.both(|exchange, _| exchange.set_alarm(end, self.task));
+        self.until(|exchange, _| (exchange.now >= end).then_some(())).await;
+    }
+
+    /// Sends a request to any proxy.
+    pub(super) async fn send(&self, request: Request) -> Answer {
+        self.receive(self.post(None, request)).await
+    }
+
+    pub(super) async fn send_to(&self, proxy: usize, request: Request) -> Answer {
+        self.receive(self.post(Some(proxy), request)).await
+    }
+
+    /// Sends requests at the same time, each to one proxy or to any.
+    pub(super) async fn send_all(&self, requests: Vec<(Option<usize>, Request)>) -> Vec<Answer> {
+        let ids: Vec<_> = requests.into_iter().map(|(proxy, it)| self.post(proxy, it)).collect();
+        let mut answers = Vec::with_capacity(ids.len());
+        for id in ids {
+            answers.push(self.receive(id).await);
+        }
+        answers
+    }
+
+    fn post(&self, proxy: Option<usize>, request: Request) -> u64 {
+        let urgency = match request {
+            Request::Link { .. } => Urgency::Link,
+            _ if self.task == MAIN => Urgency::Batch,
+            Request::Leave { .. } => Urgency::Leave,
+            _ => Urgency::Other,
+        };
+        self.both(|exchange, _| {
+            exchange.next_id += 1;
+            let unsent = Unsent { request, wave: self.wave, proxy };
+            exchange.unsent.insert((urgency, self.task, exchange.next_id), unsent);
+            exchange.next_id
+        })
+    }
+
+    async fn receive(&self, id: u64) -> Answer {
+        self.until(|exchange, _| exchange.answers.remove(&id)).await
+    }
+}

@@ -1,0 +1,490 @@
+//! The procedure for one base: look at it, do the next thing, and look again.
+//!
+//! # Why no write is lost
+//!
+//! A base has peers in three places: the *row* in meta0, the *stored* peers in each copy, and the
+//! *cached* peers with which each service joined the election. A master acknowledges a write when a
+//! majority of its cached peers has it. A candidate asks a majority of its cached peers, and gives
+//! way to a newer copy. So no write is lost as long as any two lists in use have overlapping
+//! majorities. That holds for *adjacent* lists, which differ by at most one service.
+//!
+//! So the peers change by one service at a time, and only when every list that can be seen is
+//! adjacent to the new one. Storing the peers is itself a write to a majority.
+//!
+//! A service that is down can't be seen, and may return with older peers. It then finds a majority
+//! only with a service that was dropped. The old copy there stores the new peers, and so refuses
+//! its writes. Without a file, the dropped service would create the base again and accept them. So
+//! an old copy stays until all remaining peers have been seen.
+
+use std::time::Duration;
+
+use super::replicas::{Files, Replicas, only};
+use super::report::{Hindrance, Retention};
+use super::state::{GRACE, Line, Link, Outcome, pause};
+use super::view::View;
+use crate::nouns::Base;
+use crate::plan::{Course, Peers, Station, has_quorum, spread};
+
+/// The number of looks after which a base that gets nowhere counts as failing.
+const LOOKS: u32 = 4;
+
+/// The parts of a change in the progress of a run: before each of its two links, and after them.
+pub(super) const PARTS: usize = 3;
+
+/// Where a job brings its base.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Aim {
+    /// Past this number of changes, and past a change that has begun.
+    Forward(usize),
+    /// Back to the row before a change that has begun.
+    Retreat,
+    /// To the row that meta0 has.
+    Stay,
+}
+
+pub(super) struct Job {
+    pub(super) replicas: Replicas,
+    /// The course in the direction of the run.
+    pub(super) course: Course,
+    aim: Aim,
+    pub(super) is_back: bool,
+    /// Whether the plan starts the base empty.
+    pub(super) starts_empty: bool,
+    /// The parts of the progress that the job has yet to report.
+    parts: usize,
+    /// `None` if they have to be asked for.
+    files: Option<Files>,
+    /// Services whose old copies have to be kept, besides those that the base names.
+    pub(super) kept: Peers,
+    pub(super) outcome: Outcome,
+}
+
+/// What follows a look.
+enum Flow {
+    Again,
+    End,
+}
+
+fn is_adjacent(one: &Peers, other: &Peers) -> bool {
+    one.symmetric_difference(other).count() <= 1
+}
+
+impl Job {
+    /// `parts` is the share of the job in the progress of the run.
+    pub(super) fn new(
+        line: Line,
+        base: Base,
+        course: Course,
+        aim: Aim,
+        starts_empty: bool,
+        parts: usize,
+    ) -> Self {
+        Self {
+            is_back: line.with(|state| state.options.back),
+            replicas: Replicas { line, base },
+            course,
+            aim,
+            starts_empty,
+            parts,
+            files: None,
+            kept: Peers::new(),
+            outcome: Outcome::default(),
+        }
+    }
+
+    pub(super) const fn line(&self) -> &Line {
+        &self.replicas.line
+    }
+
+    /// The point that the base has reached.
+    fn station(&self) -> Option<Station> {
+        self.course.station(&self.line().with(|state| state.row(self.replicas.base)))
+    }
+
+    /// Brings the base to its aim. If that fails, takes back the change that has begun. Returns
+    /// `None` if the run stops before the job has begun.
+    pub(super) async fn carry_out(mut self) -> Option<Outcome> {
+        let (services, is_change) = (self.course.services(), self.parts == PARTS);
+        // A job waits for its turn in its first request.
+        self.files = self.replicas.files(&services).await.ok();
+        let (patience, is_stopping) =
+            self.line().with(|it| (it.options.patience, it.stop.is_some()));
+        if is_stopping && !self.station().is_some_and(|station| station.is_joined) {
+            return None;
+        }
+        if let Err(hindrance) = self.reach(patience).await {
+            let (has_failed, is_unknown) = self
+                .line()
+                .with(|state| (state.report.failure.is_some(), state.is_mapping_unknown));
+            if hindrance != Hindrance::Foreign && !is_unknown {
+                self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
+                _ = self.reach(patience.min(GRACE)).await;
+            }
+            self.outcome.hindrance = Some(hindrance);
+        }
+        let is_done = self
+            .station()
+            .is_some_and(|station| matches!(self.aim, Aim::Forward(goal) if station.done >= goal));
+        self.outcome.lacked = self.line().with(|state| {
+            state.progress.begun += usize::from(self.parts == PARTS);
+            state.progress.done += usize::from(is_change && is_done);
+            state.progress.parts_done += self.parts;
+            services.into_iter().filter(|service| state.is_silent(service)).collect()
+        });
+        Some(self.outcome)
+    }
+
+    /// Advances until the aim is reached. Gives up when it has failed for `patience`.
+    async fn reach(&mut self, patience: Duration) -> Result<(), Hindrance> {
+        let (mut row, mut looks, mut failures, mut end) = (Peers::new(), 0, 0, None);
+        loop {
+            let now = self.line().with(|state| state.row(self.replicas.base));
+            if now != row {
+                (row, looks, failures, end) = (now, 0, 0, None);
+            }
+            let hindrance = match self.advance(&row).await {
+                Ok(Flow::End) => return Ok(()),
+                Ok(Flow::Again) if looks < LOOKS => {
+                    looks += 1;
+                    continue;
+                }
+                Ok(Flow::Again) => Hindrance::NoMaster,
+                Err(hindrance) => hindrance,
+            };
+            (self.files, looks) = (None, 0);
+            // The time for which a service is awaited doesn't count.
+            if matches!(hindrance, Hindrance::Down { .. } | Hindrance::NoQuorum) {
+                if self.awaited(&self.course.services()).is_none() {
+                    return Err(hindrance);
+                }
+            } else {
+                let end = *end.get_or_insert(self.line().now().saturating_add(patience));
+                if !self.may_pass(&hindrance, end) {
+                    return Err(hindrance);
+                }
+            }
+            self.line().sleep(pause(failures)).await;
+            failures += 1;
+        }
+    }
+
+    /// Whether another attempt may succeed, and there is time for it.
+    fn may_pass(&self, hindrance: &Hindrance, end: Duration) -> bool {
+        use Hindrance::{Behind, Failed, NoMaster};
+        matches!(hindrance, NoMaster | Behind { .. } | Failed { .. })
+            && self.line().both(|exchange, state| {
+                state.is_before(end, exchange.now) && !state.is_mapping_unknown
+            })
+    }
+
+    /// One of these services that doesn't answer, and for which the run still waits.
+    fn awaited(&self, services: &Peers) -> Option<String> {
+        let is_forward = matches!(self.aim, Aim::Forward(_));
+        self.line().both(|exchange, state| {
+            services.iter().find(|it| is_forward && state.is_awaited(it, exchange.now)).cloned()
+        })
+    }
+
+    /// Fails while the run waits for one of these services, unless the plan replaces it as dead.
+    pub(super) fn wait_for(&self, services: &Peers) -> Result<(), Hindrance> {
+        let replaced = self.line().with(|state| &(services & &state.dead) - self.course.last());
+        self.awaited(&(services - &replaced))
+            .map_or(Ok(()), |service| Err(Hindrance::Down { service }))
+    }
+
+    /// The row to reach next.
+    fn target(&self, row: &Peers, Station { done, is_joined }: Station) -> Peers {
+        let may_begin = self.outcome.is_half_changed || self.line().with(|it| it.stop.is_none());
+        match self.aim {
+            Aim::Forward(goal) if is_joined || (done < goal && may_begin) => {
+                &self.course.rows[done + 1]
+            }
+            Aim::Retreat => &self.course.rows[done],
+            _ => row,
+        }
+        .clone()
+    }
+
+    /// The services of the base before the plan.
+    fn original(&self) -> &Peers {
+        if self.is_back { self.course.last() } else { &self.course.rows[0] }
+    }
+
+    /// Looks at the base, and does the next thing.
+    async fn advance(&mut self, row: &Peers) -> Result<Flow, Hindrance> {
+        let station = self.course.station(row).ok_or(Hindrance::Foreign)?;
+        self.outcome.is_half_changed |= station.is_joined;
+        let files = match self.files.take() {
+            Some(files) => files,
+            None => self.replicas.files(&self.course.services()).await?,
+        };
+        let target = self.target(row, station);
+        if target != *row
+            && matches!(self.aim, Aim::Forward(_))
+            && self.bypass_master(row, station, &files).await?
+        {
+            return Ok(Flow::Again);
+        }
+        if !has_quorum(row, |service| files.up.contains(service)) {
+            let is_untouched = row == self.original() && files.held.is_subset(row);
+            return if is_untouched { Ok(Flow::End) } else { Err(Hindrance::NoQuorum) };
+        }
+        // Only a base with a file can name the copies to keep.
+        let has_kept = target == *row && (self.starts_empty || !self.kept.is_empty());
+        if files.held.is_disjoint(row) && !has_kept {
+            return self.advance_unused(row, &target, &files).await;
+        }
+        if self.starts_empty {
+            self.separate(row, &files).await?;
+        }
+        let Some(view) = View::new(&self.replicas, row, &self.course.services()).await? else {
+            self.favour_receiver(row, &files).await?;
+            return Err(Hindrance::NoMaster);
+        };
+        if view.stored != *row || !is_adjacent(&view.cached, row) {
+            self.outcome.is_half_changed = true;
+            return self.reconcile(&view, &target, files).await;
+        }
+        let stale = view.members(|peers| peers != row);
+        if !stale.is_empty() {
+            view.elect(&self.replicas, stale, row).await;
+            return Ok(Flow::Again);
+        }
+        self.outcome.is_half_changed = station.is_joined;
+        match one_nearer(row, &target) {
+            Some(next) => self.change_peers(&view, &next, files).await,
+            None => self.finish(&view).await,
+        }
+    }
+
+    /// Advances a base that has no file, and creates none. Its peers come from meta0. If a client
+    /// creates it meanwhile, the next look finds peers that are adjacent to the row.
+    async fn advance_unused(
+        &mut self,
+        row: &Peers,
+        target: &Peers,
+        files: &Files,
+    ) -> Result<Flow, Hindrance> {
+        if let Some(next) = one_nearer(row, target) {
+            self.wait_for(&(row | &next))?;
+            // A file that is left at the receiver would become the base.
+            if let Some(service) = next.intersection(&files.held).next() {
+                self.remove_unless_kept(service).await?;
+            }
+            self.link(row, &next, false).await?;
+            return Ok(Flow::Again);
+        }
+        // If the base has no file, an old copy is the only one.
+        let old = files.held.iter().filter(|_| self.course.has_copies);
+        self.outcome.old_copies = old.map(|it| (it.clone(), Retention::Kept)).collect();
+        self.outcome.is_half_changed = self.course.station(row).is_none_or(|it| it.is_joined);
+        Ok(Flow::End)
+    }
+
+    async fn remove_unless_kept(&self, service: &str) -> Result<(), Hindrance> {
+        if !self.course.has_copies {
+            return Ok(());
+        }
+        if !self.line().with(|state| state.options.remove_kept) {
+            return Err(Hindrance::Kept { service: service.to_owned() });
+        }
+        let is_removed = self.replicas.remove(service).await?;
+        is_removed.then_some(()).ok_or_else(|| Hindrance::Down { service: service.to_owned() })
+    }
+
+    /// Advances a base whose lists of peers differ.
+    async fn reconcile(
+        &mut self,
+        view: &View,
+        target: &Peers,
+        files: Files,
+    ) -> Result<Flow, Hindrance> {
+        let View { row, stored, cached, .. } = view;
+        let (all, common) = (&(row | stored) | cached, &(row & stored) & cached);
+        let extra = &all - row;
+        let is_on_course =
+            |peers: &Peers| self.course.has_copies && self.course.station(peers).is_some();
+        if is_adjacent(&all, &common) {
+            // One service is being added or dropped.
+            let next = if (&all - &common).is_subset(target) { &all } else { &common };
+            return self
+                .change_peers(view, if is_on_course(next) { next } else { row }, files)
+                .await;
+        }
+        // A restored base gets its row before its peers.
+        let is_restored = cached == row && (stored - row).is_subset(self.original());
+        if is_on_course(&all) && !is_restored && extra.is_disjoint(&view.properties.kept) {
+            // One service was replaced in one step. The list with both is adjacent to the others.
+            self.wait_for(&all)?;
+            if extra.iter().all(|service| view.is_up(service)) {
+                return self.change_peers(view, &all, files).await;
+            }
+        }
+        if self.course.has_copies {
+            self.kept.extend(stored - row);
+        }
+        view.compare(&self.replicas, row, false).await?;
+        self.store_peers(view, row).await?;
+        view.elect(&self.replicas, view.members(|peers| peers != row), row).await;
+        Ok(Flow::Again)
+    }
+
+    /// Changes the peers to `next`, which is adjacent to the row and to the peers of the master.
+    async fn change_peers(
+        &mut self,
+        view: &View,
+        next: &Peers,
+        mut files: Files,
+    ) -> Result<Flow, Hindrance> {
+        let View { row, stored, cached, master, .. } = view;
+        let distant = &view.members(|peers| !is_adjacent(peers, next)) - &only(master);
+        if !distant.is_empty() {
+            self.replicas.leave(&distant).await;
+            return Ok(Flow::Again);
+        }
+        self.wait_for(&(row | next))?;
+        let known = &(row | stored) | cached;
+        if !known.is_subset(next) {
+            view.compare(&self.replicas, next, true).await?;
+        }
+        let receivers = (next - &(row & stored)).into_iter().filter(|it| view.is_up(it));
+        let (old, new): (Vec<_>, Vec<_>) = receivers.partition(|it| files.held.contains(it));
+        // An old file has old peers, so it is overwritten before anybody asks its service.
+        for receiver in old.iter().filter(|receiver| !known.contains(*receiver)) {
+            self.overwrite(receiver, &view.properties.kept, row, &files).await?;
+        }
+        self.outcome.is_half_changed = true;
+        if next.len() == 1 && next != row {
+            // A single peer takes writes without an election, so clients must reach no other.
+            self.link(row, next, false).await?;
+            return Ok(Flow::Again);
+        }
+        self.store_peers(view, next).await?;
+        for receiver in new {
+            self.replicas.copy(self.sources(row, &files), &receiver, false).await?;
+            files.held.insert(receiver);
+        }
+        if next != row {
+            self.link(row, next, false).await?;
+        }
+        // A receiver can have joined since the look, but then it has the new peers.
+        view.elect(&self.replicas, view.members(|peers| peers != next), next).await;
+        self.files = Some(files);
+        Ok(Flow::Again)
+    }
+
+    /// Replaces the old file of a receiver by a copy, unless it is kept.
+    pub(super) async fn overwrite(
+        &self,
+        receiver: &str,
+        kept: &Peers,
+        row: &Peers,
+        files: &Files,
+    ) -> Result<(), Hindrance> {
+        if kept.contains(receiver) && !self.line().with(|state| state.options.remove_kept) {
+            return Err(Hindrance::Kept { service: receiver.to_owned() });
+        }
+        self.replicas.leave(&only(receiver)).await;
+        self.replicas.copy(self.sources(row, files), receiver, true).await
+    }
+
+    /// The services that can send the base: first the one that loses it next.
+    pub(super) fn sources(&self, row: &Peers, files: &Files) -> Vec<String> {
+        let done = self.course.station(row).map_or(0, |station| station.done);
+        let next = self.course.rows.get(done + 1).unwrap_or(row);
+        let (mut staying, mut sources): (Vec<_>, Vec<_>) =
+            row.intersection(&files.held).cloned().partition(|service| next.contains(service));
+        spread(&mut staying, self.replicas.base);
+        sources.extend(staying);
+        sources
+    }
+
+    /// Stores peers and the services with kept copies, unless the base has them already.
+    async fn store_peers(&self, view: &View, peers: &Peers) -> Result<(), Hindrance> {
+        let kept = &(&view.properties.kept | &self.kept) - peers;
+        let kept = Some(&kept).filter(|kept| **kept != view.properties.kept);
+        if view.stored == *peers && kept.is_none() {
+            return Ok(());
+        }
+        self.replicas.set_peers(peers, kept).await
+    }
+
+    /// Waits for the next link, which gives the base a new row.
+    pub(super) async fn link(
+        &mut self,
+        old: &Peers,
+        new: &Peers,
+        ends_election: bool,
+    ) -> Result<(), Hindrance> {
+        let (task, base) = (self.line().task, self.replicas.base);
+        let (is_first, part) = (self.parts == PARTS, usize::from(self.parts > 1));
+        self.parts -= part;
+        self.line().both(|exchange, state| {
+            if state.links.is_empty() {
+                state.first_link = exchange.now;
+            }
+            state.links.push(Link {
+                task,
+                base,
+                old: old.clone(),
+                new: new.clone(),
+                ends_election,
+            });
+            state.last_event = exchange.now;
+            state.progress.begun += usize::from(is_first);
+            state.progress.parts_done += part;
+        });
+        self.line().until(|_, state| state.linked.remove(&task)).await
+    }
+
+    /// Checks the copies of a base that has its peers, and removes those of other services.
+    async fn finish(&mut self, view: &View) -> Result<Flow, Hindrance> {
+        let row = &view.row;
+        let others = &(&self.former(row) | &view.properties.kept) - row;
+        if self.starts_empty {
+            self.kept.extend(others.iter().cloned());
+        }
+        self.wait_for(&(row | &others))?;
+        view.compare(&self.replicas, row, true).await?;
+        let files = self.replicas.files(&others).await?;
+        let (kept, remove_kept) =
+            (&view.properties.kept | &self.kept, self.line().with(|it| it.options.remove_kept));
+        let mut old_copies = Vec::new();
+        for service in &others - &(&files.up - &files.held) {
+            let retention = if kept.contains(&service) && !remove_kept {
+                Retention::Kept
+            } else if !row.iter().all(|peer| view.is_up(peer)) {
+                Retention::PeerDown
+            } else if files.up.contains(&service) && self.replicas.remove(&service).await? {
+                continue;
+            } else {
+                Retention::Down
+            };
+            old_copies.push((service, retention));
+        }
+        let kept = &kept & &old_copies.iter().map(|(service, _)| service.clone()).collect();
+        if kept != view.properties.kept {
+            self.replicas.set_peers(row, Some(&kept)).await?;
+        }
+        self.outcome.old_copies = old_copies;
+        Ok(Flow::End)
+    }
+
+    /// The services that can have a copy from the plan, and don't get one by a later job.
+    fn former(&self, row: &Peers) -> Peers {
+        if !self.course.has_copies {
+            return Peers::new();
+        }
+        let done = self.course.station(row).map_or(0, |station| station.done);
+        let is_last = self.aim == Aim::Retreat || self.line().with(|it| it.options.settle);
+        let last = if is_last { self.course.waves.len().min(done + 1) } else { done };
+        self.course.rows[..=last].iter().flatten().cloned().collect()
+    }
+}
+
+/// The peers with one service more of the target, or else with one service less. `None` if they
+/// are the target.
+fn one_nearer(peers: &Peers, target: &Peers) -> Option<Peers> {
+    let service = target.difference(peers).chain(peers.difference(target)).next()?;
+    Some(peers ^ &only(service))
+}

@@ -1,0 +1,150 @@
+//! Changes the rows of some bases in meta0, and makes proxies and services use them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::report::Hindrance;
+use super::state::{Line, Link, pause};
+use crate::mapping::PrefixMapping;
+use crate::nouns::Base;
+use crate::proxy::{Answer, Request};
+
+/// The time after which a link without an answer has ended. Links that overlap lose updates.
+pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
+
+/// The age from which the mapping is read again before it is used.
+const MAX_AGE: Duration = Duration::from_secs(30);
+
+/// The number of times that a flush is sent, and that the mapping is read to see a link.
+const ATTEMPTS: u32 = 3;
+
+/// The number of loads for each service of a base, where a load reaches any of them. All of them
+/// miss a given service less than once in a hundred times.
+const BLIND_LOADS: usize = 5;
+
+/// Reads the mapping. The run gives up if that fails for too long.
+pub(super) async fn list(line: &Line) -> Result<(), Hindrance> {
+    let (digits, patience) = line.with(|state| (state.mapping.digits(), state.options.patience));
+    let (request, end) = (Request::List { digits }, line.now().saturating_add(patience));
+    let mut failures = 0;
+    loop {
+        let answer = line.send(request.clone()).await;
+        let result = line.both(|exchange, state| match answer {
+            Answer::Mapping(mapping) if mapping.digits() == digits => {
+                (state.mapping, state.listed) = (mapping, exchange.now);
+                Some(Ok(()))
+            }
+            _ if state.is_before(end, exchange.now) => None,
+            answer => {
+                let failure = Hindrance::failed(&request, answer);
+                state.is_mapping_unknown = true;
+                state.give_up(failure.to_string(), exchange.now);
+                Some(Err(failure))
+            }
+        });
+        match result {
+            Some(result) => return result,
+            None => line.sleep(pause(failures)).await,
+        }
+        failures += 1;
+    }
+}
+
+/// Reads the mapping if somebody else may have changed it.
+pub(super) async fn refresh(line: &Line) -> Result<(), Hindrance> {
+    let is_old = line.both(|exchange, state| exchange.now.saturating_sub(state.listed) >= MAX_AGE);
+    if is_old { list(line).await } else { Ok(()) }
+}
+
+/// Links bases, unless somebody else has changed them. The run gives up if that fails.
+pub(super) async fn link(line: &Line, mut links: Vec<Link>) -> Result<(), Hindrance> {
+    if let Some(message) = line.with(|state| state.report.failure.clone()) {
+        return Err(Hindrance::Failed { message });
+    }
+    refresh(line).await?;
+    line.with(|state| links.retain(|link| state.row(link.base) == link.old));
+    if links.is_empty() {
+        return Ok(());
+    }
+    if let Err(failure) = force(line, &links).await {
+        line.both(|exchange, state| state.give_up(failure.to_string(), exchange.now));
+        return Err(failure);
+    }
+    announce(line, &links).await;
+    Ok(())
+}
+
+/// Sends a link until the mapping shows it.
+async fn force(line: &Line, links: &[Link]) -> Result<(), Hindrance> {
+    let (digits, patience) = line.with(|state| (state.mapping.digits(), state.options.patience));
+    let rows = PrefixMapping::from_rows(digits, links.iter().map(|link| (link.base, &link.new)));
+    let rows = rows.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
+    let (request, end) = (Request::Link { rows }, line.now().saturating_add(patience));
+    loop {
+        let answer = line.send(request.clone()).await;
+        if answer != Answer::Done {
+            line.sleep(LINK_TIME).await;
+        }
+        // Only the master of meta0 is sure to have the link, and any of its services may answer.
+        for failures in 0..ATTEMPTS {
+            list(line).await?;
+            if line.with(|state| links.iter().all(|link| state.row(link.base) == link.new)) {
+                return Ok(());
+            }
+            line.sleep(pause(failures)).await;
+        }
+        if !line.both(|exchange, state| state.is_before(end, exchange.now)) {
+            // After a clear refusal, the bases can go back to the rows that meta0 has.
+            line.with(|state| state.is_mapping_unknown |= answer.error().is_none());
+            return Err(match answer {
+                Answer::Done => Hindrance::failed(&request, "meta0 doesn't list the new services"),
+                answer => Hindrance::failed(&request, answer),
+            });
+        }
+    }
+}
+
+/// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
+/// a service also loads its bases when it starts, when a client reads one, and every minute.
+pub(super) async fn announce(line: &Line, links: &[Link]) {
+    let ending = links.iter().filter(|link| link.ends_election);
+    let leave = |link: &Link| Request::Leave {
+        base: link.base,
+        services: link.old.iter().cloned().collect(),
+    };
+    line.send_all(ending.map(|link| (None, leave(link))).collect()).await;
+    // One load is enough for all bases of a service.
+    let mut receivers = BTreeMap::<&str, (Base, usize)>::new();
+    let silent = line.with(|state| state.silent());
+    for link in links {
+        let new = link.new.difference(&link.old).filter(|service| !silent.contains(*service));
+        receivers.extend(new.map(|service| (&**service, (link.base, link.new.len()))));
+    }
+    let is_direct = line.with(|state| state.has_direct_loads);
+    let loads = receivers.into_iter().flat_map(|(service, (base, peers))| {
+        let load = (None, Request::Load { base, service: service.to_owned() });
+        vec![load; if is_direct { 1 } else { BLIND_LOADS * peers }]
+    });
+    let loads = loads.collect();
+    if is_direct {
+        line.send_all(loads).await;
+        flush(line).await;
+    } else {
+        flush(line).await;
+        line.send_all(loads).await;
+    }
+}
+
+/// Flushes all proxies, and records those that fail. Their clients get errors, and lose nothing.
+pub(super) async fn flush(line: &Line) {
+    let mut proxies: Vec<_> = (0..line.with(|state| state.options.proxies)).collect();
+    for failures in 0..ATTEMPTS {
+        if failures > 0 && !proxies.is_empty() {
+            line.sleep(pause(failures)).await;
+        }
+        let flushes = proxies.iter().map(|&proxy| (Some(proxy), Request::Flush));
+        let mut answers = line.send_all(flushes.collect()).await.into_iter();
+        proxies.retain(|_| answers.next() != Some(Answer::Done));
+    }
+    line.with(|state| state.report.unflushed = proxies);
+}

@@ -1,0 +1,220 @@
+//! Carries out a plan on a running namespace, without I/O.
+//!
+//! | file | content |
+//! |---|---|
+//! | `checks.rs` | the checks before the first change |
+//! | `agenda.rs` | the jobs that the plan and the present mapping leave |
+//! | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
+//! | `job.rs` | the procedure for one base, and why it loses no write |
+//! | `view.rs`, `replicas.rs` | what a job sees of its base, and the requests for that |
+//! | `damaged.rs` | the changes that no master can make |
+//! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
+//! | `steps.rs` | the requests of a run when all goes well |
+
+mod agenda;
+mod batches;
+mod checks;
+mod damaged;
+mod exchange;
+mod job;
+mod link;
+mod options;
+mod replicas;
+mod report;
+mod state;
+mod steps;
+mod view;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use agenda::Agenda;
+pub use exchange::Call;
+use exchange::{Exchange, Task};
+pub use options::RunOptions;
+pub use report::{
+    Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
+};
+use state::{Line, State};
+
+use crate::nouns::Digits;
+use crate::plan::Plan;
+use crate::proxy::{Answer, Step};
+
+type Ending = Result<RunReport, RunError>;
+
+/// The procedure that carries out a plan on a running namespace, as a state machine.
+///
+/// It has no socket, clock or thread. [`Run::next`] says what to do: send a request, wait, or
+/// stop. [`Run::answer`] takes the answers, in any order. The [guide](crate::guide::carrying_out)
+/// has a complete program.
+///
+/// A run loses no write that a client has been told is stored, unless the same failures would have
+/// lost it without a plan. This holds wherever the run ends, and whichever requests or answers get
+/// lost. There are two exceptions, and the [`Preview`] names their bases: those that are restored
+/// without a quorum, and those that start empty.
+///
+/// A run goes by what the namespace shows, and needs no journal. After a crash, start a new one
+/// with the same plan. Never let two runs work on one namespace at the same time.
+///
+/// It holds the plan, two mappings, and the state of four batches of bases.
+///
+/// # Examples
+///
+/// ```
+/// use std::time::Duration;
+///
+/// use meta0::{Answer, Digits, Next, PrefixMapping, Run, RunError, RunOptions};
+///
+/// let mapping = |text: &str| PrefixMapping::from_json(text, Digits::MAX);
+/// let plan = mapping(r#"{"0000": ["a"]}"#)?.diff(&mapping(r#"{"0000": ["b"]}"#)?)?;
+/// let plan = plan.with_namespace("OPENIO");
+///
+/// let mut run = Run::new(&plan, &RunOptions::new(plan.namespace().ok_or("no namespace")?));
+/// let mut now = Duration::ZERO;
+/// let result = loop {
+///     match run.next(now) {
+///         // This proxy is down.
+///         Next::Send(call) => run.answer(&call, Answer::none("connection refused")),
+///         Next::Wait(time) => now += time,
+///         Next::Confirm(preview) => println!("{} changes", preview.changes),
+///         Next::Done(result) => break result,
+///     }
+/// };
+/// assert!(matches!(result, Err(RunError::Proxy { proxy: 0, .. })));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+pub struct Run {
+    line: Line,
+    main: Task<Ending>,
+    jobs: BTreeMap<usize, Task<()>>,
+    ending: Option<Ending>,
+    /// The plan, for [`Run::steps`].
+    plan: Option<Plan>,
+}
+
+/// What the caller of a [`Run`], which has an example, has to do next.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[must_use]
+pub enum Next {
+    /// Send this request once, and pass the result to [`Run::answer`], even if there is no answer.
+    /// You can ask for the next request before that.
+    Send(Call),
+    /// Wait for this time, or until an answer arrives. It is at most a second.
+    Wait(Duration),
+    /// The checks have passed, and nothing has been changed. To go on, call [`Run::next`] again.
+    /// To change nothing, drop the run.
+    Confirm(Preview),
+    /// The run has ended.
+    Done(Result<RunReport, RunError>),
+}
+
+impl Run {
+    /// Prepares a run. It begins with the first call of [`Run::next`].
+    #[must_use]
+    pub fn new(plan: &Plan, options: &RunOptions) -> Self {
+        let own = plan.clone();
+        let mut run = Self::with_main(options, plan.digits(), |line| {
+            Box::pin(async move {
+                checks::check(&line, &own).await?;
+                let agenda = line.with(|state| {
+                    let agenda = Agenda::new(own, &state.mapping, &state.options)?;
+                    state.preview = Some(agenda.preview(state)?);
+                    Ok(agenda)
+                })?;
+                line.until(|_, state| state.preview.is_none().then_some(())).await;
+                Ok(batches::carry_out(&line, &agenda).await)
+            })
+        });
+        run.plan = Some(plan.clone());
+        run
+    }
+
+    fn with_main(
+        options: &RunOptions,
+        digits: Digits,
+        main: impl FnOnce(Line) -> Task<Ending>,
+    ) -> Self {
+        let exchange = Exchange::new(&options.namespace, options.proxies, options.jobs);
+        let line = Line::new(exchange, State::new(options.clone(), digits));
+        Self { main: main(line.copy()), line, jobs: BTreeMap::new(), ending: None, plan: None }
+    }
+
+    /// Returns what to do next. `now` is the time since the first call, from a monotonic clock.
+    pub fn next(&mut self, now: Duration) -> Next {
+        self.line.both(|exchange, _| exchange.advance(now));
+        self.poll();
+        if let Some(ending) = &self.ending {
+            return Next::Done(ending.clone());
+        }
+        self.line.both(|exchange, state| {
+            if let Some(preview) = state.preview.take() {
+                return Next::Confirm(preview);
+            }
+            let second = Duration::from_secs(1);
+            let wait = Next::Wait(exchange.next_alarm().map_or(second, |time| time.min(second)));
+            exchange.next_call().map_or(wait, Next::Send)
+        })
+    }
+
+    /// Lets every task work until it waits.
+    fn poll(&mut self) {
+        let context = &mut Context::from_waker(Waker::noop());
+        while self.ending.is_none() {
+            while let Some(task) = self.line.both(|exchange, _| exchange.woken.pop_first()) {
+                if self.jobs.get_mut(&task).is_some_and(|job| job.as_mut().poll(context).is_ready())
+                {
+                    self.jobs.remove(&task);
+                }
+            }
+            if let Poll::Ready(ending) = self.main.as_mut().poll(context) {
+                self.ending = Some(ending);
+            }
+            let is_idle = self.line.both(|exchange, _| {
+                self.jobs.extend(exchange.started.drain(..));
+                exchange.woken.is_empty()
+            });
+            if is_idle {
+                return;
+            }
+        }
+    }
+
+    /// Takes the answer to a request: that of [`Request::answer`](crate::Request::answer), or
+    /// [`Answer::none`]. A second answer to the same request is ignored.
+    pub fn answer(&mut self, call: &Call, answer: Answer) {
+        self.line.both(|exchange, _| exchange.answer(call, answer));
+    }
+
+    /// Begins no further change. Those that have begun are finished or taken back, so go on with
+    /// [`Run::next`] until the run ends.
+    pub fn stop(&mut self) {
+        self.line.both(|exchange, state| _ = state.stop.get_or_insert(exchange.now));
+    }
+
+    /// How far the run has come.
+    #[must_use]
+    pub fn progress(&self) -> RunProgress {
+        self.line.with(|state| state.progress)
+    }
+
+    /// The requests that the run sends when all goes well, as [`Plan::steps`] returns them. Call it
+    /// after [`Next::Confirm`].
+    pub fn steps(&self) -> impl Iterator<Item = Step> + use<> {
+        let steps = self.line.with(|state| {
+            let agenda = Agenda::new(self.plan.clone()?, &state.mapping, &state.options).ok()?;
+            let namespace = crate::proxy::percent_encode(&state.options.namespace);
+            let (mapping, down) = (state.mapping.clone(), state.dead.clone());
+            Some(steps::Rehearsal::new(agenda, &state.options, namespace, mapping, down))
+        });
+        steps.into_iter().flatten()
+    }
+}
+
+impl fmt::Debug for Run {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Run").field("progress", &self.progress()).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,102 @@
+//! The options of a run.
+
+use std::time::Duration;
+
+/// The options of a [`Run`](crate::Run), which has an example.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
+pub struct RunOptions {
+    pub(super) namespace: String,
+    pub(super) proxies: usize,
+    pub(super) jobs: usize,
+    pub(super) batch: usize,
+    pub(super) patience: Duration,
+    pub(super) wave: Option<usize>,
+    pub(super) back: bool,
+    pub(super) settle: bool,
+    pub(super) remove_kept: bool,
+    pub(super) allow_changed: bool,
+}
+
+impl RunOptions {
+    /// Options to carry out a whole plan on a namespace with one proxy.
+    #[must_use]
+    pub fn new(namespace: impl Into<String>) -> Self {
+        Self {
+            namespace: namespace.into(),
+            proxies: 1,
+            jobs: 8,
+            batch: 200,
+            patience: Duration::from_mins(1),
+            wave: None,
+            back: false,
+            settle: false,
+            remove_kept: false,
+            allow_changed: false,
+        }
+    }
+
+    /// The number of proxies, from 1 to 65,535. Count all of the namespace: each has a cache to
+    /// flush.
+    #[must_use]
+    pub fn proxies(self, proxies: usize) -> Self {
+        Self { proxies: proxies.clamp(1, u16::MAX.into()), ..self }
+    }
+
+    /// The maximum number of requests at the same time, besides one link. The default is 8, and 0
+    /// counts as 1.
+    #[must_use]
+    pub fn jobs(self, jobs: usize) -> Self {
+        Self { jobs: jobs.max(1), ..self }
+    }
+
+    /// The maximum number of bases that begin a change together. The default is 200, and 0 counts
+    /// as 1. Larger batches need fewer links, and clients get more errors.
+    #[must_use]
+    pub fn batch(self, batch: usize) -> Self {
+        Self { batch: batch.max(1), ..self }
+    }
+
+    /// How long to wait for a service that stops answering, and to repeat a request that fails.
+    /// The default is 60 s. A service that is down from the start gets a quarter of this time.
+    #[must_use]
+    pub fn patience(self, patience: Duration) -> Self {
+        Self { patience, ..self }
+    }
+
+    /// Carries out, or takes back, only one wave, counted from 0.
+    #[must_use]
+    pub fn wave(self, wave: usize) -> Self {
+        Self { wave: Some(wave), ..self }
+    }
+
+    /// Takes back what is done of the plan, the last wave first.
+    ///
+    /// A base that [started empty](crate::Plan::starting_empty) returns to its old copies. What
+    /// was written to it in the meantime stays in the copies on its other services, which are kept.
+    #[must_use]
+    pub fn back(self, back: bool) -> Self {
+        Self { back, ..self }
+    }
+
+    /// Begins no change, and only brings half-changed bases to the next row of the plan, or back to
+    /// the previous one. This works even if somebody else has changed the mapping.
+    #[must_use]
+    pub fn settle(self, settle: bool) -> Self {
+        Self { settle, ..self }
+    }
+
+    /// Also removes or overwrites the old copies of bases that were restored or started empty.
+    /// These copies may have data that exists nowhere else.
+    #[must_use]
+    pub fn remove_kept(self, remove_kept: bool) -> Self {
+        Self { remove_kept, ..self }
+    }
+
+    /// Goes on if somebody else has changed replicas that the plan doesn't move. The result can
+    /// then break the rules of the plan.
+    #[must_use]
+    pub fn allow_changed(self, allow_changed: bool) -> Self {
+        Self { allow_changed, ..self }
+    }
+}

@@ -1,0 +1,321 @@
+//! What a run tells its caller: before the first change, on the way, and at the end.
+
+use std::error::Error;
+use std::fmt;
+
+use serde::Serialize;
+
+use crate::nouns::{Base, Digits};
+use crate::plan::WithoutSteps;
+use crate::proxy::{Answer, Request};
+use crate::util::{Shown, first_few, plural};
+
+/// The versions of OpenIO SDS with which a run works.
+const SUPPORTED: &str = "use OpenIO SDS 4.8, 5.2.3 or a later release of these, or 6 or later";
+
+/// What a [`Run`](crate::Run), which has an example, is about to do. Bases are ascending.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Preview {
+    /// The number of changes to make.
+    pub changes: usize,
+    /// The number of changes of the plan that the mapping already shows.
+    pub done_before: usize,
+    /// The services of the plan that don't answer.
+    pub down: Vec<String>,
+    /// The bases without a quorum. Each is restored from a replica that may lack the latest writes.
+    pub restored: Vec<Base>,
+    /// The dead bases that start empty.
+    pub starting_empty: Vec<Base>,
+    /// The bases that return to the data that they had before they started empty.
+    pub returning: Vec<Base>,
+    /// The bases that can't change unless services return.
+    pub blocked: Vec<Base>,
+    /// The bases that somebody else has changed. They stay as they are.
+    pub foreign: Vec<Base>,
+}
+
+/// How far a [`Run`](crate::Run), which has an example, has come.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RunProgress {
+    /// The number of changes to make.
+    pub changes: usize,
+    /// The number of those that have begun.
+    pub begun: usize,
+    /// The number of those that are done.
+    pub done: usize,
+    /// All work, in parts that take about the same time.
+    pub parts: usize,
+    /// The number of parts that are done or left out.
+    pub parts_done: usize,
+}
+
+/// The result of a [`Run`](crate::Run), which has an example.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct RunReport {
+    /// The number of changes that the run made.
+    pub done: usize,
+    /// The number of changes that it was to make, and did not.
+    pub left: usize,
+    /// Whether it ended before it had looked at all bases.
+    pub stopped: bool,
+    /// The reason why it gave up, if it did.
+    pub failure: Option<String>,
+    /// The bases that did not reach their planned state, ascending.
+    pub stuck: Vec<StuckBase>,
+    /// The files that may still be on services outside the mapping.
+    pub old_copies: Vec<OldCopies>,
+    /// The proxies that missed the last flush, counted from 0.
+    pub unflushed: Vec<usize>,
+    /// The number of copies that ran into the time-out of the proxy.
+    pub slow_copies: usize,
+}
+
+impl RunReport {
+    /// Whether every base has its planned services, and every proxy knows them. Old copies can be
+    /// left.
+    #[must_use]
+    pub const fn is_complete(&self) -> bool {
+        self.left == 0 && !self.stopped && !self.has_problems()
+    }
+
+    /// Whether anything went wrong. A stop on request is no problem.
+    #[must_use]
+    pub const fn has_problems(&self) -> bool {
+        self.failure.is_some() || !self.stuck.is_empty() || !self.unflushed.is_empty()
+    }
+}
+
+/// A base that a [`Run`](crate::Run), which has an example, could not bring to its planned state.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct StuckBase {
+    /// The base.
+    pub base: Base,
+    /// The reason.
+    pub reason: Hindrance,
+    /// Whether it is left in the middle of a change. Only a run of the same plan can end that.
+    pub half_changed: bool,
+}
+
+/// The reason why a base is stuck. Prints as a sentence about the base. [`Run`](crate::Run) has an
+/// example.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Hindrance {
+    /// A service that the change needs doesn't answer.
+    Down {
+        /// The service.
+        service: String,
+    },
+    /// Too few replicas are up, before or after the change.
+    NoQuorum,
+    /// Enough replicas are up, but they elect no master with the right peers.
+    NoMaster,
+    /// A copy doesn't reach the version of the master.
+    Behind {
+        /// The service that has the copy.
+        service: String,
+    },
+    /// A copy took longer than the proxy allows, and did not arrive.
+    SlowCopy {
+        /// The receiver.
+        service: String,
+    },
+    /// A copy would overwrite one that is [kept](crate::RunOptions::remove_kept).
+    Kept {
+        /// The receiver.
+        service: String,
+    },
+    /// No replica is up, and the plan doesn't say that the base starts empty.
+    Dead,
+    /// The base was to start empty, but one of its replicas is up again.
+    Returned,
+    /// The base started empty, and none of its old services has a copy to return to.
+    NoOldCopy,
+    /// A service that was to have a new address still has the base at the old one.
+    OldAddress {
+        /// The old address.
+        service: String,
+    },
+    /// The base would lose its last replica, which meta0 doesn't allow.
+    LastReplica,
+    /// Somebody else has changed the base.
+    Foreign,
+    /// A request failed each time.
+    Failed {
+        /// The request, and its last answer.
+        message: String,
+    },
+}
+
+impl Hindrance {
+    pub(super) fn failed(request: &Request, answer: impl fmt::Display) -> Self {
+        Self::Failed { message: format!("{} failed: {answer}", request.action()) }
+    }
+}
+
+impl From<WithoutSteps> for Hindrance {
+    fn from(reason: WithoutSteps) -> Self {
+        match reason {
+            WithoutSteps::Down { service } => Self::Down { service },
+            WithoutSteps::NoElection => Self::NoQuorum,
+            WithoutSteps::LastReplica => Self::LastReplica,
+        }
+    }
+}
+
+impl fmt::Display for Hindrance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Down { service } => write!(f, "{} is down", Shown(service)),
+            Self::NoQuorum => f.write_str("too few replicas are up"),
+            Self::NoMaster => f.write_str("the replicas elect no master with the right peers"),
+            Self::Behind { service } => {
+                write!(f, "the copy on {} stays behind the master", Shown(service))
+            }
+            Self::SlowCopy { service } => write!(
+                f,
+                "the copy to {} took longer than proxy.outgoing.timeout.common allows",
+                Shown(service)
+            ),
+            Self::Kept { service } => {
+                write!(f, "the old copy on {} may have data that the base lacks", Shown(service))
+            }
+            Self::Dead => f.write_str("no replica is up"),
+            Self::Returned => f.write_str("the plan starts the base empty, but a replica is up"),
+            Self::NoOldCopy => f.write_str("no old service has a copy to return to"),
+            Self::OldAddress { service } => {
+                write!(f, "the old address {} still has the base", Shown(service))
+            }
+            Self::LastReplica => f.write_str("meta0 can't remove the last replica of a base"),
+            Self::Foreign => f.write_str("somebody else changed the mapping there"),
+            Self::Failed { message } => Shown(message).fmt(f),
+        }
+    }
+}
+
+/// Old copies that a [`Run`](crate::Run), which has an example, left on one service for one reason.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct OldCopies {
+    /// The service.
+    pub service: String,
+    /// The reason.
+    pub reason: Retention,
+    /// The bases, ascending.
+    pub bases: Vec<Base>,
+}
+
+/// The reason why an old copy was not removed. [`Run`](crate::Run) has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Retention {
+    /// Its service is down. A later run removes it.
+    Down,
+    /// A service that holds the base is down. A later run removes it.
+    PeerDown,
+    /// It may have data that the base lacks: see [`RunOptions::remove_kept`](crate::RunOptions::remove_kept).
+    Kept,
+}
+
+/// The reason why a run did not begin. It has changed nothing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RunError {
+    /// A proxy doesn't answer, or doesn't serve the namespace.
+    Proxy {
+        /// The proxy, counted from 0.
+        proxy: usize,
+        /// The request, and its answer.
+        message: String,
+    },
+    /// The namespace has other digits than the plan.
+    OtherDigits {
+        /// The digits of the plan.
+        plan: Digits,
+        /// The setting `ns.meta1_digits` of the proxy.
+        namespace: String,
+    },
+    /// A service doesn't replicate its bases.
+    NoReplication {
+        /// The service.
+        service: String,
+    },
+    /// A service is older than the supported versions.
+    OldVersion {
+        /// The service.
+        service: String,
+        /// Its version.
+        version: String,
+    },
+    /// The proxy lists the prefix `ABCD` as `CDAB`, as versions before 4.8.0 and 5.2.3 do.
+    SwappedKeys,
+    /// The mapping is not that of the plan at any point.
+    OtherMapping {
+        /// The bases of the plan that are in none of its states, ascending. If there are none,
+        /// other replicas have changed.
+        foreign: Vec<Base>,
+    },
+    /// The plan doesn't have the wave.
+    NoSuchWave {
+        /// The number of waves of the plan.
+        waves: usize,
+    },
+    /// Another wave has to come first.
+    WaveOrder {
+        /// This wave, counted from 0.
+        wave: usize,
+    },
+}
+
+impl RunError {
+    pub(super) fn proxy(proxy: usize, request: &Request, answer: &Answer) -> Self {
+        Self::Proxy { proxy, message: Hindrance::failed(request, answer).to_string() }
+    }
+}
+
+impl fmt::Display for RunError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Proxy { proxy, message } => write!(f, "proxy {proxy}: {}", Shown(message)),
+            Self::OtherDigits { plan, namespace } => write!(
+                f,
+                "the plan has {}, but ns.meta1_digits is {}",
+                plural(plan.get().into(), "digit"),
+                Shown(namespace)
+            ),
+            Self::NoReplication { service } => {
+                write!(f, "{} does not replicate its bases: it needs ZooKeeper", Shown(service))
+            }
+            Self::OldVersion { service, version } => {
+                write!(f, "{} runs version {}: {SUPPORTED}", Shown(service), Shown(version))
+            }
+            Self::SwappedKeys => write!(
+                f,
+                "meta0_list has swapped keys, so the plan names the wrong bases: {SUPPORTED}"
+            ),
+            Self::OtherMapping { foreign } if foreign.is_empty() => f.write_str(
+                "the plan does not fit the mapping: replicas outside the plan have changed",
+            ),
+            Self::OtherMapping { foreign } => write!(
+                f,
+                "the plan does not fit the mapping: somebody else changed {} of the plan ({})",
+                plural(foreign.len() as u64, "base"),
+                first_few(foreign.iter().map(|base| base.first_prefix()), 4)
+            ),
+            Self::NoSuchWave { waves } => {
+                write!(f, "the plan has only {}", plural(*waves as u64, "wave"))
+            }
+            Self::WaveOrder { wave } => {
+                write!(f, "wave {}, counted from 1, has to come first", wave.saturating_add(1))
+            }
+        }
+    }
+}
+
+impl Error for RunError {}

@@ -1,0 +1,153 @@
+//! What the tasks of a run share: the mapping, the services that are down, and the results.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::exchange::MAIN;
+use super::options::RunOptions;
+use super::report::{Hindrance, Preview, Retention, RunProgress, RunReport};
+use crate::mapping::PrefixMapping;
+use crate::nouns::{Base, Digits};
+use crate::plan::Peers;
+
+pub(super) type Line = super::exchange::Line<State>;
+
+/// The maximum time for which a run that stops waits for anything that fails.
+pub(super) const GRACE: Duration = Duration::from_secs(10);
+
+/// The pause before the next attempt, after some that failed.
+pub(super) fn pause(failures: u32) -> Duration {
+    Duration::from_millis(125 << failures.min(4))
+}
+
+pub(super) struct State {
+    pub(super) options: RunOptions,
+    /// The mapping that meta0 listed last, and the time of that.
+    pub(super) mapping: PrefixMapping,
+    pub(super) listed: Duration,
+    /// Whether a link may have changed the mapping since.
+    pub(super) is_mapping_unknown: bool,
+    /// Whether a load reaches the service that it names.
+    pub(super) has_direct_loads: bool,
+    /// The services that don't answer, each with the time until which it is awaited.
+    silent: BTreeMap<String, Duration>,
+    /// Those of them that have not answered since the start.
+    pub(super) dead: Peers,
+    /// The time of the request to stop.
+    pub(super) stop: Option<Duration>,
+    /// The preview, until the caller has taken it.
+    pub(super) preview: Option<Preview>,
+    /// The bases that a task works on.
+    pub(super) active: BTreeSet<Base>,
+    /// The links that tasks wait for, and the time at which the first one began to wait.
+    pub(super) links: Vec<Link>,
+    pub(super) first_link: Duration,
+    /// The results of links, by task.
+    pub(super) linked: BTreeMap<usize, Result<(), Hindrance>>,
+    /// The time at which a task last began, ended, or began to wait for a link.
+    pub(super) last_event: Duration,
+    /// The number of bases since the last success whose requests failed each time.
+    pub(super) failures: usize,
+    /// The bases that are not as planned, or have old copies.
+    pub(super) outcomes: BTreeMap<Base, Outcome>,
+    pub(super) progress: RunProgress,
+    pub(super) report: RunReport,
+}
+
+/// The part of a link for one base.
+pub(super) struct Link {
+    pub(super) task: usize,
+    pub(super) base: Base,
+    pub(super) old: Peers,
+    pub(super) new: Peers,
+    /// Whether the old services have to leave the election before clients reach the new ones.
+    pub(super) ends_election: bool,
+}
+
+impl Link {
+    /// A link for which no job waits.
+    pub(super) const fn new(base: Base, old: Peers, new: Peers) -> Self {
+        Self { task: MAIN, base, old, new, ends_election: false }
+    }
+}
+
+/// What is left to say of a base.
+#[derive(Default)]
+pub(super) struct Outcome {
+    pub(super) hindrance: Option<Hindrance>,
+    pub(super) is_half_changed: bool,
+    pub(super) old_copies: Vec<(String, Retention)>,
+    /// The services of the base that did not answer.
+    pub(super) lacked: Peers,
+}
+
+impl State {
+    pub(super) fn new(options: RunOptions, digits: Digits) -> Self {
+        Self {
+            options,
+            mapping: PrefixMapping::new(digits),
+            listed: Duration::ZERO,
+            is_mapping_unknown: false,
+            has_direct_loads: true,
+            silent: BTreeMap::new(),
+            dead: Peers::new(),
+            stop: None,
+            preview: None,
+            active: BTreeSet::new(),
+            links: Vec::new(),
+            first_link: Duration::ZERO,
+            linked: BTreeMap::new(),
+            last_event: Duration::ZERO,
+            failures: 0,
+            outcomes: BTreeMap::new(),
+            progress: RunProgress::default(),
+            report: RunReport::default(),
+        }
+    }
+
+    /// The services that meta0 names for a base.
+    pub(super) fn row(&self, base: Base) -> Peers {
+        self.mapping.services_of(base).map(str::to_owned).collect()
+    }
+
+    /// Records the services that are down at the start.
+    pub(super) fn set_dead(&mut self, services: Peers, now: Duration) {
+        let end = now.saturating_add(self.options.patience / 4);
+        self.silent = services.iter().map(|service| (service.clone(), end)).collect();
+        self.dead = services;
+    }
+
+    /// Records whether a service has answered.
+    pub(super) fn heard(&mut self, service: &str, has_answered: bool, now: Duration) {
+        if has_answered {
+            self.silent.remove(service);
+            self.dead.remove(service);
+        } else if !self.silent.contains_key(service) {
+            self.silent.insert(service.to_owned(), now.saturating_add(self.options.patience));
+        }
+    }
+
+    pub(super) fn is_silent(&self, service: &str) -> bool {
+        self.silent.contains_key(service)
+    }
+
+    pub(super) fn silent(&self) -> Peers {
+        self.silent.keys().cloned().collect()
+    }
+
+    /// Whether the run still waits for a service that doesn't answer.
+    pub(super) fn is_awaited(&self, service: &str, now: Duration) -> bool {
+        self.silent.get(service).is_some_and(|&end| self.is_before(end, now))
+    }
+
+    /// Whether there is time left until `end`. A stop shortens it.
+    pub(super) fn is_before(&self, end: Duration, now: Duration) -> bool {
+        now < end && self.stop.is_none_or(|stop| now < stop.saturating_add(GRACE))
+    }
+
+    /// Stops the run because of a failure that concerns all bases.
+    pub(super) fn give_up(&mut self, reason: String, now: Duration) {
+        self.report.failure.get_or_insert(reason);
+        self.stop.get_or_insert(now);
+    }
+}
