@@ -129,13 +129,20 @@ struct Queue {
 }
 
 impl Queue {
+    /// The size of the next batch. A small rest of a wave joins it, which saves a link.
+    fn size(&self, batch: usize) -> usize {
+        let most = batch.saturating_add(batch / 2);
+        let wave_at = |at| self.items.get(at).map(|item| item.wave);
+        if wave_at(most) == wave_at(0) { batch } else { most }
+    }
+
     /// Starts the next jobs of one wave. Those of bases that are still changing wait.
     fn start_batch(&mut self, line: &Line, agenda: &Agenda) {
         let mut room = line.both(|exchange, state| {
             let batch = state.options.batch;
             let is_full =
                 exchange.has_unsent() || state.active.len() > batch.saturating_mul(OPEN_BATCHES);
-            if is_full || state.stop.is_some() { 0 } else { batch }
+            if is_full || state.stop.is_some() { 0 } else { self.size(batch) }
         });
         let (wave, mut waiting) = (self.items.front().map(|item| item.wave), Vec::new());
         while room > 0

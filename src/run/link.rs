@@ -66,15 +66,12 @@ pub(super) async fn link(line: &Line, mut links: Vec<Link>) -> Result<(), Hindra
     if links.is_empty() {
         return Ok(());
     }
-    if let Err(failure) = force(line, &links).await {
-        line.both(|exchange, state| state.give_up(failure.to_string(), exchange.now));
-        return Err(failure);
-    }
-    announce(line, &links).await;
-    Ok(())
+    let result = force(line, &links).await;
+    result
+        .inspect_err(|it| line.both(|exchange, state| state.give_up(it.to_string(), exchange.now)))
 }
 
-/// Sends a link until the mapping shows it.
+/// Sends a link until the mapping shows it, and announces it.
 async fn force(line: &Line, links: &[Link]) -> Result<(), Hindrance> {
     let (digits, patience) = line.with(|state| (state.mapping.digits(), state.options.patience));
     let rows = PrefixMapping::from_rows(digits, links.iter().map(|link| (link.base, &link.new)));
@@ -82,13 +79,19 @@ async fn force(line: &Line, links: &[Link]) -> Result<(), Hindrance> {
     let (request, end) = (Request::Link { rows }, line.now().saturating_add(patience));
     loop {
         let answer = line.send(request.clone()).await;
-        if answer != Answer::Done {
+        if answer == Answer::Done {
+            // Until a receiver has loaded its bases, it refuses the clients that reach it.
+            announce(line, links).await;
+        } else {
             line.sleep(LINK_TIME).await;
         }
         // Only the master of meta0 is sure to have the link, and any of its services may answer.
         for failures in 0..ATTEMPTS {
             list(line).await?;
             if line.with(|state| links.iter().all(|link| state.row(link.base) == link.new)) {
+                if answer != Answer::Done || failures > 0 {
+                    announce(line, links).await;
+                }
                 return Ok(());
             }
             line.sleep(pause(failures)).await;

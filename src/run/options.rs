@@ -50,8 +50,9 @@ impl RunOptions {
         Self { jobs: jobs.max(1), ..self }
     }
 
-    /// The maximum number of bases that begin a change together. The default is 200, and 0 counts
-    /// as 1. Larger batches need fewer links, and clients get more errors.
+    /// The number of bases that begin a change together. The default is 200, and 0 counts as 1.
+    /// The last batch of a wave can be larger by half. Larger batches need fewer links, and clients
+    /// get more errors.
     #[must_use]
     pub fn batch(self, batch: usize) -> Self {
         Self { batch: batch.max(1), ..self }

@@ -100,7 +100,7 @@ pub(crate) struct RunArgs {
     #[arg(value_parser = value_parser!(u16).range(1..=9999))]
     jobs: u16,
 
-    /// Maximum number of bases that begin a change together
+    /// Usual number of bases that begin a change together
     #[arg(long, value_name = "N", default_value_t = 200, help_heading = "Pace")]
     #[arg(value_parser = at_least(1))]
     batch: usize,
