@@ -1,164 +1,359 @@
-//! A stand-in for an OpenIO namespace: it answers requests to a proxy as a running one does.
+//! A model of an OpenIO namespace: it answers requests to a proxy as a running one does.
 //!
-//! It shares nothing with the planner. Each base has files on services, an election and a master;
-//! each service has the prefixes that it has loaded, and each proxy the peers that it remembers.
-//! Where the behaviour of a running namespace isn't known, this one does what is worst for a plan.
+//! It shares nothing with the procedure that carries out plans. It has no I/O and no clock, and the
+//! same seed gives the same answers.
 //!
-//! [`Namespace`] is a state machine without I/O; [`Server`] puts it behind HTTP.
+//! | file | what it has |
+//! |---|---|
+//! | this one | services that stop and start, the passing of time, and what tests can inspect |
+//! | `database` | the copies of a base |
+//! | `election` | how the peers of a base find their master |
+//! | `replication` | writes and copies |
+//! | `directory` | meta0, and what services and proxies remember of it |
+//! | `clients` | reads and writes of clients |
+//! | `message`, `proxy` | requests and replies, and the routes |
+//! | `server` | the namespace behind HTTP |
+//!
+//! Elections take no time, and a service that stops leaves them at once.
 
-mod admin;
-mod client;
-mod conscience;
+/// Adds a line to the trace, if there is one.
+macro_rules! note {
+    ($namespace:expr, $($text:tt)*) => {
+        if $namespace.trace.is_some() {
+            let line = format!($($text)*);
+            $namespace.note(&line);
+        }
+    };
+}
+
+mod clients;
 mod database;
+mod directory;
 mod election;
-mod faults;
-#[cfg(test)]
-mod lab;
-mod link;
+mod message;
 #[cfg(test)]
 mod orders;
-mod request;
+mod proxy;
+mod replication;
 mod server;
-mod summary;
-mod table;
-#[cfg(test)]
-mod tests;
+mod set;
+mod settings;
 
-use std::collections::BTreeMap;
+use std::time::Duration;
 
-use meta0::{Base, Digits, Prefix, PrefixMapping, Service, Topology};
+use itertools::Itertools;
+use meta0::{Base, Digits, PrefixMapping};
+
+pub(crate) use self::database::{File, Writes};
+pub(crate) use self::message::{Reply, Request};
+pub(crate) use self::server::{Fate, Server};
+pub(crate) use self::set::{Id, Set};
+pub(crate) use self::settings::{Dice, Faults, Release, Settings};
 
 use self::database::Database;
-use self::faults::Faults;
-use self::table::Table;
+use self::directory::Link;
+use self::replication::Transfer;
 
-pub(crate) use self::faults::Failure;
-pub(crate) use self::request::Answer;
-pub(crate) use self::server::Server;
-pub(crate) use self::summary::Summary;
+/// The number of proxies.
+pub(crate) const PROXIES: usize = 2;
 
-/// A service, by its place among those of the namespace.
-type Id = usize;
+/// The time after which a service loads its prefixes again.
+const RELOAD: Duration = Duration::from_secs(61);
 
-/// A meta1 service, or a name in a mapping that belongs to none.
+/// The address of a meta1 service.
 #[derive(Debug, Clone)]
 struct Host {
     address: String,
-    /// What the conscience says of it; nothing of a name that belongs to no service.
-    service: Option<Service>,
-    /// The mapping as the service read it last.
-    loaded: Table,
+    /// Whether the conscience lists it.
+    is_listed: bool,
+    /// Until then, the conscience and the proxies don't know that it stopped or started.
+    known_at: Duration,
+    reloads_at: Duration,
+}
+
+/// Work that continues in the background, even if its client is gone.
+#[derive(Debug, Clone)]
+enum Work {
+    Link(Link),
+    Transfer(Transfer),
+}
+
+#[derive(Debug, Clone)]
+struct Job {
+    number: usize,
+    ends_at: Duration,
+    work: Work,
+}
+
+/// A change that a judge may want to see. Bases are given by their index.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Event {
+    /// A master has stored other peers. `old` are those of its election.
+    Peers { base: usize, old: Set, new: Set },
+    /// A row of meta0 has changed.
+    Row { base: usize, old: Set, new: Set },
+    /// A copy has begun.
+    Copy { base: usize, to: Id, at: Duration },
+    /// A request has deleted a file.
+    Removal { base: usize, service: Id },
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct Namespace {
+    pub(crate) settings: Settings,
+    /// The changes since a test cleared this list.
+    pub(crate) events: Vec<Event>,
+    /// What happened, in words. It is written only if a test sets it to an empty text.
+    pub(crate) trace: Option<String>,
     digits: Digits,
     hosts: Vec<Host>,
-    up: Vec<bool>,
-    meta0: Table,
+    up: Set,
     /// By the index of the base.
     databases: Vec<Database>,
-    /// The peers that each proxy remembers.
-    proxies: Vec<Table>,
-    faults: Faults,
-    requests: BTreeMap<String, usize>,
+    /// The bases whose row has ever changed.
+    linked: Vec<usize>,
+    /// How often the cache of each proxy was cleared.
+    flushes: [u32; PROXIES],
+    jobs: Vec<Job>,
+    started_jobs: usize,
+    /// The answers of jobs that have failed, by their number.
+    failed_jobs: Vec<(usize, Reply)>,
+    now: Duration,
+    dice: Dice,
 }
 
 impl Namespace {
-    /// A namespace in which nothing was ever written. Its services and proxies know the mapping.
-    pub(crate) fn new(topology: &Topology, mapping: &PrefixMapping, proxies: usize) -> Self {
+    /// A namespace named `NS` in which nothing was ever written.
+    ///
+    /// Its services are up, and are those of the mapping and those of `services`: at most 64. They
+    /// and the proxies know the mapping.
+    pub(crate) fn new(
+        services: impl IntoIterator<Item: AsRef<str>>,
+        mapping: &PrefixMapping,
+        settings: Settings,
+    ) -> Self {
         let mut namespace = Self {
+            settings,
+            events: Vec::new(),
+            trace: None,
             digits: mapping.digits(),
             hosts: Vec::new(),
-            up: Vec::new(),
-            meta0: Table::new(),
-            databases: vec![Database::default(); mapping.num_bases()],
-            proxies: Vec::new(),
-            faults: Faults::default(),
-            requests: BTreeMap::new(),
+            up: Set::EMPTY,
+            databases: Vec::with_capacity(mapping.num_bases()),
+            linked: Vec::new(),
+            flushes: [0; PROXIES],
+            jobs: Vec::new(),
+            started_jobs: 0,
+            failed_jobs: Vec::new(),
+            now: Duration::ZERO,
+            dice: Dice::new(settings.seed),
         };
-        for service in topology.services() {
-            namespace.add(service.address(), Some(service.clone()));
+        for address in services {
+            namespace.id(address.as_ref());
         }
-        for (base, services) in mapping {
-            let services = services.map(|name| namespace.id(name)).collect();
-            namespace.meta0.assign(base.prefixes(), services);
+        for base in mapping.digits().bases() {
+            let row = namespace.set(mapping.services_of(base));
+            namespace.databases.push(Database::new(row));
         }
-        namespace.minute_passes();
-        // Clients have used all containers, so each proxy remembers all peers.
-        namespace.proxies = vec![namespace.meta0.clone(); proxies];
+        for (id, host) in namespace.hosts.iter_mut().enumerate() {
+            host.is_listed = true;
+            namespace.up.insert(id);
+        }
         namespace
-    }
-
-    /// Writes a first text to some bases. All services that a base is on get it, as if those that
-    /// are down had stopped later.
-    pub(crate) fn filled(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
-        for base in bases {
-            let services = self.meta0.services(base.first_prefix());
-            self.databases[base.index()] = Database::filled(services, "first");
-        }
-        self
     }
 
     /// A service stops answering, and leaves all elections.
     pub(crate) fn stop(&mut self, address: &str) {
         let service = self.id(address);
-        self.up[service] = false;
-        for database in &mut self.databases {
-            database.drop_out(service);
+        if !self.up.has(service) {
+            return;
+        }
+        note!(self, "{address} stops");
+        self.up.remove(service);
+        self.hosts[service].known_at = self.now + self.dice.seconds_up_to(self.settings.faults.lag);
+        self.abort_transfers(service);
+        for base in 0..self.databases.len() {
+            if self.databases[base].forget(service) {
+                self.settle(base);
+            }
         }
     }
 
-    /// A service is back with the files that it had, and reads the mapping.
+    /// A service starts with the files that it had, and loads its prefixes.
     pub(crate) fn start(&mut self, address: &str) {
         let service = self.id(address);
-        self.up[service] = self.hosts[service].service.is_some();
+        if self.up.has(service) {
+            return;
+        }
+        note!(self, "{address} starts");
+        self.up.insert(service);
+        let host = &mut self.hosts[service];
+        host.is_listed = true;
+        host.known_at = self.now + self.dice.seconds_up_to(self.settings.faults.lag);
+        host.reloads_at = self.now + RELOAD;
         self.load(service);
+        for base in 0..self.databases.len() {
+            self.settle(base);
+        }
     }
 
-    /// 61 seconds pass: services reload their prefixes, and fetch files that they lack.
-    pub(crate) fn minute_passes(&mut self) {
-        for host in &mut self.hosts {
-            host.loaded = self.meta0.clone();
-        }
+    /// A service restarts with its files at a new address.
+    pub(crate) fn renumber(&mut self, old: &str, new: &str) {
+        self.stop(old);
+        let (from, to) = (self.id(old), self.id(new));
+        self.hosts[from].is_listed = false;
         for database in &mut self.databases {
-            database.fetch_missing(&self.up);
+            if let Some(file) = database.take_file(from) {
+                database.replica(to).file = Some(file);
+            }
+        }
+        self.start(new);
+    }
+
+    /// A service loses its file of a base, and leaves the election.
+    pub(crate) fn delete_file(&mut self, base: Base, address: &str) {
+        note!(self, "{address} loses its file of {base}");
+        let service = self.id(address);
+        self.databases[base.index()].take_file(service);
+        self.databases[base.index()].forget(service);
+        self.settle(base.index());
+    }
+
+    /// The time since the namespace was made.
+    pub(crate) fn now(&self) -> Duration {
+        self.now
+    }
+
+    /// Time passes: links and copies end, and services load their prefixes.
+    pub(crate) fn pass(&mut self, time: Duration) {
+        let end = self.now + time;
+        loop {
+            let jobs = self.jobs.iter().enumerate().map(|(place, job)| (job.ends_at, place));
+            let job = jobs.min().filter(|(at, _)| *at <= end);
+            let reloads = self.up.iter().map(|service| (self.hosts[service].reloads_at, service));
+            let reload = reloads.min().filter(|(at, _)| *at <= job.map_or(end, |(at, _)| at));
+            if let Some((at, service)) = reload {
+                self.now = at;
+                self.reload(service);
+            } else if let Some((at, place)) = job {
+                self.now = at;
+                let job = self.jobs.remove(place);
+                let result = match job.work {
+                    Work::Link(link) => self.end_link(&link),
+                    Work::Transfer(transfer) => self.end_transfer(transfer),
+                };
+                self.failed_jobs.extend(result.err().map(|reply| (job.number, reply)));
+            } else {
+                self.now = end;
+                return;
+            }
         }
     }
 
-    /// How many requests came, by route: `admin/copy`, `cache/flush/high`.
-    pub(crate) fn requests(&self) -> &BTreeMap<String, usize> {
-        &self.requests
+    /// Returns the number of the job.
+    fn start_job(&mut self, takes: Duration, work: Work) -> usize {
+        self.started_jobs += 1;
+        self.jobs.push(Job { number: self.started_jobs, ends_at: self.now + takes, work });
+        self.started_jobs
     }
 
-    /// The service of an address. Any other name gets a place too, and never answers: this holds
-    /// for service IDs, since mappings have to name addresses.
-    fn id(&mut self, address: &str) -> Id {
-        let known = self.hosts.iter().position(|host| host.address == address);
-        known.unwrap_or_else(|| self.add(address, None))
+    /// The service of an address. An unknown address becomes a service that is down.
+    pub(crate) fn id(&mut self, address: &str) -> Id {
+        self.hosts.iter().position(|host| host.address == address).unwrap_or_else(|| {
+            assert!(self.hosts.len() < Set::CAPACITY, "too many addresses");
+            let (address, known_at) = (address.to_owned(), Duration::ZERO);
+            let reloads_at = self.now + self.dice.time_up_to(RELOAD);
+            self.hosts.push(Host { address, is_listed: false, known_at, reloads_at });
+            self.hosts.len() - 1
+        })
     }
 
-    fn add(&mut self, address: &str, service: Option<Service>) -> Id {
-        self.up.push(service.as_ref().is_some_and(Service::is_up));
-        let address = address.to_owned();
-        self.hosts.push(Host { address, service, loaded: Table::new() });
-        self.hosts.len() - 1
+    pub(crate) fn set<'a>(&mut self, addresses: impl IntoIterator<Item = &'a str>) -> Set {
+        addresses.into_iter().map(|address| self.id(address)).collect()
     }
 
-    fn load(&mut self, service: Id) {
-        self.hosts[service].loaded = self.meta0.clone();
+    pub(crate) fn address(&self, service: Id) -> &str {
+        &self.hosts[service].address
     }
 
-    /// Whether a service knows that it is to serve a prefix.
-    fn manages(&self, service: Id, prefix: Prefix) -> bool {
-        self.hosts[service].loaded.services(prefix).contains(&service)
+    /// The addresses of some services, sorted, with commas between them.
+    pub(crate) fn addresses(&self, services: Set) -> String {
+        services.iter().map(|service| self.address(service)).sorted_unstable().join(",")
     }
 
-    /// The peers to which a proxy sends what is about a prefix.
-    fn peers(&self, proxy: usize, prefix: Prefix) -> &[Id] {
-        match self.proxies[proxy].services(prefix) {
-            [] => self.meta0.services(prefix),
-            remembered => remembered,
+    /// The services that are up.
+    pub(crate) fn up(&self) -> Set {
+        self.up
+    }
+
+    /// The services that meta0 names for a base.
+    pub(crate) fn row(&self, base: Base) -> Set {
+        self.databases[base.index()].row
+    }
+
+    /// The mapping that meta0 has.
+    pub(crate) fn mapping(&self) -> PrefixMapping {
+        let mut mapping = PrefixMapping::new(self.digits);
+        for base in self.digits.bases().filter(|base| !self.row(*base).is_empty()) {
+            let row = self.row(base).iter().map(|service| self.address(service));
+            mapping.assign_services(base, row).unwrap();
         }
+        mapping
+    }
+
+    /// The file of a base on the disk of a service.
+    pub(crate) fn file(&self, base: Base, service: Id) -> Option<&File> {
+        self.databases[base.index()].file(service)
+    }
+
+    /// The services that have a file of a base.
+    pub(crate) fn holders(&self, base: Base) -> Set {
+        (0..self.hosts.len()).filter(|service| self.file(base, *service).is_some()).collect()
+    }
+
+    /// The writes to a base that were acknowledged to clients.
+    pub(crate) fn acknowledged(&self, base: Base) -> Writes {
+        self.databases[base.index()].acknowledged
+    }
+
+    /// The number of acknowledged writes that no service in the row of a base has.
+    pub(crate) fn lost(&self, base: Base) -> u32 {
+        let files = self.row(base).iter().filter_map(|service| self.file(base, service));
+        files.fold(self.acknowledged(base), |lost, file| lost & !file.writes).count_ones()
+    }
+
+    /// The row of a base, its election and its files, in one line.
+    pub(crate) fn describe(&self, base: Base) -> String {
+        let database = &self.databases[base.index()];
+        let member = |service: &Id| {
+            let mark = if database.master == Some(*service) { "*" } else { "" };
+            let peers = self.addresses(database.cached_peers(*service));
+            format!("{mark}{}({peers})", self.address(*service))
+        };
+        let file = |service| {
+            let File { admin, users, peers, writes, .. } = database.file(service)?;
+            let (address, peers) = (self.address(service), self.addresses(*peers));
+            let lacks = (database.acknowledged & !writes).count_ones();
+            let lacks = if lacks > 0 { format!(" lacks {lacks}") } else { String::new() };
+            Some(format!("{address}(v{admin}/{users} {peers}{lacks})"))
+        };
+        format!(
+            "{base}: row {} | queue {} | files {}",
+            self.addresses(database.row),
+            database.queue.iter().map(member).join(" "),
+            (0..self.hosts.len()).filter_map(file).join(" "),
+        )
+    }
+
+    /// Adds a line to the trace, if there is one.
+    pub(crate) fn note(&mut self, line: &str) {
+        if let Some(trace) = &mut self.trace {
+            let line = format!("{:8.3} {line}\n", self.now.as_secs_f64());
+            trace.push_str(&line);
+        }
+    }
+
+    fn base(&self, index: usize) -> Base {
+        self.digits.base(index).unwrap()
     }
 }

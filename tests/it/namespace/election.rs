@@ -1,74 +1,183 @@
-//! Which service leads a base.
+//! How the peers of a base find their master.
+//!
+//! Services join a queue in `ZooKeeper`, each with the peers that it knows at that moment. The first
+//! one is the candidate, and asks its peers for their versions. All others are its slaves, whether
+//! or not they are among its peers, and even while it has no majority.
 
-use std::{iter, mem};
+use std::time::Duration;
 
-use super::Id;
+use super::Namespace;
+use super::set::{Id, Set};
 
-/// The services that take part, in the order in which they joined. Only the first one can lead:
-/// while it has no quorum, the others wait.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Election(Vec<Member>);
+/// The number of candidates after which an election counts as undecided for now.
+const ROUNDS: usize = 20;
 
-#[derive(Debug, Clone)]
-pub(super) struct Member {
-    pub(super) service: Id,
-    /// As they were when it joined: a change of them shows in the next election only.
-    pub(super) peers: Vec<Id>,
-    /// Whether it has all that was written before it joined.
-    pub(super) synchronised: bool,
-    asked_to_leave: bool,
+/// What a service says about its part in an election.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    /// Neither its file nor meta0 names it.
+    Unmanaged,
+    /// It has no peers, and needs no election.
+    Alone,
+    Master,
+    SlaveOf(Id),
+    /// It is a candidate that has not won.
+    Undecided,
 }
 
-impl Member {
-    /// The peers that are up. A service that isn't among its own peers counts itself.
-    pub(super) fn present(&self, up: &[bool]) -> impl Iterator<Item = Id> {
-        let others = self.peers.iter().copied().filter(|peer| *peer != self.service && up[*peer]);
-        iter::once(self.service).chain(others)
+impl Namespace {
+    /// Makes a service join the election, and waits for the result.
+    pub(super) fn role(&mut self, base: usize, service: Id) -> Role {
+        match self.join(base, service, None) {
+            None => return Role::Unmanaged,
+            Some(peers) if peers.len() == 1 => return Role::Alone,
+            Some(_) => {}
+        }
+        let deadline = self.now + self.settings.election_timeout;
+        self.databases[base].member(service).awaited_until = deadline;
+        self.settle(base);
+        let database = &mut self.databases[base];
+        let role = match database.queue.first().copied() {
+            _ if database.master == Some(service) => Role::Master,
+            Some(first) if database.member(service).is_slave => Role::SlaveOf(first),
+            _ => return Role::Undecided,
+        };
+        database.member(service).awaited_until = Duration::ZERO;
+        role
     }
 
-    pub(super) fn is_quorum(&self, services: usize) -> bool {
-        services > self.peers.len() / 2
+    /// Makes a service join the queue and invite its peers, unless it is alone. Returns its peers,
+    /// or nothing if it doesn't manage the base.
+    ///
+    /// `offered` are the peers of the service that invites it. They count only for the first
+    /// election of the base since the start of the service.
+    pub(super) fn join(&mut self, base: usize, service: Id, offered: Option<Set>) -> Option<Set> {
+        if !self.settings.has_replication {
+            return Some(Set::of(service));
+        }
+        let member = self.databases[base].member(service);
+        if !member.peers.is_empty() {
+            return Some(member.peers);
+        }
+        let peers = match offered {
+            Some(peers) if !member.exists && self.settings.release.passes_peers() => peers,
+            _ => self.look_up_peers(base, service)?,
+        };
+        let database = &mut self.databases[base];
+        database.member(service).exists = true;
+        if peers.len() == 1 {
+            return Some(peers);
+        }
+        database.member(service).peers = peers;
+        let place = database.queue.len();
+        database.queue.push(service);
+        for peer in ((peers & self.up) - Set::of(service)).iter() {
+            if !self.dice.chance(self.settings.faults.races) {
+                self.join(base, peer, Some(peers));
+            }
+        }
+        // The invitations leave before the service has its place.
+        let queue = &mut self.databases[base].queue;
+        if place + 1 < queue.len() && self.dice.chance(self.settings.faults.races) {
+            queue.swap(place, place + 1);
+        }
+        Some(peers)
     }
-}
 
-impl Election {
-    pub(super) fn first(&self) -> Option<&Member> {
-        self.0.first()
+    /// The peers in the file of a service if it is one of them, or else those in meta0.
+    fn look_up_peers(&mut self, base: usize, service: Id) -> Option<Set> {
+        let database = &self.databases[base];
+        let (stored, row) = (database.file(service).map(|file| file.peers), database.row);
+        match stored {
+            Some(stored) if stored.has(service) => return Some(stored),
+            None | Some(Set::EMPTY) if row.has(service) => {}
+            _ => self.reload_soon(service),
+        }
+        row.has(service).then_some(row)
     }
 
-    /// The first one, if it has a quorum.
-    pub(super) fn leader(&self, up: &[bool]) -> Option<&Member> {
-        self.first().filter(|first| first.is_quorum(first.present(up).count()))
-    }
-
-    pub(super) fn join(&mut self, service: Id, peers: &[Id]) {
-        if self.0.iter().all(|member| member.service != service) {
-            let peers = peers.to_vec();
-            self.0.push(Member { service, peers, synchronised: false, asked_to_leave: false });
+    /// Makes a service leave the queue. The others react in [`Self::settle`].
+    pub(super) fn leave(&mut self, base: usize, service: Id) {
+        let database = &mut self.databases[base];
+        if database.dequeue(service) && database.member(service).awaited_until > self.now {
+            self.join(base, service, None);
         }
     }
 
-    /// Without a master, a service waits for its peers and leaves only when asked twice: this is
-    /// why a base without a quorum needs two rounds of `leave`.
-    pub(super) fn leave(&mut self, service: Id, has_master: bool) {
-        let member = self.0.iter_mut().find(|member| member.service == service);
-        if member.is_some_and(|member| mem::replace(&mut member.asked_to_leave, true) || has_master)
-        {
-            self.drop_out(service);
+    /// Runs the election until it has a master or a candidate that can only wait.
+    pub(super) fn settle(&mut self, base: usize) {
+        for round in 0..ROUNDS {
+            let database = &self.databases[base];
+            let Some(&candidate) = database.queue.first() else { return };
+            if database.master.is_some() || self.campaign(base, candidate, round) {
+                break;
+            }
         }
+        self.follow(base);
     }
 
-    /// Where the first one goes, the next one leads, with the peers that it read when it joined.
-    pub(super) fn drop_out(&mut self, service: Id) {
-        let led = self.first().is_some_and(|first| first.service == service);
-        self.0.retain(|member| member.service != service);
-        if led {
-            self.0.iter_mut().for_each(|member| member.synchronised = false);
+    /// The candidate asks its peers for their versions. Returns whether it stays as it is.
+    fn campaign(&mut self, base: usize, candidate: Id, round: usize) -> bool {
+        let peers = self.databases[base].cached_peers(candidate);
+        let mut voters = Set::of(candidate);
+        let (mut is_behind, mut has_diverged) = (false, false);
+        for peer in ((peers & self.up) - voters).iter() {
+            let is_managed = self.join(base, peer, Some(peers)).is_some();
+            let database = &mut self.databases[base];
+            if !is_managed {
+                database.member(candidate).doubts_peers = true;
+                continue;
+            }
+            voters.insert(peer);
+            if database.is_behind(candidate, peer) {
+                is_behind = true;
+                has_diverged |= database.is_behind(peer, candidate);
+            }
         }
+        if is_behind {
+            // Diverged copies give way to each other, until a slave is quick enough to fetch.
+            if has_diverged && round > 0 && self.dice.chance(50) {
+                self.follow(base);
+            }
+            self.leave(base, candidate);
+            return false;
+        }
+        if voters.is_majority_of(peers) {
+            self.databases[base].master = Some(candidate);
+            self.databases[base].member(candidate).awaited_until = Duration::ZERO;
+            return true;
+        }
+        self.keeps_waiting(base, candidate)
     }
 
-    /// Those that may lack something.
-    pub(super) fn behind(&mut self) -> impl Iterator<Item = &mut Member> {
-        self.0.iter_mut().filter(|member| !member.synchronised)
+    /// A candidate without a majority tries again without end, and blocks the queue. But if a peer
+    /// has refused the base, it takes the peers of meta0. Returns whether it stays as it is.
+    fn keeps_waiting(&mut self, base: usize, candidate: Id) -> bool {
+        let row = self.databases[base].row;
+        let member = self.databases[base].member(candidate);
+        if !std::mem::take(&mut member.doubts_peers) || member.peers == row {
+            return true;
+        }
+        if row.has(candidate) && row.len() > 1 {
+            member.peers = row;
+        } else {
+            self.leave(base, candidate);
+        }
+        self.reload_soon(candidate);
+        false
+    }
+
+    /// New slaves fetch the file of the first in the queue if they are behind. They keep their
+    /// cached peers, and are slaves even if the fetch fails.
+    fn follow(&mut self, base: usize) {
+        for place in 1..self.databases[base].queue.len() {
+            let database = &mut self.databases[base];
+            let (first, slave) = (database.queue[0], database.queue[place]);
+            let member = database.member(slave);
+            member.awaited_until = Duration::ZERO;
+            if !std::mem::replace(&mut member.is_slave, true) && database.is_behind(slave, first) {
+                self.overwrite(base, first, slave);
+            }
+        }
     }
 }

@@ -1,347 +1,372 @@
-//! The orders of requests that work on a running namespace, and some that don't.
+//! Orders of requests that were tried on a running namespace. The model has to agree with it on
+//! those that lose writes or fail, and on those that work.
+
+use std::time::Duration;
 
 use itertools::Itertools;
+use meta0::Base;
+use proptest::prelude::*;
+use serde_json::{Value, json};
 
-use super::Summary;
-use super::lab::{Lab, base, one_line};
-use super::request::Request;
-use crate::notation::{base as base_of, digits, filled, mapping};
+use super::{Faults, Namespace, Release, Reply, Request, Settings};
+use crate::notation::{base, digits, filled, mapping};
 
-/// Moves base `0` from `a b c` to `b c d`.
-fn move_replica(lab: &mut Lab) {
-    assert_eq!(lab.set_peers("b,c,d"), "204");
-    assert_eq!(lab.copy("b", "d"), "204");
-    assert_eq!(lab.link("0: b c d"), "204");
-    lab.flush();
-    lab.leave("a,b,c,d");
-    assert_eq!(lab.load("d"), "404/406");
-    lab.remove("a");
-    assert_eq!(lab.status(), "b=303 c=303 d=200");
+/// A namespace whose base 00 is on `a`, `b` and `c`, and has three writes. Each letter of a text
+/// is a service.
+struct Lab {
+    namespace: Namespace,
+    base: Base,
 }
 
-#[test]
-fn a_replica_of_a_healthy_base_moves() {
-    let mut lab = Lab::new("");
-    move_replica(&mut lab);
-    assert_eq!(lab.used(), Summary::default());
-    assert_eq!(lab.has("a,b,c,d"), "a=431 b=200 c=200 d=200");
+fn names(services: &str) -> Vec<String> {
+    services.chars().map(String::from).collect()
 }
 
-#[test]
-fn a_base_without_data_moves() {
-    let mut lab = Lab::without_data(&filled(1, &["a", "b", "c"], ""));
-    move_replica(&mut lab);
-    assert_eq!(lab.used(), Summary::default());
-}
-
-#[test]
-fn nothing_is_lost_while_clients_write() {
-    let mut lab = Lab::new("");
-    let mut acknowledged = 0;
-    let mut write = |lab: &mut Lab| {
-        // Retries what fails, as a client does.
-        let tries = (0..4).filter(|_| lab.0.write(1, base(), "busy").is_ok()).count();
-        assert!(tries > 0);
-        acknowledged += tries;
-        assert_eq!(lab.0.summary().lost, []);
-    };
-    write(&mut lab);
-    assert_eq!(lab.set_peers("b,c,d"), "204");
-    write(&mut lab);
-    assert_eq!(lab.copy("b", "d"), "204");
-    write(&mut lab);
-    assert_eq!(lab.link("0: b c d"), "204");
-    write(&mut lab);
-    lab.flush();
-    write(&mut lab);
-    lab.leave("a,b,c,d");
-    write(&mut lab);
-    assert_eq!(lab.load("d"), "404/406");
-    write(&mut lab);
-    lab.remove("a");
-    write(&mut lab);
-    assert_eq!(lab.status().matches("=200").count(), 1);
-    assert_eq!(lab.used(), Summary::default());
-    assert_eq!(lab.0.read(0, base()).unwrap().len(), 1 + acknowledged + 2);
-}
-
-#[test]
-fn a_single_replica_moves_by_way_of_two() {
-    let mut lab = Lab::without_data(&filled(1, &["a"], ""));
-    lab.set_peers("a,b");
-    lab.copy("a", "b");
-    assert!(lab.0.write(0, base(), "after the copy").is_ok());
-    lab.link("0: a b");
-    lab.flush();
-    lab.leave("a,b");
-    assert_eq!(lab.load("b"), "404/406");
-    assert_eq!(lab.status(), "a=303 b=200");
-
-    assert_eq!(lab.set_peers("b"), "204");
-    assert!(lab.0.write(0, base(), "after the peers").is_ok());
-    lab.link("0: b");
-    lab.flush();
-    lab.leave("a,b");
-    lab.remove("a");
-    assert_eq!(lab.status(), "b=200");
-    assert_eq!(lab.used(), Summary::default());
-}
-
-#[test]
-fn a_single_replica_that_moves_at_once_loses_writes() {
-    let mut lab = Lab::without_data(&filled(1, &["a"], ""));
-    lab.set_peers("b");
-    lab.copy("a", "b");
-    assert!(lab.0.write(0, base(), "after the copy").is_ok());
-    lab.link("0: b");
-    lab.flush();
-    lab.leave("a,b");
-    lab.load("b");
-    lab.remove("a");
-    assert_eq!(lab.status(), "b=200");
-    assert_eq!(lab.0.summary().lost, [base()]);
-}
-
-#[test]
-fn a_dead_peer_is_replaced_and_may_return() {
-    let mut lab = Lab::new("a");
-    move_replica(&mut lab);
-    assert_eq!(lab.used().lost, []);
-    lab.0.start("a");
-    assert_eq!(lab.has("a"), "a=200");
-    assert_eq!(lab.remove("a"), "a=200");
-    assert_eq!(lab.used(), Summary::default());
-}
-
-/// Base `0` goes from `a b c`, of which only `c` is up, to `b c d`.
-fn restore_quorum(lab: &mut Lab) {
-    assert_eq!(lab.copy("c", "d"), "204");
-    assert_eq!(lab.link("0: b c d"), "204");
-    lab.flush();
-    for service in ["d", "c", "d", "c"] {
-        lab.leave(service);
+impl Lab {
+    fn new(settings: Settings) -> Self {
+        let namespace = Namespace::new(names("def"), &filled(2, &["a", "b", "c"], ""), settings);
+        let mut lab = Self { namespace, base: base(digits(2), "00") };
+        assert_eq!(lab.write(3), 3);
+        lab
     }
-    assert_eq!(lab.status_of("d"), "d=200");
-    assert_eq!(lab.status_of("c"), "c=303");
-    assert_eq!(lab.set_peers("b,c,d"), "204");
-    lab.leave("a,b,c,d");
-    assert_eq!(lab.status(), "b=2 c=200 d=303");
-}
 
-#[test]
-fn a_base_without_a_quorum_gets_one() {
-    let mut lab = Lab::new("a b");
-    // A client tried before, so that `c` waits for its peers.
-    assert_eq!(lab.0.read(0, base()), Err(503));
-    assert_eq!(lab.set_peers("b,c,d"), "503/503");
-    restore_quorum(&mut lab);
-    assert!(lab.0.write(0, base(), "by two").is_ok());
-
-    assert_eq!(lab.set_peers("c,d,e"), "204");
-    assert_eq!(lab.copy("c", "e"), "204");
-    assert_eq!(lab.link("0: c d e"), "204");
-    lab.flush();
-    assert_eq!(lab.leave("b,c,d,e"), "b=2 c=200 d=200 e=200");
-    assert_eq!(lab.load("e"), "404/406");
-    assert_eq!(lab.status(), "c=303 d=303 e=200");
-    let summary = lab.0.summary();
-    assert_eq!(summary.lost, []);
-    assert!(!summary.unreadable.contains(&base()) && !summary.unwritable.contains(&base()));
-}
-
-#[test]
-fn a_survivor_that_wins_the_election_has_to_leave_again() {
-    let mut lab = Lab::new("a b");
-    lab.copy("c", "d");
-    lab.link("0: b c d");
-    lab.flush();
-    lab.load("c");
-    lab.leave("d");
-    lab.leave("c");
-    assert_eq!(lab.status_of("d"), "d=303");
-    assert_eq!(lab.status_of("c"), "c=503");
-    for service in ["d", "c", "d", "c"] {
-        lab.leave(service);
+    /// Returns how many of the writes were acknowledged.
+    fn write(&mut self, count: usize) -> usize {
+        (0..count).filter(|turn| self.namespace.write(turn % 2, self.base).is_ok()).count()
     }
-    assert_eq!(lab.status_of("d"), "d=200");
-}
 
-#[test]
-fn one_new_replica_stands_in_for_one_vote() {
-    let mut lab = Lab::without_data(&filled(1, &["a", "b", "c", "d", "e"], ""));
-    lab.set_peers("a,b,c,d,e");
-    for service in ["a", "b", "c", "d"] {
-        lab.0.stop(service);
+    fn stop(&mut self, services: &str) {
+        for service in names(services) {
+            self.namespace.stop(&service);
+        }
     }
-    lab.copy("e", "f");
-    lab.link("0: b c d e f");
-    lab.flush();
-    for service in ["f", "e", "f", "e"] {
-        lab.leave(service);
+
+    fn start(&mut self, services: &str) {
+        for service in names(services) {
+            self.namespace.start(&service);
+        }
     }
-    assert_eq!(lab.status_of("f"), "f=503");
-}
 
-#[test]
-fn a_dead_base_starts_empty() {
-    let mut lab = Lab::new("a b c");
-    assert_eq!(lab.0.summary().unreadable.len(), 16);
-    assert_eq!(lab.0.summary().lost, []);
-    let all = filled(1, &["d", "e", "f"], "");
-    assert_eq!(lab.send("POST admin/meta0_force", &one_line(&all)).0, 204);
-    lab.flush();
-    for service in ["d", "e", "f"] {
-        assert_eq!(lab.load(service), "404/406");
+    fn send(&mut self, proxy: usize, method: &str, path: &str, body: &str) -> Reply {
+        self.namespace.request(Request { proxy, method, path, body })
     }
-    assert_eq!(lab.status(), "d=200 e=303 f=303");
-    assert_eq!(lab.set_peers("d,e,f"), "204");
-    let lost = digits(1).bases().collect();
-    assert_eq!(lab.used(), Summary { lost, ..Summary::default() });
-    assert_eq!(lab.0.read(0, base()).unwrap(), ["by 0", "by 1"]);
-}
 
-#[test]
-fn missing_bases_come_all_in_one_link() {
-    let others = (2..16).map(|base| format!("{base:X}: a b c")).join("|");
-    let mut lab = Lab::without_data(&mapping(1, &others));
-    assert_eq!(lab.0.summary().unreadable.len(), 2);
-    assert_eq!(lab.link("0: a b d"), "503/503");
-    assert_eq!(lab.link("1: a b d"), "503/503");
-    assert_eq!(lab.link("0: a b d | 1: a b d"), "204");
-    for service in ["a", "b", "d"] {
-        assert_eq!(lab.load(service), "404/406");
+    fn admin(&mut self, route: &str, services: &str, body: &str) -> Reply {
+        let mut path = format!("/v3.0/NS/admin/{route}?type=meta1&cid={}", self.base.cid());
+        if !services.is_empty() {
+            path = format!("{path}&service_id={}", names(services).join("%2C"));
+        }
+        self.send(0, "POST", &path, body)
     }
-    assert_eq!(lab.used(), Summary::default());
+
+    /// The status of each service, ascending.
+    fn ask(&mut self, route: &str, services: &str) -> Vec<u64> {
+        let answer: Value = serde_json::from_str(&self.admin(route, services, "").body).unwrap();
+        let peers = answer.as_object().unwrap().values();
+        peers.map(|peer| peer["status"]["status"].as_u64().unwrap()).sorted().collect()
+    }
+
+    fn set_peers(&mut self, peers: &str) -> bool {
+        let body = json!({"system": {"sys.peers": names(peers).join(",")}});
+        self.admin("set_properties", "", &body.to_string()).http < 300
+    }
+
+    fn copy(&mut self, from: &str, to: &str) -> u16 {
+        self.admin("copy", "", &json!({"from": from, "to": to}).to_string()).http
+    }
+
+    fn link(&mut self, services: &str) {
+        let body = link_body(&format!("00: {}", names(services).join(" ")));
+        assert_eq!(self.send(0, "POST", "/v3.0/NS/admin/meta0_force", &body).http, 204);
+        for proxy in 0..2 {
+            self.send(proxy, "POST", "/v3.0/cache/flush/high", "");
+        }
+    }
+
+    fn load(&mut self, services: &str) {
+        for service in names(services) {
+            let cid = self.base.cid();
+            let path = format!("/v3.0/NS/reference/show?cid={cid}&service_id={service}");
+            self.send(0, "GET", &path, "");
+        }
+    }
+
+    /// Repeats `leave` on some services until `status` of others gives `good`.
+    #[track_caller]
+    fn leave_until(&mut self, leavers: &str, asked: &str, good: &[u64]) {
+        let is_reached = (0..30).any(|_| {
+            self.ask("leave", leavers);
+            self.ask("status", asked) == good
+        });
+        assert!(is_reached, "{}", self.namespace.describe(self.base));
+    }
+
+    /// `c` misses some writes. Then it is back, and `b` is down.
+    fn restart_c_then_stop_b(&mut self) {
+        self.stop("c");
+        self.write(4);
+        self.stop("b");
+        self.start("c");
+    }
+
+    /// After a minute, the base takes writes, and each of its services has all of them.
+    #[track_caller]
+    fn assert_works(&mut self) {
+        self.namespace.pass(Duration::from_secs(61));
+        self.write(2);
+        assert_eq!(self.write(2), 2, "{}", self.namespace.describe(self.base));
+        let Self { namespace, base } = self;
+        for service in (namespace.row(*base) & namespace.up()).iter() {
+            let lacks =
+                namespace.acknowledged(*base) & !namespace.file(*base, service).unwrap().writes;
+            assert_eq!(lacks, 0, "{}", namespace.describe(*base));
+        }
+    }
+
+    /// Restores the base from `a` to `a`, `b` and `d`, while `b` and `c` are down.
+    fn restore(&mut self) {
+        assert_eq!(self.copy("a", "d"), 204);
+        self.link("abd");
+        self.ask("leave", "d");
+        self.write(2);
+        self.leave_until("abc", "d", &[200]);
+        assert!(self.set_peers("abd"));
+        self.ask("leave", "abd");
+        assert_eq!(self.ask("status", ""), [2, 200, 303]);
+    }
+
+    /// Starts the base empty on `d`, `e` and `f`, while its services are down.
+    fn start_empty(&mut self) {
+        self.stop("abc");
+        self.link("def");
+        self.load("def");
+        assert_eq!(self.ask("status", ""), [200, 303, 303]);
+        assert!(self.set_peers("def"));
+    }
+}
+
+fn link_body(rows: &str) -> String {
+    let mapping = mapping(2, rows);
+    let bases = mapping.digits().bases().filter(|base| mapping.services_of(*base).len() > 0);
+    mapping.to_json_of(bases).replace('\n', "")
+}
+
+/// Namespaces of each supported release, in which messages arrive in any order.
+fn settings() -> impl Strategy<Value = Settings> {
+    let releases = prop::sample::select(&Release::SUPPORTED[..]);
+    (any::<u64>(), releases).prop_map(|(seed, release)| {
+        let faults = Faults { races: 20, ..Faults::default() };
+        Settings { seed, release, faults, ..Settings::default() }
+    })
+}
+
+/// Namespaces like the one on which the orders were tried, without races.
+fn calm() -> impl Strategy<Value = Settings> {
+    any::<u64>().prop_map(|seed| Settings { seed, ..Settings::default() })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 64,
+        failure_persistence: None,
+        rng_seed: prop::test_runner::RngSeed::Fixed(0),
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn replacing_a_peer_in_one_step_loses_writes(settings in calm()) {
+        let mut lab = Lab::new(settings);
+        lab.leave_until("bc", "a", &[200]);
+        assert!(lab.set_peers("bcd"));
+        assert_eq!(lab.copy("a", "d"), 204);
+        lab.stop("c");
+        assert_eq!(lab.write(4), 4);
+        lab.link("bcd");
+        lab.ask("leave", "abcd");
+        lab.stop("b");
+        lab.start("c");
+        lab.load("d");
+        lab.ask("remove", "a");
+        assert_eq!(lab.ask("status", ""), [2, 200, 303]);
+        assert_eq!(lab.write(6), 6);
+        lab.start("b");
+        lab.write(2);
+        assert_eq!(lab.namespace.lost(lab.base), 4);
+    }
+
+    #[test]
+    fn the_same_restarts_lose_nothing_without_a_plan(settings in settings()) {
+        let mut lab = Lab::new(settings);
+        lab.restart_c_then_stop_b();
+        lab.write(6);
+        lab.start("b");
+        lab.assert_works();
+    }
+
+    #[test]
+    fn add_then_drop_loses_nothing(settings in settings(), moment in 0..3) {
+        let mut lab = Lab::new(settings);
+        let restarts = |lab: &mut Lab, now| if now == moment {
+            lab.restart_c_then_stop_b();
+        };
+        assert!(lab.set_peers("abcd"));
+        assert_eq!(lab.copy("a", "d"), 204);
+        restarts(&mut lab, 0);
+        lab.link("abcd");
+        lab.ask("leave", "abcd");
+        lab.load("d");
+        lab.ask("status", "");
+        lab.write(2);
+        assert!(lab.set_peers("bcd"));
+        restarts(&mut lab, 1);
+        lab.link("bcd");
+        lab.ask("status", "");
+        lab.ask("leave", "abcd");
+        restarts(&mut lab, 2);
+        lab.ask("remove", "a");
+        lab.ask("status", "");
+        lab.write(6);
+        lab.start("b");
+        lab.assert_works();
+    }
+
+    #[test]
+    fn without_a_quorum_a_waiting_client_keeps_the_survivor_first(settings in calm()) {
+        let mut lab = Lab::new(settings);
+        lab.stop("bc");
+        assert!(!lab.set_peers("abd"));
+        lab.ask("leave", "a");
+        lab.ask("status", "a");
+        lab.copy("a", "d");
+        lab.link("abd");
+        lab.load("d");
+        for _ in 0..5 {
+            assert_eq!(lab.write(1), 0);
+            lab.ask("leave", "da");
+            assert_eq!(lab.ask("status", "d"), [303]);
+        }
+    }
+
+    #[test]
+    fn a_base_without_a_quorum_is_restored_if_only_the_survivor_leaves(settings in settings()) {
+        let mut lab = Lab::new(settings);
+        lab.stop("bc");
+        lab.restore();
+        lab.assert_works();
+    }
+
+    #[test]
+    fn two_new_addresses_need_the_link_before_the_peers(settings in settings()) {
+        let mut lab = Lab::new(settings);
+        lab.namespace.renumber("b", "x");
+        lab.namespace.renumber("c", "y");
+        assert!(!lab.set_peers("axy"));
+        lab.link("axy");
+        lab.write(2);
+        lab.leave_until("ay", "x", &[200]);
+        assert!(lab.set_peers("axy"));
+        lab.ask("leave", "axy");
+        lab.load("xy");
+        assert_eq!(lab.ask("status", ""), [200, 303, 303]);
+        lab.assert_works();
+    }
+
+    #[test]
+    fn a_returning_peer_makes_a_former_one_create_the_base_again(settings in calm()) {
+        let mut lab = Lab::new(settings);
+        lab.stop("bc");
+        lab.restore();
+        lab.start("bc");
+        lab.ask("remove", "c");
+        lab.ask("status", "b");
+        assert_eq!(lab.ask("has", "c"), [200]);
+        lab.leave_until("abd", "c", &[200]);
+        assert_eq!(lab.write(2), 0);
+
+        lab.ask("leave", "c");
+        lab.ask("status", "");
+        lab.ask("leave", "abcd");
+        lab.ask("remove", "c");
+        assert_eq!(lab.ask("status", ""), [200, 303, 303]);
+        lab.assert_works();
+        assert_eq!(lab.ask("has", "c"), [431]);
+    }
+
+    #[test]
+    fn a_dead_base_starts_empty(settings in settings()) {
+        let mut lab = Lab::new(settings);
+        lab.start_empty();
+        lab.namespace.pass(Duration::from_secs(61));
+        assert_eq!(lab.write(2), 2);
+        assert_eq!(lab.namespace.lost(lab.base), 3);
+    }
+
+    #[test]
+    fn the_way_back_to_the_data_needs_more_than_the_link(settings in calm()) {
+        let mut lab = Lab::new(settings);
+        lab.start_empty();
+        assert_eq!(lab.write(1), 1);
+        lab.start("abc");
+        lab.link("abc");
+        assert_eq!(lab.ask("status", ""), [303, 303, 303]);
+        lab.leave_until("def", "", &[200, 303, 303]);
+        for proxy in 0..2 {
+            assert_eq!(lab.namespace.read(proxy, lab.base), Ok(0b111));
+        }
+    }
 }
 
 #[test]
-fn peers_set_after_the_leave_keep_writes_from_the_new_replica() {
-    let mut lab = Lab::new("");
-    lab.copy("b", "d");
-    lab.link("0: b c d");
-    lab.flush();
-    lab.leave("a,b,c,d");
-    assert_eq!(lab.status_of("b"), "b=200");
-    lab.load("d");
-    lab.remove("a");
-    assert_eq!(lab.set_peers("b,c,d"), "204");
-    assert_eq!(lab.status(), "b=200 c=303 d=303");
-    assert_eq!(lab.used(), Summary { unreadable: vec![base()], ..Summary::default() });
-    // Nothing of it is left when the others are gone.
-    lab.remove("b");
-    lab.remove("c");
-    assert_eq!(lab.0.summary().lost, [base()]);
+fn missing_bases_need_one_link() {
+    let known = (2..256).map(|base| format!("{base:02X}: a")).join("|");
+    let mut namespace = Namespace::new(["b"], &mapping(2, &known), Settings::default());
+    for (rows, http) in [("00: b", 503), ("01: b", 503), ("00: b | 01: b", 204)] {
+        let (path, body) = ("/v3.0/NS/admin/meta0_force", &link_body(rows));
+        assert_eq!(namespace.request(Request { proxy: 0, method: "POST", path, body }).http, http);
+    }
+    assert_eq!(namespace.mapping(), filled(2, &["a"], "00: b | 01: b"));
 }
 
 #[test]
-fn a_peer_that_missed_the_new_peers_leads_without_the_new_replica() {
-    let mut lab = Lab::new("b");
-    assert_eq!(lab.set_peers("b,c,d"), "204");
-    lab.copy("c", "d");
-    lab.link("0: b c d");
-    lab.flush();
-    lab.0.start("b");
-    lab.leave("a,b,c,d");
-    // A client's request comes first, to `b`.
-    assert_eq!(lab.status_of("b"), "b=200");
-    lab.load("d");
-    lab.remove("a");
-    assert_eq!(lab.status(), "b=200 c=303 d=303");
-    assert_eq!(lab.used(), Summary { unreadable: vec![base()], ..Summary::default() });
-
-    lab.leave("b,c,d");
-    assert_eq!(lab.status(), "b=200 c=303 d=303");
-    assert_eq!(lab.used(), Summary::default());
-}
-
-/// Moves base `0` to `b c d`. A client writes while `b` is down, and `c` stops at the `leave`.
-fn move_while_peers_stop(lab: &mut Lab, before_leave: impl FnOnce(&mut Lab)) {
-    lab.set_peers("b,c,d");
-    lab.copy("b", "d");
-    lab.0.stop("b");
-    assert!(lab.0.write(0, base(), "to a and c").is_ok());
-    lab.link("0: b c d");
-    lab.flush();
-    lab.0.start("b");
-    before_leave(lab);
-    lab.leave("a,b,c,d");
-    lab.0.stop("c");
-    assert_eq!(lab.load("d"), "404/406");
-    lab.remove("a");
-    assert_eq!(lab.status(), "b=303 c=2 d=200");
-    assert!(lab.0.write(0, base(), "to b and d").is_ok());
-    lab.0.start("c");
-    lab.status();
-}
-
-#[test]
-fn peers_that_are_behind_at_the_leave_can_lose_writes() {
-    let mut lab = Lab::new("");
-    move_while_peers_stop(&mut lab, |_| ());
-    assert_eq!(lab.0.summary().lost, [base()]);
-
-    let mut lab = Lab::new("");
-    move_while_peers_stop(&mut lab, |lab| {
-        assert_eq!(lab.status_of("a,b,c"), "a=200 b=303 c=303");
+fn of_two_overlapping_links_only_one_lasts() {
+    let Lab { mut namespace, .. } = Lab::new(Settings::default());
+    let replies = ["00: d", "01: d"].map(|rows| {
+        let (path, body) = ("/v3.0/NS/admin/meta0_force", &link_body(rows));
+        namespace.send(Request { proxy: 0, method: "POST", path, body })
     });
-    assert_eq!(lab.0.summary(), Summary::default());
+    namespace.pass(Duration::from_secs(4));
+    assert_eq!(replies.map(|reply| namespace.receive(reply).http), [204, 204]);
+    let rows = ["00", "01"].map(|name| namespace.row(base(digits(2), name)).len());
+    assert_eq!(rows.iter().sum::<usize>(), 4);
 }
 
 #[test]
-fn without_a_copy_the_new_replica_stops_the_base() {
-    let mut lab = Lab::new("");
-    lab.set_peers("b,c,d");
-    lab.link("0: b c d");
-    lab.flush();
-    lab.leave("a,b,c,d");
-    assert_eq!(lab.load("d"), "503/503");
-    assert_eq!(lab.status(), "b=303 c=303 d=503");
-    assert_eq!(lab.0.summary().unwritable, [base()]);
-    lab.0.minute_passes();
-    assert_eq!(lab.used(), Summary::default());
+fn a_look_at_a_lost_copy_fetches_it_and_has_does_not() {
+    let mut lab = Lab::new(Settings::default());
+    lab.leave_until("bc", "a", &[200]);
+    lab.namespace.delete_file(lab.base, "c");
+    assert_eq!(lab.ask("has", ""), [200, 200, 431]);
+    let [a, c, d] = ["a", "c", "d"].map(|service| lab.admin("get_properties", service, "").body);
+    assert_eq!(a, c);
+    assert_eq!(d, r#"{"properties":{},"system":{}}"#);
+    assert_eq!(lab.ask("has", ""), [200, 200, 200]);
 }
 
 #[test]
-fn without_a_flush_clients_fail() {
-    let mut lab = Lab::new("");
-    lab.set_peers("b,c,d");
-    lab.copy("b", "d");
-    lab.link("0: b c d");
-    lab.leave("a,b,c,d");
-    lab.load("d");
-    lab.remove("a");
-    lab.0.minute_passes();
-    let failed = vec![base()];
-    let summary = lab.0.summary();
-    assert_eq!((summary.unreadable, summary.unwritable), (failed.clone(), failed));
-    assert_eq!(lab.0.read(0, base()), Err(500));
+fn only_the_latest_release_refuses_a_copy_to_a_member_of_the_election() {
+    for (release, refusal) in [(Release::Master, 500), (Release::V7, 204)] {
+        let mut lab = Lab::new(Settings { release, ..Settings::default() });
+        lab.leave_until("bc", "a", &[200]);
+        let statuses = [("b", "a"), ("b", "c"), ("a", "c")].map(|(from, to)| lab.copy(from, to));
+        assert_eq!(statuses, [refusal, refusal, 204]);
+    }
 }
 
 #[test]
-fn overlapping_links_lose_an_update() {
-    let mut lab = Lab::new("");
-    let begun = lab.0.mapping();
-    assert_eq!(lab.link("0: b c d"), "204");
-    let body = one_line(&mapping(1, "1: b c d"));
-    let route = "/v3.0/NS/admin/meta0_force";
-    let request = Request { method: "POST", route, query: "", body: &body };
-    assert_eq!(lab.0.request_begun(0, begun, request).0, 204);
-    let list = lab.send("GET admin/meta0_list", "").1;
-    assert_eq!(list["0000"], serde_json::json!(["a", "b", "c"]));
-    assert_eq!(list["1000"], serde_json::json!(["b", "c", "d"]));
-    assert_eq!(base_of(digits(1), "1").first_prefix().to_string(), "1000");
-}
-
-#[test]
-fn a_link_of_one_prefix_splits_the_base() {
-    let mut lab = Lab::new("");
-    lab.set_peers("b,c,d");
-    lab.copy("b", "d");
-    assert_eq!(lab.send("POST admin/meta0_force", r#"{"0000": ["b", "c", "d"]}"#).0, 204);
-    lab.flush();
-    lab.leave("a,b,c,d");
-    lab.load("d");
-    lab.remove("a");
-    lab.status();
-    assert_eq!(lab.0.summary().unreadable, [base()]);
+fn the_versions_of_a_base_with_one_peer_do_not_rise() {
+    let mut namespace = Namespace::new(["a"], &filled(0, &["a"], ""), Settings::default());
+    let base = digits(0).base(0).unwrap();
+    namespace.write(0, base).unwrap();
+    let file = namespace.file(base, 0).unwrap();
+    assert_eq!((file.writes, file.admin, file.users), (1, 1, 1));
 }

@@ -1,0 +1,190 @@
+//! The mapping in meta0, and what services and proxies remember of it.
+
+use std::fmt::Write;
+use std::time::Duration;
+
+use super::database::Remembered;
+use super::message::Reply;
+use super::set::{Id, Set};
+use super::{Event, Namespace, RELOAD, Work};
+
+/// A `meta0_force` under way.
+#[derive(Debug, Clone)]
+pub(super) struct Link {
+    /// The rows that it writes, by the index of their base.
+    rows: Vec<(usize, Set)>,
+}
+
+/// The prefix of a base that a request is about. A proxy remembers the peers of each prefix.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Prefix {
+    First,
+    OfClients,
+}
+
+impl Namespace {
+    /// The body of `meta0_list`.
+    pub(super) fn list(&self) -> String {
+        let (siblings, is_swapped) = (self.digits.siblings(), self.settings.release.swaps_keys());
+        let listed = if self.settings.lists_all_prefixes || is_swapped { siblings } else { 1 };
+        let mut text = String::with_capacity(32 * listed * self.databases.len());
+        let (mut row, mut services) = (Set::EMPTY, String::new());
+        text.push('{');
+        for (base, database) in self.databases.iter().enumerate() {
+            if database.row.is_empty() {
+                continue;
+            }
+            if database.row != row {
+                row = database.row;
+                services.clear();
+                self.write_list(&mut services, row);
+            }
+            for prefix in base * siblings..base * siblings + listed {
+                let shifts = if is_swapped { [4, 0, 12, 8] } else { [12, 8, 4, 0] };
+                text.push_str(if text.len() == 1 { "\"" } else { ",\"" });
+                text.extend(shifts.map(|by| char::from(b"0123456789ABCDEF"[prefix >> by & 15])));
+                text.push_str("\":");
+                text.push_str(&services);
+            }
+        }
+        text + "}"
+    }
+
+    /// Writes the addresses of some services as a JSON array.
+    pub(super) fn write_list(&self, text: &mut String, services: Set) {
+        text.push('[');
+        for (place, service) in services.iter().enumerate() {
+            let comma = if place == 0 { "" } else { "," };
+            write!(text, "{comma}\"{}\"", self.address(service)).unwrap();
+        }
+        text.push(']');
+    }
+
+    /// Begins a `meta0_force`.
+    pub(super) fn start_link(&mut self, body: &str) -> Reply {
+        if body.bytes().fold(false, |any, byte| any | byte.is_ascii_control()) {
+            return Reply::error(400, 400, "Body contains non printable characters");
+        }
+        let Some(rows) = self.read_rows(body) else {
+            return Reply::error(400, 400, "Invalid JSON");
+        };
+        let least = self.settings.link_time * 2 / 7;
+        let takes = least + self.dice.time_up_to(self.settings.link_time.saturating_sub(least));
+        Reply::no_content().after_job(takes, self.start_job(takes, Work::Link(Link { rows })))
+    }
+
+    /// Reads the first and the last prefix of each base.
+    ///
+    /// Panics unless the keys ascend and cover whole bases: the model has one row for each base.
+    fn read_rows(&mut self, body: &str) -> Option<Vec<(usize, Set)>> {
+        let siblings = self.digits.siblings();
+        let mut rest = body.strip_prefix('{')?.strip_suffix('}')?.trim_start();
+        let mut rows = Vec::new();
+        while !rest.is_empty() {
+            let prefix = usize::from_str_radix(rest.get(1..5)?, 16).ok()?;
+            let (open, close) = (rest.find('[')?, rest.find(']')?);
+            let length = rest[close..].find('"').map_or(rest.len(), |gap| close + gap);
+            let last = rest.get(length * (siblings - 1)..).unwrap_or_default();
+            let last_prefix = last.get(1..5).and_then(|key| usize::from_str_radix(key, 16).ok());
+            let is_whole = prefix % siblings == 0
+                && last_prefix == Some(prefix + siblings - 1)
+                && last.get(5..=close) == rest.get(5..=close);
+            assert!(is_whole, "a link splits the base of {prefix:04X}");
+            let row = self.set(rest[open..close].split('"').skip(1).step_by(2));
+            // An empty array keeps the row.
+            rows.extend((!row.is_empty()).then_some((prefix / siblings, row)));
+            rest = last.get(length..).unwrap_or_default();
+        }
+        Some(rows)
+    }
+
+    pub(super) fn end_link(&mut self, link: &Link) -> Result<(), Reply> {
+        let is_linked = |base| link.rows.iter().any(|(other, _)| *other == base);
+        let mut bases = self.databases.iter().enumerate();
+        if bases.any(|(base, database)| database.row.is_empty() && !is_linked(base)) {
+            return Err(Reply::error(503, 503, "Missing prefixes"));
+        }
+        for &(base, new) in &link.rows {
+            let old = std::mem::replace(&mut self.databases[base].row, new);
+            if old == new {
+                continue;
+            }
+            // A link under way has read the old row, and will write it back.
+            for job in &mut self.jobs {
+                if let Work::Link(Link { rows }) = &mut job.work
+                    && !old.is_empty()
+                    && rows.iter().all(|(other, _)| *other != base)
+                {
+                    rows.push((base, old));
+                }
+            }
+            if let Err(place) = self.linked.binary_search(&base) {
+                self.linked.insert(place, base);
+            }
+            self.events.push(Event::Row { base, old, new });
+            self.settle(base);
+            note!(self, "link arrives: {}", self.describe(self.base(base)));
+        }
+        Ok(())
+    }
+
+    /// A service loads its prefixes. Returns the bases that it has lost.
+    pub(super) fn load(&mut self, service: Id) -> Vec<usize> {
+        let mut lost = Vec::new();
+        for &base in &self.linked {
+            let database = &mut self.databases[base];
+            if database.row.has(service) {
+                database.loaded.insert(service);
+            } else if database.loaded.has(service) {
+                database.loaded.remove(service);
+                lost.push(base);
+            }
+        }
+        lost
+    }
+
+    /// The periodic load. Only this one makes a service leave the elections of lost bases.
+    pub(super) fn reload(&mut self, service: Id) {
+        self.hosts[service].reloads_at = self.now + RELOAD;
+        for base in self.load(service) {
+            self.leave(base, service);
+            self.settle(base);
+            note!(self, "{} reloads: {}", self.address(service), self.describe(self.base(base)));
+        }
+    }
+
+    /// A service that has had to correct its peers with meta0 reloads within a second.
+    pub(super) fn reload_soon(&mut self, service: Id) {
+        let soon = self.now + Duration::from_millis(1) + self.dice.time_up_to(RELOAD / 61);
+        let reloads_at = &mut self.hosts[service].reloads_at;
+        *reloads_at = soon.min(*reloads_at);
+    }
+
+    fn remembered(&mut self, proxy: usize, base: usize, prefix: Prefix) -> &mut Remembered {
+        let place = if self.digits.siblings() == 1 { 0 } else { prefix as usize };
+        &mut self.databases[base].remembered[proxy][place]
+    }
+
+    /// The services that a proxy asks about a prefix, in their order.
+    pub(super) fn locate(&mut self, proxy: usize, base: usize, prefix: Prefix) -> Vec<Id> {
+        let (flushes, row) = (self.flushes[proxy], self.databases[base].row);
+        let remembered = self.remembered(proxy, base, prefix);
+        if remembered.flushes != flushes || remembered.peers.is_empty() {
+            *remembered = Remembered { flushes, peers: row };
+        }
+        let mut peers: Vec<_> = remembered.peers.iter().collect();
+        let first = self.dice.below(peers.len());
+        peers.rotate_left(first);
+        peers
+    }
+
+    /// A proxy forgets the peers of a prefix.
+    pub(super) fn decache(&mut self, proxy: usize, base: usize, prefix: Prefix) {
+        self.remembered(proxy, base, prefix).peers = Set::EMPTY;
+    }
+
+    /// Whether the conscience says that a service is up.
+    pub(super) fn seems_up(&self, service: Id) -> bool {
+        self.up.has(service) == (self.hosts[service].known_at <= self.now)
+    }
+}

@@ -1,0 +1,425 @@
+//! The routes of a proxy.
+
+use std::fmt::Write;
+use std::time::Duration;
+
+use meta0::Base;
+use serde_json::Value;
+
+use super::Namespace;
+use super::directory::Prefix;
+use super::election::Role;
+use super::message::{Reply, Request, Status};
+use super::replication::Change;
+use super::set::{Id, Set};
+use super::settings::Release;
+
+/// A request about one base.
+struct About<'a> {
+    request: Request<'a>,
+    base: usize,
+    /// The services of the parameter `service_id`.
+    named: Option<Vec<Id>>,
+}
+
+/// The answer of one service: its status, a message, and a body in JSON or none.
+struct Said(Status, String, String);
+
+impl Said {
+    fn status(status: Status, message: &str) -> Self {
+        Self(status, message.to_owned(), String::new())
+    }
+
+    fn done(body: String) -> Self {
+        Self(200, "OK".to_owned(), body)
+    }
+}
+
+impl Namespace {
+    /// Sends a request, and lets the time pass until it is answered.
+    pub(crate) fn request(&mut self, request: Request<'_>) -> Reply {
+        let reply = self.send(request);
+        self.pass(reply.takes);
+        self.receive(reply)
+    }
+
+    /// Sends a request. Let [`Reply::takes`] pass, then give the reply to [`Self::receive`].
+    pub(crate) fn send(&mut self, request: Request<'_>) -> Reply {
+        let reply = self.route(request);
+        if self.trace.is_some() {
+            self.note_request(request, &reply);
+        }
+        reply
+    }
+
+    /// The final reply: a link or a copy can fail at its end.
+    pub(crate) fn receive(&mut self, reply: Reply) -> Reply {
+        let failure = self.failed_jobs.iter().position(|(job, _)| Some(*job) == reply.job);
+        let Some(place) = failure else { return reply };
+        note!(self, "it fails: {}", self.failed_jobs[place].1.body);
+        self.failed_jobs.swap_remove(place).1
+    }
+
+    /// The base that a request is about.
+    pub(crate) fn base_of(&self, request: Request<'_>) -> Option<Base> {
+        let cid = request.path.split_once("cid=")?.1.get(..64)?;
+        let prefix = usize::from_str_radix(cid.get(..4)?, 16).ok()?;
+        self.digits.base(prefix / self.digits.siblings())
+    }
+
+    fn route(&mut self, request: Request<'_>) -> Reply {
+        let route = request.route();
+        let needs_name = ["admin/", "conscience/", "reference/"].map(|it| route.starts_with(it));
+        if needs_name.contains(&true) != request.path.starts_with("/v3.0/NS/") {
+            return Reply::error(404, 404, "No handler found");
+        }
+        match (request.method, route) {
+            ("GET", "config") => Reply::new(200, self.config()),
+            ("POST", "cache/flush/high") => {
+                self.flushes[request.proxy] += 1;
+                Reply::no_content()
+            }
+            ("POST", "cache/flush/low") => Reply::no_content(),
+            ("GET", "forward/info" | "forward/version") | ("POST", "forward/flush") => {
+                self.forward(request)
+            }
+            ("GET", "conscience/list") => self.conscience(request),
+            ("GET", "admin/meta0_list") => Reply::new(200, self.list()),
+            ("POST", "admin/meta0_force") => self.start_link(request.body),
+            ("GET", "reference/show") => self.about_base(request),
+            ("POST", _) if route.starts_with("admin/") => self.about_base(request),
+            _ if route.matches('/').count() == 2 => {
+                Reply::error(400, 400, "Invalid parameter 'namespace'")
+            }
+            _ => Reply::error(404, 404, "No handler found"),
+        }
+    }
+
+    fn config(&self) -> String {
+        let (digits, timeout) = (self.digits.get(), self.settings.copy_timeout.as_secs());
+        format!(
+            r#"{{"proxy.outgoing.timeout.common":"{timeout}.000000","ns.meta1_digits":"{digits}"}}"#
+        )
+    }
+
+    fn conscience(&self, request: Request<'_>) -> Reply {
+        if request.parameter("type").as_deref() != Some("meta1") {
+            return Reply::error(404, 453, "Service type not managed");
+        }
+        let mut text = String::from("[");
+        for (id, host) in self.hosts.iter().enumerate().filter(|(_, host)| host.is_listed) {
+            let (address, is_up) = (&host.address, self.seems_up(id));
+            let (comma, score) = (if text.len() == 1 { "" } else { "," }, 100 * u8::from(is_up));
+            write!(text, r#"{comma}{{"addr":"{address}","score":{score},"#).unwrap();
+            write!(text, r#""tags":{{"tag.loc":"h{id}.v0","tag.up":{is_up}}}}}"#).unwrap();
+        }
+        Reply::new(200, text + "]")
+    }
+
+    fn forward(&mut self, request: Request<'_>) -> Reply {
+        let Some(address) = request.parameter("id") else {
+            return Reply::error(400, 400, "Missing SRVID");
+        };
+        let service = self.id(&address);
+        if let Err(Said(status, message, _)) = self.connect(service, request) {
+            return self.network_error(status, &message);
+        }
+        let release = self.settings.reported_release.unwrap_or(self.settings.release);
+        let mode = if self.settings.has_replication { "QUORUM" } else { "NONE" };
+        let body = match request.route() {
+            "forward/flush" => return Reply::no_content(),
+            "forward/version" => release.name().to_owned(),
+            _ if release <= Release::V4_8 => format!(r#"{{"replication":"{mode}"}}"#),
+            _ => format!(r#"{{"replication":"{mode}","version":"{}"}}"#, release.name()),
+        };
+        Reply::new(200, body)
+    }
+
+    /// A proxy doesn't even try a service that it takes for down.
+    fn connect(&self, service: Id, request: Request<'_>) -> Result<(), Said> {
+        let bypasses = || {
+            self.settings.release == Release::Master
+                && request.path.contains("bypass_service_down=")
+        };
+        if !self.up.has(service) {
+            Err(Said::status(2, "[errno=111] Connection refused"))
+        } else if self.seems_up(service) || bypasses() {
+            Ok(())
+        } else {
+            Err(Said::status(8, "Request avoided, service probably down"))
+        }
+    }
+
+    pub(super) fn network_error(&self, status: Status, message: &str) -> Reply {
+        let http = if self.settings.release == Release::V4_2 { 500 } else { 503 };
+        Reply::error(http, status, message)
+    }
+
+    fn about_base(&mut self, request: Request<'_>) -> Reply {
+        let (route, release) = (request.route(), self.settings.release);
+        let Some(base) = self.base_of(request) else {
+            return Reply::error(400, 400, "Invalid oio url");
+        };
+        if route != "reference/show" && !request.path.contains("type=meta1") {
+            return Reply::error(400, 400, "No service type");
+        }
+        let parameter = request.parameter("service_id").filter(|_| match route {
+            "reference/show" => release == Release::Master,
+            "admin/status" | "admin/has" => release > Release::V4_2,
+            _ => true,
+        });
+        let named = parameter.map(|text| text.split(',').map(|name| self.id(name)).collect());
+        let about = About { request, base: base.index(), named };
+        let is_several = about.named.as_ref().is_some_and(|named| named.len() > 1);
+        match route {
+            "admin/has" => self.ask_all(&about, Self::has),
+            "admin/status" => self.ask_all(&about, Self::status),
+            "admin/debug" => self.ask_all(&about, Self::debug),
+            "admin/leave" => self.ask_all(&about, |namespace, base, service| {
+                namespace.leave(base, service);
+                Said::done(String::new())
+            }),
+            "admin/remove" if about.named.is_none() => Reply::error(400, 400, "No service ID"),
+            "admin/remove" => self.ask_all(&about, Self::remove),
+            "admin/copy" => self.copy(&about),
+            _ if is_several && release == Release::Master => {
+                Reply::error(400, 400, "Only one service can be requested")
+            }
+            "admin/get_properties" => self.get_properties(&about),
+            "admin/set_properties" => self.set_properties(&about),
+            "reference/show" => self.show(&about),
+            _ => Reply::error(404, 404, "No handler found"),
+        }
+    }
+
+    fn services(&mut self, about: &About<'_>) -> Vec<Id> {
+        let About { request, base, named } = about;
+        named.clone().unwrap_or_else(|| self.locate(request.proxy, *base, Prefix::First))
+    }
+
+    /// Asks the services in turn, and returns the answer of each.
+    fn ask_all(&mut self, about: &About<'_>, ask: impl Fn(&mut Self, usize, Id) -> Said) -> Reply {
+        let (About { request, base, .. }, faults) = (about, self.settings.faults);
+        let services = self.services(about);
+        if services.is_empty() {
+            return Reply::error(503, 503, "Directory error: META0 partially missing");
+        }
+        let (mut text, mut takes) = (String::with_capacity(512), Duration::ZERO);
+        for &service in &services {
+            if !text.is_empty() && self.dice.chance(faults.races) {
+                self.settle(*base);
+            }
+            if !text.is_empty() && self.dice.chance(faults.writes_between_peers) {
+                self.settle(*base);
+                self.write(1 - request.proxy, self.base(*base)).ok();
+            }
+            let said = self.connect(service, *request).map(|()| ask(self, *base, service));
+            let Said(status, message, body) = said.unwrap_or_else(|said| said);
+            match status {
+                431 => self.decache(request.proxy, *base, Prefix::First),
+                500 | 503 => takes = self.settings.election_timeout,
+                _ => {}
+            }
+            let (before, address) =
+                (if text.is_empty() { '{' } else { ',' }, self.address(service));
+            let body = if body.is_empty() { "\"\"" } else { &body };
+            write!(text, r#"{before}"{address}":{{"status":{{"status":{status},"#).unwrap();
+            write!(text, r#""message":"{message}"}},"body":{body}}}"#).unwrap();
+            if status == 503 {
+                return Reply::failure(503).after(takes);
+            }
+        }
+        self.settle(*base);
+        if about.named.is_none() && self.services(about).iter().any(|it| !services.contains(it)) {
+            return self.ask_all(about, ask);
+        }
+        Reply::new(200, text + "}").after(takes)
+    }
+
+    /// Asks the first service that is up. After a 431, the proxy asks meta0 and tries once more.
+    fn ask_first(&mut self, about: &About<'_>, ask: impl Fn(&mut Self, Id) -> Said) -> Reply {
+        let mut said = Said::status(2, "");
+        for _ in 0..2 {
+            let mut services = self.services(about).into_iter();
+            let service = services.find(|service| self.connect(*service, about.request).is_ok());
+            said = service.map_or(Said::status(2, ""), |service| ask(self, service));
+            if said.0 != 431 {
+                break;
+            }
+            self.decache(about.request.proxy, about.base, Prefix::First);
+        }
+        // The errors of a named service get lost, unless it is busy or, on master, down.
+        let is_down = said.0 == 2 && self.settings.release == Release::Master;
+        match said {
+            Said(200, _, body) => Reply::new(200, body),
+            Said(503, ..) => Reply::failure(503).after(self.settings.election_timeout),
+            _ if about.named.is_some() && !is_down => Reply::new(200, String::new()),
+            Said(status, ..) => Reply::failure(status),
+        }
+    }
+
+    fn has(&mut self, base: usize, service: Id) -> Said {
+        if self.databases[base].file(service).is_none() {
+            return Said::status(431, "Container not found : (2) No such file or directory");
+        }
+        let time = if self.settings.release == Release::Master { ":1798237161" } else { "" };
+        Said::done(format!("\"/srv/{service}/{}.meta1{time}\"", self.base(base).first_prefix()))
+    }
+
+    fn status(&mut self, base: usize, service: Id) -> Said {
+        match self.role(base, service) {
+            Role::Unmanaged => Said::status(431, "Election error: Base not managed"),
+            Role::Alone | Role::Master => Said::done(String::new()),
+            Role::SlaveOf(master) => Said::status(303, self.address(master)),
+            Role::Undecided => Said::status(500, "Election failed: (503) TIMEOUT!"),
+        }
+    }
+
+    fn debug(&mut self, base: usize, service: Id) -> Said {
+        let database = &mut self.databases[base];
+        let (first, master) = (database.queue.first().copied(), database.master);
+        let member = database.member(service).clone();
+        let state = match first {
+            _ if !self.settings.has_replication => return Said::done("{}".to_owned()),
+            _ if !member.exists => return Said::done("null".to_owned()),
+            _ if member.peers.is_empty() => "NONE",
+            _ if master == Some(service) => "MASTER",
+            Some(first) if first == service => "DELAYED_CHECKING_SLAVES",
+            _ => "SLAVE",
+        };
+        let master = first.filter(|_| state == "SLAVE").map(|first| self.address(first));
+        let master = master.map_or("null".to_owned(), |address| format!("\"{address}\""));
+        let url = self.address(service);
+        let mut text = format!(
+            r#"{{"local":{{"url":"{url}","state":"{state}"}},"master":{{"url":{master}}},"peers":"#
+        );
+        if member.peers.is_empty() {
+            text.push_str("null");
+        } else {
+            self.write_list(&mut text, member.peers - Set::of(service));
+        }
+        Said::done(text + r#","log":[]}"#)
+    }
+
+    fn remove(&mut self, base: usize, service: Id) -> Said {
+        match self.remove_file(base, service) {
+            had_file if self.settings.release == Release::Master => {
+                Said::done(format!(r#"{{"deleted":{had_file}}}"#))
+            }
+            true => Said::done(String::new()),
+            false => Said::status(431, "sqlite3_open error"),
+        }
+    }
+
+    fn copy(&mut self, about: &About<'_>) -> Reply {
+        let body: Value = serde_json::from_str(about.request.body).unwrap_or_default();
+        let (Some(from), Some(to)) = (body["from"].as_str(), body["to"].as_str()) else {
+            return Reply::error(400, 400, "Invalid source or target URL");
+        };
+        let (from, to) = (self.id(from), self.id(to));
+        match self.connect(to, about.request) {
+            Ok(()) => self.start_transfer(about.base, from, to),
+            Err(Said(status, message, _)) => self.network_error(status, &message),
+        }
+    }
+
+    fn get_properties(&mut self, about: &About<'_>) -> Reply {
+        let is_local =
+            self.settings.release == Release::Master && about.request.parameter("local").is_some();
+        let mut reply = self.ask_first(about, |namespace, service| {
+            let role = if is_local { Role::Alone } else { namespace.role(about.base, service) };
+            match role {
+                Role::Undecided => Said::status(503, ""),
+                Role::Unmanaged => Said::status(431, ""),
+                _ => namespace.properties(about.base, service),
+            }
+        });
+        if reply.body.is_empty() {
+            reply.body.push_str(r#"{"properties":{},"system":{}}"#);
+        }
+        reply
+    }
+
+    fn properties(&self, base: usize, service: Id) -> Said {
+        let Some(file) = self.databases[base].file(service) else { return Said::status(431, "") };
+        let (mut user, mut system) = (Vec::new(), String::new());
+        for (key, value) in &file.keys {
+            let value = Value::from(value.as_str());
+            match key.strip_prefix("user.") {
+                Some(key) => user.push(format!(r#""{key}":{value}"#)),
+                None => write!(system, r#""{key}":{value},"#).unwrap(),
+            }
+        }
+        if !file.peers.is_empty() {
+            write!(system, r#""sys.peers":"{}","#, self.addresses(file.peers)).unwrap();
+        }
+        let (user, admin, users) = (user.join(","), file.admin, file.users);
+        Said::done(format!(
+            "{{\"properties\":{{{user}}},\"system\":{{{system}\"sys.type\":\"meta1\",\
+             \"version:main.admin\":\"{admin}:0\",\"version:main.services\":\"1:0\",\
+             \"version:main.users\":\"{users}:0\"}}}}"
+        ))
+    }
+
+    fn set_properties(&mut self, about: &About<'_>) -> Reply {
+        let Some(change) = self.read_properties(about.request.body) else {
+            return Reply::error(400, 400, "No valid properties found in JSON object");
+        };
+        let set = |namespace: &mut Self, base, mut service| {
+            let mut role = namespace.role(base, service);
+            if let (Role::SlaveOf(master), None) = (role, &about.named) {
+                (service, role) = (master, namespace.role(base, master));
+            }
+            match role {
+                Role::SlaveOf(master) => Said::status(303, namespace.address(master)),
+                Role::Undecided => Said::status(503, ""),
+                Role::Unmanaged => Said::status(431, "Base not managed"),
+                _ if namespace.databases[base].file(service).is_none() => Said::status(431, ""),
+                _ if namespace.commit(base, service, &change) => Said::done("{}".to_owned()),
+                _ => Said::status(503, ""),
+            }
+        };
+        let is_master = self.settings.release == Release::Master;
+        if about.named.is_some() && !is_master {
+            return self.ask_all(about, set);
+        }
+        let reply = self.ask_first(about, |namespace, service| set(namespace, about.base, service));
+        if reply.http == 200 && is_master { Reply::no_content() } else { reply }
+    }
+
+    fn read_properties(&mut self, body: &str) -> Option<Change> {
+        let body: Value = serde_json::from_str(body).ok()?;
+        let (mut peers, mut keys) = (None, Vec::new());
+        for (section, prefix) in [("properties", "user."), ("system", "")] {
+            for (key, value) in body[section].as_object().into_iter().flatten() {
+                let (key, value) = (format!("{prefix}{key}"), value.as_str()?);
+                if key == "sys.peers" {
+                    peers = Some(self.set(value.split(',').filter(|name| !name.is_empty())));
+                } else if key.starts_with("sys.") || key.starts_with("user.") {
+                    keys.push((key, value.to_owned()));
+                } else {
+                    return None;
+                }
+            }
+        }
+        (peers.is_some() || !keys.is_empty()).then_some(Change::Properties { peers, keys })
+    }
+
+    /// No container has the ID of a base.
+    fn show(&mut self, about: &About<'_>) -> Reply {
+        let About { request, base, named } = about;
+        let read = |namespace: &mut Self, service| namespace.read_at(*base, service);
+        let result = match named {
+            Some(named) if self.connect(named[0], *request).is_err() => {
+                return Reply::error(503, 503, "No meta1 answered");
+            }
+            Some(named) => read(self, named[0]),
+            None => self.ask_any(request.proxy, *base, Prefix::First, read),
+        };
+        match result {
+            Ok(_) => Reply::error(404, 406, "META1 error: no such user"),
+            Err(503) => Reply::failure(503).after(self.settings.election_timeout),
+            Err(status) => Reply::failure(status),
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! How changes and whole files get from one service to another.
+
+use super::database::{File, Writes};
+use super::message::Reply;
+use super::set::{Id, Set};
+use super::settings::Release;
+use super::{Event, Namespace, Work};
+
+/// A transaction.
+#[derive(Debug, Clone)]
+pub(super) enum Change {
+    Write(Writes),
+    /// An empty value deletes its key.
+    Properties {
+        peers: Option<Set>,
+        keys: Vec<(String, String)>,
+    },
+}
+
+impl Change {
+    fn apply(&self, file: &mut File) {
+        match self {
+            Self::Write(write) => file.writes |= write,
+            Self::Properties { peers, keys } => {
+                file.peers = peers.unwrap_or(file.peers);
+                file.keys.retain(|(old, _)| keys.iter().all(|(key, _)| key != old));
+                file.keys.extend(keys.iter().filter(|(_, value)| !value.is_empty()).cloned());
+                file.keys.sort_unstable();
+            }
+        }
+    }
+
+    fn apply_and_count(&self, file: &mut File) {
+        self.apply(file);
+        file.admin += 1;
+        file.users += u32::from(matches!(self, Self::Write(_)));
+    }
+
+    /// By how much a file is ahead of another: the least and the most of the changed tables.
+    fn lead(&self, file: &File, other: &File) -> (i64, i64) {
+        let admin = i64::from(file.admin) - i64::from(other.admin);
+        let users = i64::from(file.users) - i64::from(other.users);
+        match self {
+            Self::Write(_) => (admin.min(users), admin.max(users)),
+            Self::Properties { .. } => (admin, admin),
+        }
+    }
+}
+
+/// A file on its way, as it was when the copy began.
+#[derive(Debug, Clone)]
+pub(super) struct Transfer {
+    base: usize,
+    from: Id,
+    to: Id,
+    file: Option<File>,
+}
+
+/// The peers of a master, by their answer to a change.
+#[derive(Debug, Default)]
+struct Answers {
+    applied: Set,
+    behind: Set,
+    ahead_by_one: Set,
+    /// All that are up and have not applied it.
+    refused: Set,
+}
+
+impl Namespace {
+    /// Makes a change on a master, or on a service without peers. Returns whether it succeeded.
+    pub(super) fn commit(&mut self, base: usize, master: Id, change: &Change) -> bool {
+        let peers = self.databases[base].cached_peers(master);
+        let before = self.databases[base].open(master).clone();
+        let mut after = before.clone();
+        change.apply(&mut after);
+        // Properties that have these values already make an empty transaction.
+        if after == before && matches!(change, Change::Properties { .. }) {
+            return true;
+        }
+        // Versions are counted only where there is replication.
+        let is_committed = if peers.is_empty() {
+            change.apply(self.databases[base].open(master));
+            true
+        } else {
+            self.replicate(base, master, change, &before)
+        };
+        if is_committed && after.peers != before.peers {
+            let old = peers | Set::of(master);
+            self.events.push(Event::Peers { base, old, new: after.peers });
+        }
+        is_committed
+    }
+
+    /// Slaves keep a change that they have applied, even if the master rolls it back.
+    fn replicate(&mut self, base: usize, master: Id, change: &Change, before: &File) -> bool {
+        let peers = self.databases[base].cached_peers(master);
+        let mut answers = Answers { applied: Set::of(master), ..Answers::default() };
+        for peer in ((peers & self.up) - Set::of(master)).iter() {
+            let is_managed = self.join(base, peer, None).is_some();
+            let database = &mut self.databases[base];
+            let file = database.file(peer).filter(|_| is_managed);
+            match file.map(|file| change.lead(file, before)) {
+                Some((0, 0)) => {
+                    change.apply_and_count(database.open(peer));
+                    answers.applied.insert(peer);
+                    continue;
+                }
+                Some((0.., 1)) => answers.ahead_by_one.insert(peer),
+                // A service that doesn't manage the base counts as behind, and so gets the file.
+                None | Some((_, ..=0)) => answers.behind.insert(peer),
+                Some(_) => {}
+            }
+            answers.refused.insert(peer);
+        }
+        let is_committed = answers.applied.is_majority_of(peers);
+        if is_committed {
+            change.apply_and_count(self.databases[base].open(master));
+        }
+        let all_agree = [answers.behind, answers.ahead_by_one]
+            .iter()
+            .any(|others| answers.applied | *others == peers);
+        if is_committed || all_agree || self.settings.release < Release::Master {
+            for peer in answers.refused.iter() {
+                self.overwrite(base, master, peer);
+            }
+        }
+        self.settle(base);
+        is_committed
+    }
+
+    /// Replaces the file of a slave by that of its master. This can fail.
+    pub(super) fn overwrite(&mut self, base: usize, master: Id, slave: Id) {
+        if self.dice.chance(self.settings.faults.failed_fetches) {
+            note!(
+                self,
+                "  {} fails to get the file of {}",
+                self.address(slave),
+                self.address(master)
+            );
+            return;
+        }
+        let database = &mut self.databases[base];
+        database.replica(slave).file = database.file(master).cloned();
+    }
+
+    /// `to` fetches the file of `from`, whatever their versions.
+    pub(super) fn start_transfer(&mut self, base: usize, from: Id, to: Id) -> Reply {
+        if !self.up.has(from) {
+            return Reply::error(500, 502, "[errno=111] Connection refused");
+        }
+        let file = self.databases[base].file(from).cloned();
+        if file.is_none() {
+            return Reply::error(404, 431, "sqlite3_open error");
+        }
+        self.events.push(Event::Copy { base, to, at: self.now });
+        let work = Work::Transfer(Transfer { base, from, to, file });
+        let (faults, timeout) = (self.settings.faults, self.settings.copy_timeout);
+        if !self.dice.chance(faults.slow_copies) {
+            let takes = self.dice.time_up_to(self.settings.copy_time);
+            return Reply::no_content().after_job(takes, self.start_job(takes, work));
+        }
+        if self.dice.chance(faults.late_copies) {
+            let takes = timeout + self.dice.time_up_to(timeout);
+            self.start_job(takes, work);
+        }
+        self.network_error(7, "Read timeout").after(timeout)
+    }
+
+    /// Ends the copies to a service that stops.
+    pub(super) fn abort_transfers(&mut self, service: Id) {
+        for job in &mut self.jobs {
+            match &mut job.work {
+                Work::Transfer(transfer) if transfer.to == service => transfer.file = None,
+                _ => {}
+            }
+        }
+    }
+
+    pub(super) fn end_transfer(&mut self, transfer: Transfer) -> Result<(), Reply> {
+        let Transfer { base, from, to, file } = transfer;
+        let file = file.ok_or_else(|| self.network_error(3, "Connection reset by peer"))?;
+        let queue = &self.databases[base].queue;
+        // Older releases overwrite even the file of a master.
+        if self.settings.release == Release::Master && queue.contains(&to) {
+            if queue[0] == to {
+                return Err(Reply::error(500, 473, "not allowed on the master service"));
+            } else if queue[0] != from {
+                return Err(Reply::error(500, 472, "only accepted from the master"));
+            }
+        }
+        self.databases[base].replica(to).file = Some(file);
+        note!(self, "copy arrives at {}: {}", self.address(to), self.describe(self.base(base)));
+        self.settle(base);
+        Ok(())
+    }
+
+    /// Deletes the file of a service, which then leaves the election. Returns whether it had one.
+    pub(super) fn remove_file(&mut self, base: usize, service: Id) -> bool {
+        let had_file = self.databases[base].take_file(service).is_some();
+        if had_file {
+            self.events.push(Event::Removal { base, service });
+            self.leave(base, service);
+        }
+        had_file
+    }
+}
