@@ -1,243 +1,229 @@
-//! Plans that are carried out on a stand-in namespace, request by request.
+//! Plans that are carried out on the model of a namespace, while clients write and things go wrong.
+//!
+//! `META0_SCHEDULES` sets the number of schedules of each property, and `META0_SEED` selects other
+//! ones. A failure prints its smallest schedule, its trace, and the command that replays it.
 
-use itertools::Itertools;
-use meta0::{
-    Base, DecommissionOptions, Otherwise, Plan, PrefixMapping, RebalanceOptions, Rules, Step,
-    StepKind, Topology,
-};
-use serde_json::Value;
+mod examples;
+mod judge;
+mod player;
+mod schedule;
+mod stage;
 
-use crate::instance::{Instance, Size};
-use crate::namespace::{Answer, Namespace, Summary};
-use crate::notation::{filled, mapping, topology};
+use std::time::Duration;
+use std::{env, panic};
 
-/// How many proxies a namespace has.
-const PROXIES: usize = 2;
+use meta0::RunOptions;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
-/// Whether an answer is what a step expects.
-fn is_expected(step: &Step, (http, body): &Answer) -> bool {
-    let status = |value: &Value| value["status"].as_u64().unwrap_or_default();
-    let is_expected = |status| step.expected().iter().any(|&other| u64::from(other) == status);
-    let peers =
-        body.as_object().into_iter().flatten().filter(|(_, peer)| peer["status"].is_object());
-    let peers = peers.filter(|(name, _)| !step.down().contains(name));
-    let peers: Vec<_> = peers.map(|(_, peer)| status(&peer["status"])).collect();
-    if peers.is_empty() {
-        return (200..300).contains(http) || is_expected(status(body));
-    }
-    let masters = peers.iter().filter(|status| **status == 200).count();
-    peers.iter().all(|&status| is_expected(status))
-        && (step.expected() != [200, 303] || masters == 1)
+use self::judge::{Breach, Verdict, Way, fail};
+use self::player::Player;
+use self::schedule::{Schedule, State, dead, schedules};
+use self::stage::{ADDRESSES, Kind, Stage};
+use crate::namespace::{Faults, PROXIES};
+
+/// Long enough for copies and links to end, and for all services to load their prefixes.
+const CALM: Duration = Duration::from_secs(62);
+
+fn options(schedule: &Schedule, is_back: bool) -> RunOptions {
+    RunOptions::new("NS").proxies(PROXIES).jobs(schedule.jobs).batch(schedule.batch).back(is_back)
 }
 
-fn send(namespace: &mut Namespace, step: &Step) -> Result<(), String> {
-    let proxies = if step.kind() == StepKind::Flush { 0..PROXIES } else { 0..1 };
-    for proxy in proxies {
-        let (query, body) = (step.query().unwrap_or(""), step.body().unwrap_or(""));
-        let answer = namespace.request(proxy, step.method(), step.route(), query, body);
-        if !is_expected(step, &answer) && step.otherwise() != Otherwise::Continue {
-            return Err(format!("{step}: {answer:?}"));
+/// Plays the disturbed runs of a schedule, then undisturbed ones, and judges the result.
+fn play(player: &mut Player, schedule: &Schedule) -> Verdict<()> {
+    // The old addresses of renumbered services don't return.
+    let can_go_back = !matches!(schedule.state, State::Renumbered(_));
+    let dead_legs = if let State::Dead { legs, .. } = schedule.state { legs } else { 0 };
+    let is_dead_throughout = dead_legs > schedule.legs.len();
+    let way = Way {
+        ends_back: schedule.ends_back && can_go_back,
+        is_straight: is_dead_throughout && schedule.legs.iter().all(|leg| !leg.is_back),
+    };
+    player.writes = schedule.writes;
+    player.most_down = most_down(schedule, &player.stage);
+    player.stage.namespace.settings.faults = schedule.faults;
+    for (number, leg) in schedule.legs.iter().enumerate() {
+        if number == dead_legs {
+            start_the_dead(player);
         }
+        let is_back = leg.is_back && can_go_back;
+        player.note(|| format!("=== disturbed run, back: {is_back}"));
+        player.play(&options(schedule, is_back), &leg.incidents)?;
+        player.pass(Duration::from_secs(leg.pause.into()))?;
     }
-    Ok(())
+    player.stage.namespace.settings.faults =
+        Faults { races: schedule.faults.races, ..Faults::default() };
+    player.start_all();
+    if is_dead_throughout {
+        finish(player, schedule, Way { ends_back: false, ..way })?;
+    }
+    start_the_dead(player);
+    finish(player, schedule, way)
 }
 
-/// Carries a plan out. After each wave, nothing is lost that was on a service that is up, and no base
-/// has stopped working that worked before.
+/// The number of services that may be down at once, beside the dead ones.
+fn most_down(schedule: &Schedule, stage: &Stage) -> usize {
+    let sizes = stage.subjects.iter().flat_map(|subject| [subject.old.len(), subject.new.len()]);
+    let spare = (sizes.filter(|size| *size > 0).min().unwrap_or(1) - 1) / 2;
+    match schedule.state {
+        // In that state, restarts lose writes before any run can prevent it.
+        State::Halfway(_) => 0,
+        State::Dead { .. } => spare.saturating_sub(stage.dead.len()),
+        // A base with one or two replicas has no majority meanwhile, but loses nothing.
+        _ => spare.max(1),
+    }
+}
+
+fn start_the_dead(player: &mut Player) {
+    for service in player.stage.dead.iter() {
+        player.stage.namespace.start(ADDRESSES[service]);
+    }
+}
+
+/// An undisturbed run completes the plan.
+fn finish(player: &mut Player, schedule: &Schedule, way: Way) -> Verdict<()> {
+    player.pass(CALM)?;
+    player.note(|| format!("=== undisturbed run, back: {}", way.ends_back));
+    let report = match player.play(&options(schedule, way.ends_back), &[])?.unwrap() {
+        Ok(report) => report,
+        Err(error) => return fail("an undisturbed run fails", error),
+    };
+    if report.stuck.is_empty() && !report.is_complete() {
+        return fail("an undisturbed run is not complete", format!("{report:?}"));
+    }
+    let Stage { namespace, subjects, .. } = &mut player.stage;
+    // Services load missing bases by themselves.
+    if subjects.iter().any(|subject| subject.kind == Kind::Missing) {
+        namespace.pass(CALM);
+    }
+    subjects.iter().try_for_each(|subject| {
+        match report.stuck.iter().find(|stuck| stuck.base == subject.base) {
+            Some(stuck) => judge::stuck(namespace, subject, &stuck.reason),
+            None => judge::finished(namespace, subject, way),
+        }
+    })
+}
+
+fn verdict(schedule: &Schedule) -> Verdict<()> {
+    play(&mut Player::new(Stage::new(schedule, false), schedule.seed), schedule)
+}
+
+/// Panics with the trace if a schedule breaks a guarantee.
 #[track_caller]
-fn carry_out(namespace: &mut Namespace, plan: &Plan, mapping: &PrefixMapping, today: &Topology) {
-    let steps: Vec<_> = plan.steps(mapping, today, "NS").unwrap().collect();
-    let (dead, mut before) = (dead(mapping, today), namespace.summary());
-    for wave in steps.chunk_by(|a, b| a.wave() == b.wave()) {
-        for step in wave {
-            send(namespace, step).unwrap();
-        }
-        let after = namespace.summary();
-        let was_lost = |base: &Base| dead.contains(base) || before.lost.contains(base);
-        assert!(after.lost.iter().all(was_lost), "{:?}", after.lost);
-        for (was, is) in
-            [(&before.unreadable, &after.unreadable), (&before.unwritable, &after.unwritable)]
-        {
-            assert!(is.iter().all(|base| was.contains(base)), "wave {}: {is:?}", wave[0].wave());
-        }
-        before = after;
-    }
-}
-
-/// The bases of which no replica is up: nothing can be copied from there.
-fn dead(mapping: &PrefixMapping, today: &Topology) -> Vec<Base> {
-    let is_up =
-        |name: &str| today.find(name).is_some_and(|at| today.services()[at.index()].is_up());
-    mapping.digits().bases().filter(|base| !mapping.services_of(*base).any(is_up)).collect()
-}
-
-/// A namespace with data in each base, some services of which have stopped since.
-fn namespace(mapping: &PrefixMapping, today: &Topology) -> Namespace {
-    let up = today.services().iter().filter(|service| !service.is_up());
-    let down: Vec<_> = up.map(|service| service.address().to_owned()).collect();
-    let before = down.iter().fold(today.clone(), |all, name| all.with_up(name, true).unwrap());
-    let held = mapping.digits().bases().filter(|base| mapping.services_of(*base).len() > 0);
-    let mut namespace = Namespace::new(&before, mapping, PROXIES).filled(held);
-    for name in &down {
-        namespace.stop(name);
-    }
-    namespace
-}
-
-/// The bases that a plan brings to their end.
-fn finished(plan: &Plan, mapping: &PrefixMapping, today: &Topology) -> Vec<Base> {
-    let without = plan.bases_without_steps(mapping, today).unwrap();
-    plan.changed_bases().filter(|base| without.iter().all(|(other, _)| other != base)).collect()
-}
-
-#[track_caller]
-fn plays(mapping: &PrefixMapping, today: &Topology, plan: &Plan) {
-    let mut namespace = namespace(mapping, today);
-    carry_out(&mut namespace, plan, mapping, today);
-    let summary = namespace.summary();
-    for base in finished(plan, mapping, today) {
-        assert!(!summary.unreadable.contains(&base), "{base} can't be read");
-        assert!(!summary.unwritable.contains(&base), "{base} can't be written to");
-        for proxy in 0..PROXIES {
-            namespace.write(proxy, base, "afterwards").unwrap();
-        }
-    }
-}
-
-#[test]
-fn every_plan_works_on_a_namespace() {
-    for seed in 0..300 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
-        let Instance { topology, mapping, rules, .. } = instance;
-        // As meta0 has it: each service by its address, and once.
-        let json = mapping.resolve(&topology).to_json();
-        let mapping = PrefixMapping::from_json(json, mapping.digits()).unwrap();
-        let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
-        let plan = plan.max_per_service(1 + usize::try_from(seed % 9).unwrap());
-        plays(&mapping, &topology, &plan);
-    }
-}
-
-#[test]
-fn the_way_back_keeps_the_old_copies_of_bases_that_started_empty() {
-    let mut seen = 0;
-    for seed in 0..300 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
-        let Instance { topology, mapping, rules, .. } = instance;
-        let json = mapping.resolve(&topology).to_json();
-        let before = PrefixMapping::from_json(json, mapping.digits()).unwrap();
-        let plan = before.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
-        if plan.starting_empty().len() == 0 {
-            continue;
-        }
-        seen += 1;
-        let mut namespace = namespace(&before, &topology);
-        carry_out(&mut namespace, &plan, &before, &topology);
-        let services = topology.services().iter().map(|service| service.address().to_owned());
-        let today = services.fold(topology.clone(), |today, name| {
-            namespace.start(&name);
-            today.with_up(&name, true).unwrap()
-        });
-        let after = before.apply(&plan).unwrap();
-        let (undo, left_out) = plan.undo_on(&after, &today).unwrap();
-        assert!(plan.starting_empty().all(|base| left_out.contains(&base)));
-        carry_out(&mut namespace, &undo, &after, &today);
-
-        // With the old mapping, the old copies are in use again.
-        namespace.request(0, "POST", "/v3.0/NS/admin/meta0_force", "", &before.to_json());
-        for proxy in 0..PROXIES {
-            namespace.request(proxy, "POST", "/v3.0/cache/flush/high", "", "");
-        }
-        namespace.minute_passes();
-        // A service that the topology lacks never returns.
-        let is_back =
-            |base: &Base| before.services_of(*base).all(|name| today.find(name).is_some());
-        let lost = namespace.summary().lost;
-        assert!(
-            !plan.starting_empty().filter(is_back).any(|base| lost.contains(&base)),
-            "{lost:?}"
+fn assert_holds(schedule: &Schedule) {
+    let mut player = Player::new(Stage::new(schedule, true), schedule.seed);
+    if let Err(Breach { rule, details }) = play(&mut player, schedule) {
+        let (trace, json) = (player.stage.namespace.trace.unwrap(), schedule.to_json());
+        panic!(
+            "{trace}\n{rule}: {details}\n\n\
+             META0_REPLAY='{json}' cargo test --test it carried_out::replay -- --ignored"
         );
     }
-    assert!(seen > 10, "{seen}");
 }
 
-#[test]
-fn a_drained_service_is_emptied_and_filled_again() {
-    let cluster = topology("a=h1 b=h2 c=h3 d=h4");
-    let before = filled(1, &["a", "b", "c"], "");
-    let options = DecommissionOptions::new(Rules::new(3).unwrap());
-    let plan = before.decommission(&cluster, ["a"], &options).unwrap();
-    let mut namespace = namespace(&before, &cluster);
-    carry_out(&mut namespace, &plan, &before, &cluster);
-    let after = before.apply(&plan).unwrap();
-    carry_out(&mut namespace, &plan.undo_from(&after).unwrap(), &after, &cluster);
-    assert_eq!(namespace.summary(), Summary::default());
+fn number_in(variable: &str) -> Option<u32> {
+    env::var(variable).ok().map(|text| text.parse().expect("a number"))
 }
 
-#[test]
-fn the_rest_of_an_interrupted_plan_works_too() {
-    let before = filled(1, &["a", "b", "c"], "");
-    let grown = topology("a=h1 b=h2 c=h3 d=h4 e=h5 f=h6");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap());
-    let plan = before.rebalance(&grown, &options).unwrap().max_per_service(2);
-    let mut namespace = namespace(&before, &grown);
-    let steps = plan.steps(&before, &grown, "NS").unwrap();
-    for step in steps.take_while(|step| step.wave() < 2) {
-        send(&mut namespace, &step).unwrap();
-    }
-    // One service fails, and the plan goes on without it.
-    namespace.stop("c");
-    let today = grown.with_up("c", false).unwrap();
-    let now = before.apply_waves(&plan, 2).unwrap();
-    let rest = plan.rest_from(&now).unwrap();
-    carry_out(&mut namespace, &rest, &now, &today);
-    assert_eq!(namespace.summary(), Summary::default());
-}
-
-#[test]
-fn a_plan_goes_on_while_a_base_with_one_replica_is_on_its_old_and_its_new_service() {
-    let before = filled(1, &["a"], "");
-    let cluster = topology("a=h1 b=h2 c=h3");
-    let options = RebalanceOptions::new(Rules::new(1).unwrap());
-    let plan = before.rebalance(&cluster, &options).unwrap().max_per_service(2);
-    let after = before.apply(&plan).unwrap();
-    let steps: Vec<_> = plan.steps(&before, &cluster, "NS").unwrap().collect();
-    // Each wave has two rounds with a link.
-    let is_same =
-        |a: &Step, b: &Step| a.kind() != StepKind::Status || b.kind() != StepKind::SetPeers;
-    let rounds: Vec<_> = steps.chunk_by(is_same).collect();
-    assert_eq!(rounds.len(), 2 * plan.waves().len());
-    for done in 0..=rounds.len() {
-        let mut namespace = namespace(&before, &cluster);
-        let mut now = before.clone();
-        for step in &rounds[..done].concat() {
-            send(&mut namespace, step).unwrap();
-            if step.kind() == StepKind::Link {
-                let linked = PrefixMapping::from_json(step.body().unwrap(), now.digits()).unwrap();
-                for base in now.digits().bases().filter(|base| linked.services_of(*base).len() > 0)
-                {
-                    now.assign_services(base, linked.services_of(base)).unwrap();
-                }
-            }
+/// The guarantees hold for random schedules.
+#[track_caller]
+fn holds(cases: u32, schedules: impl Strategy<Value = Schedule>) {
+    let mut runner = TestRunner::new(ProptestConfig {
+        cases: number_in("META0_SCHEDULES").unwrap_or(cases),
+        rng_seed: RngSeed::Fixed(number_in("META0_SEED").unwrap_or(0).into()),
+        failure_persistence: None,
+        max_shrink_iters: 2000,
+        ..ProptestConfig::default()
+    });
+    let test = |schedule| verdict(&schedule).map_err(|breach| TestCaseError::fail(breach.rule));
+    match runner.run(&schedules, test) {
+        Ok(()) => {}
+        Err(TestError::Fail(reason, schedule)) => {
+            // If the run panics again, the message below still names the schedule.
+            drop(panic::catch_unwind(|| assert_holds(&schedule)));
+            panic!("{reason}: {}", schedule.to_json());
         }
-        assert!(plan.progress(&now).is_on_the_way());
-        let (rest, undo) = (plan.rest_from(&now).unwrap(), plan.undo_from(&now).unwrap());
-        assert_eq!(now.apply(&rest).unwrap(), after);
-        assert_eq!(now.apply(&undo).unwrap(), before);
-        rest.verify(&now, &cluster).unwrap();
-        carry_out(&mut namespace, &rest, &now, &cluster);
-        assert_eq!(namespace.summary(), Summary::default());
+        Err(TestError::Abort(reason)) => panic!("{reason}"),
     }
 }
 
+fn healthy(replicas: &'static [usize]) -> impl Strategy<Value = Schedule> {
+    schedules(replicas, Just(State::Healthy))
+}
+
+fn with_dead_services() -> impl Strategy<Value = Schedule> {
+    schedules(&[3, 3, 3, 5, 2, 1], dead(4))
+}
+
+fn renumbered() -> impl Strategy<Value = Schedule> {
+    schedules(&[3, 3, 5, 2, 1], vec(0..6_usize, 1..=5).prop_map(State::Renumbered))
+}
+
+fn with_missing_bases() -> impl Strategy<Value = Schedule> {
+    schedules(&[3, 1], (1..=3_usize).prop_map(State::Missing))
+}
+
+fn halfway() -> impl Strategy<Value = Schedule> {
+    schedules(&[3, 3, 5], (1..22_usize).prop_map(State::Halfway))
+}
+
 #[test]
-fn missing_bases_are_made() {
-    let others = (2..16).map(|base| format!("{base:X}: a b c")).join("|");
-    let before = mapping(1, &others);
-    let cluster = topology("a=h1 b=h2 c=h3 d=h4");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap());
-    let plan = before.rebalance(&cluster, &options).unwrap().max_per_service(1);
-    plays(&before, &cluster, &plan);
+fn bases_with_three_replicas_lose_nothing() {
+    holds(1500, healthy(&[3]));
+}
+
+#[test]
+fn bases_with_five_replicas_lose_nothing() {
+    holds(400, healthy(&[5]));
+}
+
+#[test]
+fn bases_with_two_replicas_lose_nothing() {
+    holds(400, healthy(&[2]));
+}
+
+#[test]
+fn bases_with_one_replica_lose_nothing() {
+    holds(400, healthy(&[1]));
+}
+
+#[test]
+fn bases_with_dead_services_lose_only_what_their_old_copies_keep() {
+    holds(1000, with_dead_services());
+}
+
+#[test]
+fn bases_with_new_addresses_lose_nothing() {
+    holds(400, renumbered());
+}
+
+#[test]
+fn missing_bases_are_placed() {
+    holds(200, with_missing_bases());
+}
+
+#[test]
+fn moves_that_began_in_one_step_are_finished_or_taken_back() {
+    holds(400, halfway());
+}
+
+#[test]
+#[ignore = "takes many minutes"]
+fn a_million_schedules_lose_nothing() {
+    let all = prop_oneof![
+        12 => healthy(&[3, 3, 3, 5, 2, 1]),
+        4 => with_dead_services(),
+        2 => renumbered(),
+        1 => with_missing_bases(),
+        1 => halfway(),
+    ];
+    holds(1_000_000, all);
+}
+
+#[test]
+#[ignore = "needs a schedule in META0_REPLAY"]
+fn replay() {
+    let json = env::var("META0_REPLAY").expect("a schedule in META0_REPLAY");
+    assert_holds(&serde_json::from_str(&json).unwrap());
 }

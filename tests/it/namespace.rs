@@ -94,8 +94,8 @@ pub(crate) enum Event {
     Row { base: usize, old: Set, new: Set },
     /// A copy has begun.
     Copy { base: usize, to: Id, at: Duration },
-    /// A request has deleted a file.
-    Removal { base: usize, service: Id },
+    /// A request has deleted a file with these writes.
+    Removal { base: usize, service: Id, writes: Writes },
 }
 
 #[derive(Debug, Clone)]
@@ -314,6 +314,14 @@ impl Namespace {
     /// The writes to a base that were acknowledged to clients.
     pub(crate) fn acknowledged(&self, base: Base) -> Writes {
         self.databases[base.index()].acknowledged
+    }
+
+    /// Whether a slave has ever kept a change that its master rolled back. This takes four peers.
+    ///
+    /// The slave can then miss the next write and still have the master's version. And if half of
+    /// the peers are ahead, no write succeeds until the next election.
+    pub(crate) fn has_leftover_change(&self, base: Base) -> bool {
+        self.databases[base.index()].has_leftover_change
     }
 
     /// The number of acknowledged writes that no service in the row of a base has.

@@ -79,6 +79,7 @@ pub(super) struct Database {
     pub(super) acknowledged: Writes,
     /// The writes that have reached any file.
     pub(super) used: Writes,
+    pub(super) has_leftover_change: bool,
 }
 
 impl Database {
@@ -92,6 +93,7 @@ impl Database {
             master: None,
             acknowledged: 0,
             used: 0,
+            has_leftover_change: false,
         }
     }
 

@@ -115,6 +115,9 @@ impl Namespace {
         let is_committed = answers.applied.is_majority_of(peers);
         if is_committed {
             change.apply_and_count(self.databases[base].open(master));
+        } else if answers.applied.len() > 1 {
+            note!(self, "  the master of {} rolls back what a slave keeps", self.base(base));
+            self.databases[base].has_leftover_change = true;
         }
         let all_agree = [answers.behind, answers.ahead_by_one]
             .iter()
@@ -196,11 +199,9 @@ impl Namespace {
 
     /// Deletes the file of a service, which then leaves the election. Returns whether it had one.
     pub(super) fn remove_file(&mut self, base: usize, service: Id) -> bool {
-        let had_file = self.databases[base].take_file(service).is_some();
-        if had_file {
-            self.events.push(Event::Removal { base, service });
-            self.leave(base, service);
-        }
-        had_file
+        let Some(file) = self.databases[base].take_file(service) else { return false };
+        self.events.push(Event::Removal { base, service, writes: file.writes });
+        self.leave(base, service);
+        true
     }
 }

@@ -1,0 +1,228 @@
+//! Single runs: plans of the planner, the checks before the first change, and slow or stuck bases.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+use meta0::{
+    DecommissionOptions, Hindrance, Plan, PrefixMapping, RebalanceOptions, Rules, RunError,
+    RunOptions, RunReport,
+};
+
+use super::judge::{self, Way};
+use super::player::{Outcome, Player};
+use super::schedule::Incident;
+use super::stage::{ADDRESSES, Stage, topology};
+use crate::namespace::{Faults, Namespace, PROXIES, Release, Set, Settings};
+use crate::notation::filled;
+
+const SERVICES: usize = 6;
+
+/// All bases are on `a`, `b` and `c`, except those of `others`.
+fn mapping(digits: u8, others: &str) -> PrefixMapping {
+    let mut mapping = filled(digits, &ADDRESSES[..3], "");
+    for row in others.split_terminator('|') {
+        let (base, services) = row.split_once(':').unwrap();
+        let base = crate::notation::base(mapping.digits(), base.trim());
+        let services = services.split_whitespace().map(|name| format!("{name}:1"));
+        mapping.assign_services(base, services.collect_vec().iter().map(String::as_str)).unwrap();
+    }
+    mapping
+}
+
+fn player(before: &PrefixMapping, plan: Plan, settings: Settings) -> Player {
+    Player::new(Stage::of_plan(SERVICES, before, plan, settings), 0)
+}
+
+/// A player whose plan gives bases of two digits these rows.
+fn moving(rows: &str, settings: Settings) -> Player {
+    let before = mapping(2, "");
+    player(&before, before.diff(&mapping(2, rows)).unwrap(), settings)
+}
+
+fn options() -> RunOptions {
+    RunOptions::new("NS").proxies(PROXIES)
+}
+
+fn run(player: &mut Player, options: &RunOptions) -> Outcome {
+    player.play(options, &[]).unwrap().unwrap()
+}
+
+/// Runs a plan to its end, and judges each base.
+#[track_caller]
+fn complete(player: &mut Player, options: RunOptions, ends_back: bool) -> RunReport {
+    let report = run(player, &options.back(ends_back)).unwrap();
+    assert!(report.is_complete(), "{report:?}");
+    let Stage { namespace, subjects, .. } = &mut player.stage;
+    for subject in subjects {
+        judge::finished(namespace, subject, Way { ends_back, is_straight: true }).unwrap();
+    }
+    report
+}
+
+/// The error of a run that has to end before it changes anything.
+#[track_caller]
+fn refusal(mut player: Player) -> RunError {
+    let state = |Stage { namespace, subjects, .. }: &Stage| {
+        let files = subjects.iter().cartesian_product(0..SERVICES);
+        let files = files.map(|(subject, service)| namespace.file(subject.base, service).cloned());
+        (namespace.mapping(), files.collect_vec())
+    };
+    let before = state(&player.stage);
+    let error = run(&mut player, &options()).unwrap_err();
+    assert!(state(&player.stage) == before, "{error}");
+    error
+}
+
+#[test]
+fn growth_drain_and_removal_of_replicas_go_forward_and_back() {
+    let (before, cluster) = (mapping(1, ""), topology(SERVICES, Set::EMPTY));
+    let rules = |replicas| Rules::new(replicas).unwrap();
+    let plans = [
+        before.rebalance(&cluster, &RebalanceOptions::new(rules(3))).unwrap().max_per_service(3),
+        before.decommission(&cluster, ["a:1"], &DecommissionOptions::new(rules(3))).unwrap(),
+        before.rebalance(&cluster, &RebalanceOptions::new(rules(2))).unwrap(),
+    ];
+    for plan in plans {
+        let mut player = player(&before, plan, Settings::default());
+        player.writes = 30;
+        complete(&mut player, options().batch(6), false);
+        complete(&mut player, options().batch(6), true);
+        assert_eq!(player.stage.namespace.mapping(), before);
+    }
+}
+
+#[test]
+fn bases_of_four_digits_move_on_each_supported_release() {
+    let before = mapping(4, "");
+    let plan = before.diff(&mapping(4, "12AB: b c d | AB12: a b e")).unwrap();
+    for release in Release::SUPPORTED {
+        let mut player = player(&before, plan.clone(), Settings { release, ..Settings::default() });
+        assert_eq!(complete(&mut player, options(), false).done, 2);
+    }
+}
+
+#[test]
+fn a_namespace_with_other_digits_is_refused() {
+    let mut player = moving("12: b c d", Settings::default());
+    player.stage.namespace = Namespace::new(ADDRESSES, &mapping(3, ""), Settings::default());
+    assert!(matches!(refusal(player), RunError::OtherDigits { .. }));
+}
+
+#[test]
+fn a_namespace_without_replication_is_refused() {
+    let player = moving("12: b c d", Settings { has_replication: false, ..Settings::default() });
+    assert!(matches!(refusal(player), RunError::NoReplication { .. }));
+}
+
+#[test]
+fn old_releases_are_refused_by_name() {
+    for release in [Release::V4_2, Release::V4_7, Release::V5_2_2] {
+        let error = refusal(moving("12: b c d", Settings { release, ..Settings::default() }));
+        let is_named =
+            matches!(&error, RunError::OldVersion { version, .. } if version == release.name());
+        assert!(is_named, "{error}");
+    }
+}
+
+#[test]
+fn swapped_keys_are_refused_even_if_the_plan_fits_the_list() {
+    // The proxy is older than the services, and the plan was made from its list.
+    let (listed, real) = (mapping(4, "AB12: d e f"), mapping(4, "12AB: d e f"));
+    let plan = listed.diff(&mapping(4, "AB12: a e f")).unwrap();
+    let (release, reported_release) = (Release::V4_7, Some(Release::V4_8));
+    let settings = Settings { release, reported_release, ..Settings::default() };
+    let mut player = player(&listed, plan, settings);
+    player.stage.namespace = Namespace::new(ADDRESSES, &real, settings);
+    assert!(matches!(refusal(player), RunError::SwappedKeys));
+}
+
+#[test]
+fn another_mapping_is_refused() {
+    for others in ["12: d e f", "34: d e f"] {
+        let mut player = moving("12: b c d", Settings::default());
+        player.stage.namespace =
+            Namespace::new(ADDRESSES, &mapping(2, others), Settings::default());
+        assert!(matches!(refusal(player), RunError::OtherMapping { .. }));
+    }
+}
+
+#[test]
+fn a_silent_proxy_is_refused() {
+    for silent in 0..PROXIES {
+        let mut player = moving("12: b c d", Settings::default());
+        player.silent_proxy = Some(silent);
+        assert!(matches!(refusal(player), RunError::Proxy { proxy, .. } if proxy == silent));
+    }
+}
+
+fn with_slow_copies(late_copies: u8) -> Player {
+    let faults = Faults { slow_copies: 100, late_copies, ..Faults::default() };
+    moving("12: b c d", Settings { faults, ..Settings::default() })
+}
+
+#[test]
+fn a_slow_copy_that_arrives_is_not_repeated() {
+    let mut player = with_slow_copies(100);
+    assert_eq!(complete(&mut player, options(), false).slow_copies, 1);
+    assert_eq!(player.watch.copies.len(), 1);
+}
+
+#[test]
+fn a_slow_copy_is_not_repeated_while_it_can_arrive_and_the_message_names_the_setting() {
+    let mut player = with_slow_copies(0);
+    let report = run(&mut player, &options()).unwrap();
+    let mut copies = player.watch.copies.iter().tuple_windows();
+    assert!(copies.all(|(first, next)| *next >= *first + Duration::from_mins(1)));
+    let [stuck] = &report.stuck[..] else { panic!("{report:?}") };
+    assert!(matches!(stuck.reason, Hindrance::SlowCopy { .. }), "{report:?}");
+    assert!(stuck.reason.to_string().contains("proxy.outgoing.timeout.common"));
+    player.stage.namespace.write(0, stuck.base).unwrap();
+}
+
+#[test]
+fn a_stuck_base_does_not_stop_the_others() {
+    let mut player = moving("12: b c d | 34: b c e | 56: b c f", Settings::default());
+    player.stage.namespace.stop("d:1");
+    let report = run(&mut player, &options().batch(1)).unwrap();
+    let Stage { namespace, subjects, .. } = &mut player.stage;
+    assert!(!report.is_complete());
+    assert!(report.stuck.iter().map(|stuck| stuck.base).eq([subjects[0].base]));
+    for (subject, ends_back) in subjects.iter().zip([true, false, false]) {
+        judge::finished(namespace, subject, Way { ends_back, is_straight: true }).unwrap();
+    }
+}
+
+#[test]
+fn a_run_that_is_asked_to_stop_leaves_no_base_half_changed() {
+    for requests in 0..100 {
+        let mut player = moving("12: b c d | 34: b c e | 56: b c f", Settings::default());
+        player.play(&options().batch(1), &[(requests, Incident::Stop)]).unwrap().unwrap().unwrap();
+        let Stage { namespace, subjects, .. } = &mut player.stage;
+        for subject in subjects {
+            let ends_back = namespace.row(subject.base) == subject.old;
+            let verdict = judge::finished(namespace, subject, Way { ends_back, is_straight: true });
+            assert!(verdict.is_ok(), "after {requests} requests: {verdict:?}");
+        }
+    }
+}
+
+#[test]
+fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
+    // Which services a request names, and how often they are asked, depends on who is the master.
+    let outline = |path: &str, body: &str| {
+        let path = path.split("&service_id=").next().unwrap();
+        let is_fixed = !path.contains("/copy");
+        (!path.contains("/leave")).then(|| format!("{path} {}", if is_fixed { body } else { "" }))
+    };
+    let mut player = moving("12: b c d", Settings::default());
+    player.sent = Some(Vec::new());
+    run(&mut player, &RunOptions::new("NS").jobs(1)).unwrap();
+    let sent = player.sent.unwrap();
+    let sent = sent.iter().filter_map(|[_, path, body]| outline(path, body)).dedup();
+    let (before, cluster) = (mapping(2, ""), topology(SERVICES, Set::EMPTY));
+    let steps = player.stage.plan.steps(&before, &cluster, "NS").unwrap().filter_map(|step| {
+        let path = [Some(step.route()), step.query()].into_iter().flatten().join("?");
+        outline(&path, step.body().unwrap_or_default())
+    });
+    assert_eq!(sent.collect_vec(), steps.dedup().collect_vec());
+}

@@ -1,0 +1,282 @@
+//! Runs the procedure on a namespace in virtual time, with clients and incidents.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use meta0::{Answer, Call, Next, Run, RunError, RunOptions, RunReport};
+
+use super::judge::{Verdict, Watch, fail};
+use super::schedule::Incident;
+use super::stage::{Kind, Stage};
+use crate::namespace::{Dice, Id, PROXIES, Reply, Request};
+
+/// A run that has not ended after this number of turns, for each base, never ends.
+const TURNS: usize = 30_000;
+
+/// The maximum time that a request or a reply is on its way.
+const LATENCY: Duration = Duration::from_millis(20);
+
+pub(super) type Outcome = Result<RunReport, RunError>;
+
+pub(super) struct Player {
+    pub(super) stage: Stage,
+    /// The chance in percent that a client writes before a request.
+    pub(super) writes: u8,
+    /// The number of services that incidents may keep down at once.
+    pub(super) most_down: usize,
+    /// A proxy that answers nothing.
+    pub(super) silent_proxy: Option<usize>,
+    /// The method, the path and the body of each request after the checks, if a test sets this
+    /// to an empty list.
+    pub(super) sent: Option<Vec<[String; 3]>>,
+    /// The services that incidents have stopped, in this order.
+    down: VecDeque<Id>,
+    pub(super) watch: Watch,
+    /// The bodies of `meta0_list` so far, and what they mean.
+    listings: Vec<(String, Answer)>,
+    dice: Dice,
+}
+
+/// A call that the run has made, until it gets the answer.
+struct Flight {
+    call: Call,
+    phase: Phase,
+    /// The end of the phase.
+    until: Duration,
+}
+
+enum Phase {
+    Outbound,
+    Inbound(Reply),
+    Lost,
+}
+
+/// A run, and what is to happen to it.
+struct Attempt {
+    run: Run,
+    flights: Vec<Flight>,
+    /// With the number of requests that precede each, counted from the one before.
+    incidents: VecDeque<(usize, Incident)>,
+    is_killed: bool,
+}
+
+impl Player {
+    pub(super) fn new(stage: Stage, seed: u32) -> Self {
+        Self {
+            stage,
+            writes: 0,
+            most_down: 0,
+            silent_proxy: None,
+            sent: None,
+            down: VecDeque::new(),
+            watch: Watch::default(),
+            listings: Vec::new(),
+            dice: Dice::new(u64::from(seed) << 32),
+        }
+    }
+
+    /// Plays one run. Returns nothing if it is killed.
+    pub(super) fn play(
+        &mut self,
+        options: &RunOptions,
+        incidents: &[(usize, Incident)],
+    ) -> Verdict<Option<Outcome>> {
+        let start = self.stage.namespace.now();
+        let mut attempt = Attempt {
+            run: Run::new(&self.stage.plan, options),
+            flights: Vec::new(),
+            incidents: incidents.iter().copied().collect(),
+            is_killed: false,
+        };
+        self.watch.forget_looks();
+        for _ in 0..TURNS * self.stage.subjects.len().max(1) {
+            let now = self.stage.namespace.now();
+            match attempt.run.next(now.saturating_sub(start)) {
+                Next::Send(call) => {
+                    let until = now + self.dice.time_up_to(LATENCY);
+                    attempt.flights.push(Flight { call, phase: Phase::Outbound, until });
+                }
+                Next::Wait(time) => self.wait(&mut attempt, now.saturating_add(time))?,
+                Next::Confirm(preview) => {
+                    self.note(|| format!("the checks pass: {preview:?}"));
+                    for subject in &mut self.stage.subjects {
+                        if subject.kind == Kind::Healthy && preview.restored.contains(&subject.base)
+                        {
+                            subject.kind = Kind::Restored;
+                        }
+                    }
+                    if let Some(sent) = &mut self.sent {
+                        sent.clear();
+                    }
+                }
+                Next::Done(outcome) => {
+                    self.note(|| format!("the run ends: {outcome:?}"));
+                    return Ok(Some(outcome));
+                }
+            }
+            if attempt.is_killed {
+                return self.kill(attempt.flights).map(|()| None);
+            }
+        }
+        fail("the run doesn't end", "")
+    }
+
+    /// Lets time pass until the run gets an answer, or until `end`.
+    fn wait(&mut self, attempt: &mut Attempt, end: Duration) -> Verdict<()> {
+        while !attempt.is_killed {
+            let flights = attempt.flights.iter().enumerate();
+            let next = flights.map(|(place, flight)| (flight.until, place)).min();
+            let Some((until, place)) = next.filter(|(until, _)| *until <= end) else {
+                return self.pass_until(end);
+            };
+            self.pass_until(until)?;
+            let Flight { call, phase, .. } = attempt.flights.swap_remove(place);
+            let answer = match phase {
+                Phase::Outbound => {
+                    self.deliver(attempt, call)?;
+                    continue;
+                }
+                Phase::Inbound(reply) => {
+                    let reply = self.stage.namespace.receive(reply);
+                    self.read(&call, reply)
+                }
+                Phase::Lost => Answer::none("connection reset"),
+            };
+            attempt.run.answer(&call, answer);
+            break;
+        }
+        Ok(())
+    }
+
+    /// Reading the mapping takes most of the time of a schedule, so the same text is read once.
+    fn read(&mut self, call: &Call, reply: Reply) -> Answer {
+        if let Some((_, answer)) = self.listings.iter().find(|(body, _)| *body == reply.body) {
+            return answer.clone();
+        }
+        let answer = call.request().answer(reply.http, reply.body.as_bytes());
+        if matches!(answer, Answer::Mapping(_)) {
+            self.listings.push((reply.body, answer.clone()));
+        }
+        answer
+    }
+
+    /// A request arrives at its proxy, after the incidents that are due.
+    fn deliver(&mut self, attempt: &mut Attempt, call: Call) -> Verdict<()> {
+        let (mut arrives, mut returns) = (self.silent_proxy != Some(call.proxy()), true);
+        while let Some(&(0, incident)) = attempt.incidents.front() {
+            attempt.incidents.pop_front();
+            self.note(|| format!("incident: {incident:?}"));
+            match incident {
+                Incident::Down(service) => self.stop(service),
+                Incident::Up => self.start_all(),
+                Incident::RequestLost => arrives = false,
+                Incident::ReplyLost => returns = false,
+                Incident::Stall(seconds) => self.pass(Duration::from_secs(seconds.into()))?,
+                Incident::Stop => attempt.run.stop(),
+                Incident::Kill => attempt.is_killed = true,
+            }
+            self.use_a_base();
+        }
+        if let Some((gap, _)) = attempt.incidents.front_mut() {
+            *gap -= 1;
+        }
+        self.use_a_base();
+        let reply = if arrives && !attempt.is_killed { Some(self.send(&call)?) } else { None };
+        let now = self.stage.namespace.now() + self.dice.time_up_to(LATENCY);
+        attempt.flights.push(match reply.filter(|_| returns) {
+            Some(reply) => Flight { call, until: now + reply.takes, phase: Phase::Inbound(reply) },
+            None => Flight { call, until: now, phase: Phase::Lost },
+        });
+        Ok(())
+    }
+
+    fn send(&mut self, call: &Call) -> Verdict<Reply> {
+        let (path, body) = (call.path(), call.body());
+        let body = body.as_deref().unwrap_or_default();
+        let request = Request { proxy: call.proxy(), method: call.method(), path: &path, body };
+        if let Some(sent) = &mut self.sent {
+            sent.push([request.method, request.path, body].map(str::to_owned));
+        }
+        let reply = self.stage.namespace.send(request);
+        self.watch.see_request(&mut self.stage, request, &reply);
+        self.watch.see_events(&mut self.stage)?;
+        Ok(reply)
+    }
+
+    /// Some of the requests on their way still arrive.
+    fn kill(&mut self, flights: Vec<Flight>) -> Verdict<()> {
+        for flight in flights {
+            if matches!(flight.phase, Phase::Outbound) && self.dice.chance(50) {
+                self.send(&flight.call)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn pass(&mut self, time: Duration) -> Verdict<()> {
+        self.pass_until(self.stage.namespace.now() + time)
+    }
+
+    /// Clients go on during a long wait.
+    fn pass_until(&mut self, end: Duration) -> Verdict<()> {
+        let time = end.saturating_sub(self.stage.namespace.now());
+        if time > Duration::from_hours(1) {
+            return fail("the run waits for hours", format!("{time:?}"));
+        }
+        let parts = if time > 10 * LATENCY { 3 } else { 1 };
+        for _ in 1..parts {
+            self.stage.namespace.pass(time / parts);
+            self.watch.see_events(&mut self.stage)?;
+            self.use_a_base();
+        }
+        let rest = end.saturating_sub(self.stage.namespace.now());
+        self.stage.namespace.pass(rest);
+        self.watch.see_events(&mut self.stage)
+    }
+
+    /// A client may write to a base, or read from it.
+    fn use_a_base(&mut self) {
+        if self.dice.chance(self.writes) {
+            let Stage { namespace, subjects, .. } = &mut self.stage;
+            let Some(subject) = subjects.get(self.dice.below(subjects.len())) else { return };
+            let proxy = self.dice.below(PROXIES);
+            if self.dice.chance(20) {
+                namespace.read(proxy, subject.base).ok();
+            } else {
+                namespace.write(proxy, subject.base).ok();
+            }
+        }
+    }
+
+    /// Stops a service of the plan, given by its place among them.
+    fn stop(&mut self, place: usize) {
+        let Stage { namespace, subjects, .. } = &mut self.stage;
+        let services = subjects.iter().map(|it| it.old | it.new).reduce(|a, b| a | b);
+        let services = services.unwrap_or_default() & namespace.up();
+        let Some(service) = services.iter().cycle().nth(place).filter(|_| self.most_down > 0)
+        else {
+            return;
+        };
+        if self.down.len() == self.most_down {
+            let address = namespace.address(self.down.pop_front().unwrap()).to_owned();
+            namespace.start(&address);
+        }
+        self.down.push_back(service);
+        let address = namespace.address(service).to_owned();
+        namespace.stop(&address);
+    }
+
+    /// Starts the services that incidents have stopped.
+    pub(super) fn start_all(&mut self) {
+        for service in self.down.drain(..) {
+            let address = self.stage.namespace.address(service).to_owned();
+            self.stage.namespace.start(&address);
+        }
+    }
+
+    pub(super) fn note(&mut self, line: impl FnOnce() -> String) {
+        if self.stage.namespace.trace.is_some() {
+            self.stage.namespace.note(&line());
+        }
+    }
+}
