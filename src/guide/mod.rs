@@ -6,7 +6,7 @@
 //! - [`strategy`]: choose the new service of each freed replica yourself.
 //! - [`keeping`]: store a plan in a file, verify it elsewhere, continue after an interruption, or
 //!   go back.
-//! - [`carrying_out`]: send the requests of a plan, wave by wave, and go back.
+//! - [`carrying_out`]: carry out a plan with any HTTP client, and go back.
 //! - [`dashboard`]: show all results as JSON.
 //! - [`proof`]: check the proof of a plan yourself.
 //!

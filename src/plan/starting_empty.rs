@@ -11,8 +11,8 @@ impl Plan {
     /// Dead bases of the plan, which start empty on their new services; ascending.
     ///
     /// Their old copies are kept, and have the data. So [`Plan::undo_on`] leaves these bases out.
-    /// To use the old copies again when their services are back, write the old services to meta0
-    /// ([`Plan::rollback`]) and copy nothing.
+    /// To use the old copies again when their services are back, take the plan back with
+    /// [`RunOptions::back`](crate::RunOptions::back).
     ///
     /// A rebalance, a decommission and [`Plan::rest_on`] find these bases. For other plans,
     /// [`Plan::starting_on`] does. If their services are back before the plan begins, use `rest_on`:

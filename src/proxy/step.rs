@@ -209,10 +209,10 @@ impl Step {
         self.body.as_deref()
     }
 
-    /// The other services from which a copy can be made, the best first.
+    /// The other services from which a copy can be made.
     ///
-    /// They hold the base and are up. If a copy fails, send the same request again with one of them
-    /// as `from`. Empty for steps that are no copies.
+    /// They hold the base and are up. If a copy fails, a run tries them as its source.
+    /// Empty for steps that are no copies.
     #[must_use]
     pub fn alternatives(&self) -> &[String] {
         &self.alternatives

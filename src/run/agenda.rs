@@ -208,15 +208,24 @@ impl Agenda {
             let changes = self.open(&standing).count();
             preview.changes += changes;
             preview.done_before += station.done;
-            let kind = match (method, self.starts_empty(base)) {
-                _ if changes == 0 => continue,
-                (_, true) if self.is_back => &mut preview.returning,
-                (Ok(Method::StartEmpty), true) => &mut preview.starting_empty,
-                (Err(_) | Ok(Method::StartEmpty), _) | (_, true) => &mut preview.blocked,
-                (Ok(Method::Restore(_)), _) => &mut preview.restored,
-                (Ok(Method::Move | Method::Link), _) => continue,
-            };
-            kind.push(base);
+            if changes == 0 {
+                continue;
+            }
+            // A receiver that is down may return during the run.
+            let later = course
+                .method(row, station.done, |it| !row.contains(it) || !state.dead.contains(it));
+            let is_dead = method == Ok(Method::StartEmpty);
+            match (later, self.starts_empty(base)) {
+                (_, true) if self.is_back => preview.returning.push(base),
+                (Ok(Method::StartEmpty), true) => preview.starting_empty.push(base),
+                (Ok(Method::Restore(_)), false) => preview.restored.push(base),
+                _ => {}
+            }
+            if !(self.is_back && self.starts_empty(base))
+                && (method.is_err() || is_dead != self.starts_empty(base))
+            {
+                preview.blocked.push(base);
+            }
         }
         let waves = self.courses.plan().waves().len();
         match earlier {

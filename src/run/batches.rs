@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::agenda::{Agenda, Item};
 use super::exchange::MAIN;
 use super::job::{Aim, Job, PARTS};
-use super::link::{self, LINK_TIME};
+use super::link;
 use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 use super::state::{Line, Outcome};
 use crate::nouns::Base;
@@ -54,8 +54,7 @@ pub(super) async fn carry_out(line: &Line, agenda: &Agenda) -> RunReport {
 /// Ends what an earlier run may have left of a link, and links the missing bases.
 async fn prepare(line: &Line, agenda: &Agenda) -> Result<(), Hindrance> {
     if agenda.is_resumed {
-        line.sleep(LINK_TIME.saturating_sub(line.now())).await;
-        link::list(line).await?;
+        link::outwait_predecessor(line).await?;
         link::announce(line, &line.with(|state| agenda.last_links(&state.mapping))).await;
     }
     let missing = line.with(|state| agenda.missing(&state.mapping));

@@ -24,9 +24,16 @@ impl Job {
         let next = match method? {
             Method::Move => return Ok(false),
             Method::Restore(later) => {
+                let base = self.replicas.base;
+                if !self.line().with(|state| state.may_restore(base)) {
+                    return Err(Hindrance::NoQuorum);
+                }
                 self.confirm_dead(&(row - &files.up))?;
                 let next = self.course.rows[later].clone();
                 self.copy_from_survivor(row, &next, files).await?;
+                // A service that has returned meanwhile gives the base a master of its own.
+                self.replicas.files(&(row - &files.up)).await?;
+                self.confirm_dead(&(row - &files.up))?;
                 self.kept.extend(row - &next);
                 next
             }
@@ -104,6 +111,13 @@ impl Job {
         row: &Peers,
         files: &Files,
     ) -> Result<(), Hindrance> {
+        if row.len() == 1 {
+            // A second peer that meta0 doesn't name votes only with a copy that names it.
+            let peers = self.replicas.elections(row).await?.into_values().flatten().flatten();
+            for peer in peers.filter(|it| files.up.contains(it) && !row.contains(it)) {
+                self.replicas.copy(self.sources(row, files), &peer, true).await?;
+            }
+        }
         let receivers = &(row & &files.up) - &self.course.rows[0];
         let Some(receiver) = receivers.first() else {
             self.replicas.leave(&(&files.up - row)).await;

@@ -231,8 +231,16 @@ impl Job {
         }
         // Only a base with a file can name the copies to keep.
         let has_kept = target == *row && (self.starts_empty || !self.kept.is_empty());
-        if files.held.is_disjoint(row) && !has_kept {
-            return self.advance_unused(row, &target, &files).await;
+        if files.held.is_disjoint(row) {
+            match row.first().filter(|_| row.len() == 1 && (has_kept || target != *row)) {
+                // If a client created it meanwhile, no version would show its writes.
+                Some(single) => {
+                    self.replicas.create(single).await;
+                    return Ok(Flow::Again);
+                }
+                None if !has_kept => return self.advance_unused(row, &target, &files).await,
+                None => {}
+            }
         }
         if self.starts_empty {
             self.separate(row, &files).await?;
@@ -243,10 +251,15 @@ impl Job {
         };
         if view.stored != *row || !is_adjacent(&view.cached, row) {
             self.outcome.is_half_changed = true;
+            self.line().with(|state| state.has_predecessor = true);
             return self.reconcile(&view, &target, files).await;
         }
         let stale = view.members(|peers| peers != row);
         if !stale.is_empty() {
+            // A slave with other stored peers would join with these again.
+            for slave in stale.intersection(row).filter(|service| **service != view.master) {
+                view.is_current(&self.replicas, slave).await?;
+            }
             view.elect(&self.replicas, stale, row).await;
             return Ok(Flow::Again);
         }
@@ -272,6 +285,13 @@ impl Job {
                 self.remove_unless_kept(service).await?;
             }
             self.link(row, &next, false).await?;
+            return Ok(Flow::Again);
+        }
+        // A candidate without a majority creates no file, but keeps others from being elected.
+        let mut stale = self.replicas.elections(&files.up).await?;
+        stale.retain(|_, peers| peers.as_ref().is_some_and(|peers| peers != row));
+        if !stale.is_empty() {
+            self.replicas.leave(&stale.into_keys().collect()).await;
             return Ok(Flow::Again);
         }
         // If the base has no file, an old copy is the only one.
@@ -313,7 +333,12 @@ impl Job {
         }
         // A restored base gets its row before its peers.
         let is_restored = cached == row && (stored - row).is_subset(self.original());
-        if is_on_course(&all) && !is_restored && extra.is_disjoint(&view.properties.kept) {
+        let is_between = is_adjacent(&all, stored) && is_adjacent(&all, cached);
+        if is_between
+            && is_on_course(&all)
+            && !is_restored
+            && extra.is_disjoint(&view.properties.kept)
+        {
             // One service was replaced in one step. The list with both is adjacent to the others.
             self.wait_for(&all)?;
             if extra.iter().all(|service| view.is_up(service)) {
@@ -359,9 +384,23 @@ impl Job {
             self.link(row, next, false).await?;
             return Ok(Flow::Again);
         }
+        if !(&(stored & next) - row).is_empty() && !self.line().with(|state| state.has_direct_loads)
+        {
+            // A copy of an earlier run may still arrive. Up to OpenIO 7, it overwrites even a master.
+            self.line().sleep(self.replicas.copy_time().saturating_sub(self.line().now())).await;
+        }
         self.store_peers(view, next).await?;
-        for receiver in new {
-            self.replicas.copy(self.sources(row, &files), &receiver, false).await?;
+        // Writes to a single replica raise no version, so no election can tell that a copy lacks them.
+        let is_single = row.len() == 1;
+        for receiver in
+            new.into_iter().chain(old.into_iter().filter(|it| is_single && !row.contains(it)))
+        {
+            let is_copied =
+                self.replicas.copy(self.sources(row, &files), &receiver, is_single).await?;
+            if is_single && !is_copied {
+                self.replicas.leave(&only(&receiver)).await;
+                return Ok(Flow::Again);
+            }
             files.held.insert(receiver);
         }
         if next != row {
@@ -385,7 +424,7 @@ impl Job {
             return Err(Hindrance::Kept { service: receiver.to_owned() });
         }
         self.replicas.leave(&only(receiver)).await;
-        self.replicas.copy(self.sources(row, files), receiver, true).await
+        self.replicas.copy(self.sources(row, files), receiver, true).await.map(drop)
     }
 
     /// The services that can send the base: first the one that loses it next.
@@ -406,7 +445,15 @@ impl Job {
         if view.stored == *peers && kept.is_none() {
             return Ok(());
         }
-        self.replicas.set_peers(peers, kept).await
+        let result = self.replicas.set_peers(peers, kept).await;
+        if result.is_err()
+            && is_adjacent(&view.cached, &view.stored)
+            && is_adjacent(&view.cached, peers)
+        {
+            // Slaves can keep a write that the master has rolled back, and then refuse the next one.
+            view.elect(&self.replicas, view.members(|_| true), &view.row).await;
+        }
+        result
     }
 
     /// Waits for the next link, which gives the base a new row.

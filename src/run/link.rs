@@ -10,7 +10,7 @@ use crate::nouns::Base;
 use crate::proxy::{Answer, Request};
 
 /// The time after which a link without an answer has ended. Links that overlap lose updates.
-pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
+const LINK_TIME: Duration = Duration::from_secs(5);
 
 /// The age from which the mapping is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(30);
@@ -19,8 +19,8 @@ const MAX_AGE: Duration = Duration::from_secs(30);
 const ATTEMPTS: u32 = 3;
 
 /// The number of loads for each service of a base, where a load reaches any of them. All of them
-/// miss a given service less than once in a hundred times.
-const BLIND_LOADS: usize = 5;
+/// miss a given service less than once in ten thousand times.
+const BLIND_LOADS: usize = 10;
 
 /// Reads the mapping. The run gives up if that fails for too long.
 pub(super) async fn list(line: &Line) -> Result<(), Hindrance> {
@@ -56,10 +56,22 @@ pub(super) async fn refresh(line: &Line) -> Result<(), Hindrance> {
     if is_old { list(line).await } else { Ok(()) }
 }
 
+/// Reads the mapping once the last link of an earlier run has ended.
+pub(super) async fn outwait_predecessor(line: &Line) -> Result<(), Hindrance> {
+    if line.with(|state| state.listed >= LINK_TIME) {
+        return Ok(());
+    }
+    line.sleep(LINK_TIME.saturating_sub(line.now())).await;
+    list(line).await
+}
+
 /// Links bases, unless somebody else has changed them. The run gives up if that fails.
 pub(super) async fn link(line: &Line, mut links: Vec<Link>) -> Result<(), Hindrance> {
     if let Some(message) = line.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
+    }
+    if line.with(|state| state.has_predecessor) {
+        outwait_predecessor(line).await?;
     }
     refresh(line).await?;
     line.with(|state| links.retain(|link| state.row(link.base) == link.old));

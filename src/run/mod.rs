@@ -121,7 +121,9 @@ impl Run {
                 checks::check(&line, &own).await?;
                 let agenda = line.with(|state| {
                     let agenda = Agenda::new(own, &state.mapping, &state.options)?;
-                    state.preview = Some(agenda.preview(state)?);
+                    let preview = agenda.preview(state)?;
+                    (state.restored, state.preview) =
+                        (Some(preview.restored.clone()), Some(preview));
                     Ok(agenda)
                 })?;
                 line.until(|_, state| state.preview.is_none().then_some(())).await;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::report::Hindrance;
-use super::state::{Line, pause};
+use super::state::Line;
 use crate::nouns::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
@@ -115,13 +115,18 @@ impl Replicas {
     /// Makes services join the election. Returns their master, if all that have one agree on it.
     pub(super) async fn master(&self, services: &Peers) -> Result<Option<String>, Hindrance> {
         let peers = self.ask(Request::Status { base: self.base, services: list(services) }).await?;
-        let masters = peers.into_iter().filter_map(|(name, peer)| match peer.status {
+        let masters = peers.iter().filter_map(|(name, peer)| match peer.status {
             status::OK => Some(name),
-            status::SLAVE => Some(peer.message),
+            status::SLAVE => Some(&peer.message),
             _ => None,
         });
-        let mut masters: Peers = masters.collect();
-        Ok(masters.pop_first().filter(|_| masters.is_empty()))
+        let mut masters: Peers = masters.cloned().collect();
+        // Slaves also name a candidate that has no majority.
+        let agrees = |master: &String| {
+            !services.contains(master)
+                || peers.get(master).is_some_and(|it| it.status == status::OK)
+        };
+        Ok(masters.pop_first().filter(|master| masters.is_empty() && agrees(master)))
     }
 
     /// For each service that answers: the peers of its election, itself included, if it is in one.
@@ -146,6 +151,9 @@ impl Replicas {
     pub(super) async fn properties(&self, service: &str) -> Result<Properties, Hindrance> {
         let request = Request::Properties { base: self.base, service: service.to_owned() };
         match self.line.send(request.clone()).await {
+            Answer::Properties(system) if system.is_empty() => {
+                Err(Hindrance::failed(&request, format!("{service} has no copy, or is down")))
+            }
             Answer::Properties(system) => Ok(Properties::new(&system)),
             answer => Err(Hindrance::failed(&request, answer)),
         }
@@ -170,24 +178,29 @@ impl Replicas {
         Ok(!self.ask_for(request, &[status::OK, status::NO_BASE]).await?.is_empty())
     }
 
+    /// Makes the only service of a base create its file, as any client that reads does.
+    pub(super) async fn create(&self, service: &str) {
+        self.line.send(Request::Load { base: self.base, service: service.to_owned() }).await;
+    }
+
     /// Copies the base from the first of the sources that can send it. `overwrites` says whether
-    /// the receiver already has a file.
+    /// the receiver may already have a file. Returns false if the receiver refuses the copy, since
+    /// it is in the election with another master.
     pub(super) async fn copy(
         &self,
         sources: Vec<String>,
         to: &str,
         overwrites: bool,
-    ) -> Result<(), Hindrance> {
+    ) -> Result<bool, Hindrance> {
         let mut failure = Hindrance::NoQuorum;
         for from in sources {
             let request = Request::Copy { base: self.base, from, to: to.to_owned() };
             let answer = self.line.send(request.clone()).await;
             failure = Hindrance::failed(&request, &answer);
             match answer {
-                // A receiver that is in the election gets the base from there.
-                Answer::Done
-                | Answer::Error { status: status::OTHER_MASTER | status::IS_MASTER, .. } => {
-                    return Ok(());
+                Answer::Done => return Ok(true),
+                Answer::Error { status: status::OTHER_MASTER | status::IS_MASTER, .. } => {
+                    return Ok(false);
                 }
                 Answer::Error { status: status::READ_TIMEOUT | 504, .. } => {
                     self.line.with(|state| state.report.slow_copies += 1);
@@ -196,27 +209,17 @@ impl Replicas {
                 Answer::None { .. } => {}
                 _ => continue,
             }
-            // The copy may still be under way. A second one would lock another replica meanwhile.
-            return if self.arrives(to, overwrites).await { Ok(()) } else { Err(failure) };
+            // The copy may still arrive, and would then overwrite newer writes. A file at the
+            // receiver doesn't show that it has ended: an election creates one too.
+            self.line.sleep(self.copy_time()).await;
+            let has_arrived = !overwrites && !self.files(&only(to)).await?.held.is_empty();
+            return if has_arrived { Ok(true) } else { Err(failure) };
         }
         Err(failure)
     }
 
-    /// Waits for a copy whose end is unknown. One that overwrites a file can't be seen to arrive.
-    async fn arrives(&self, receiver: &str, overwrites: bool) -> bool {
-        let receiver = only(receiver);
-        let time = self.line.with(|state| state.options.patience.min(COPY_TIME));
-        let end = self.line.now().saturating_add(time);
-        for failures in 0.. {
-            match self.files(&receiver).await {
-                Ok(files) if files.up.is_empty() => break,
-                Ok(files) if !files.held.is_empty() && !overwrites => return true,
-                _ if self.line.both(|exchange, state| state.is_before(end, exchange.now)) => {
-                    self.line.sleep(pause(failures)).await;
-                }
-                _ => break,
-            }
-        }
-        false
+    /// The time after which a copy without an answer has ended.
+    pub(super) fn copy_time(&self) -> Duration {
+        self.line.with(|state| state.options.patience.min(COPY_TIME))
     }
 }

@@ -27,6 +27,8 @@ pub(super) struct State {
     pub(super) listed: Duration,
     /// Whether a link may have changed the mapping since.
     pub(super) is_mapping_unknown: bool,
+    /// Whether a base was found half changed, so that a link of an earlier run may be under way.
+    pub(super) has_predecessor: bool,
     /// Whether a load reaches the service that it names.
     pub(super) has_direct_loads: bool,
     /// The services that don't answer, each with the time until which it is awaited.
@@ -37,6 +39,8 @@ pub(super) struct State {
     pub(super) stop: Option<Duration>,
     /// The preview, until the caller has taken it.
     pub(super) preview: Option<Preview>,
+    /// The bases that the preview has named as restored, ascending. `None` without a preview.
+    pub(super) restored: Option<Vec<Base>>,
     /// The bases that a task works on.
     pub(super) active: BTreeSet<Base>,
     /// The links that tasks wait for, and the time at which the first one began to wait.
@@ -88,11 +92,13 @@ impl State {
             mapping: PrefixMapping::new(digits),
             listed: Duration::ZERO,
             is_mapping_unknown: false,
+            has_predecessor: false,
             has_direct_loads: true,
             silent: BTreeMap::new(),
             dead: Peers::new(),
             stop: None,
             preview: None,
+            restored: None,
             active: BTreeSet::new(),
             links: Vec::new(),
             first_link: Duration::ZERO,
@@ -108,6 +114,10 @@ impl State {
     /// The services that meta0 names for a base.
     pub(super) fn row(&self, base: Base) -> Peers {
         self.mapping.services_of(base).map(str::to_owned).collect()
+    }
+
+    pub(super) fn may_restore(&self, base: Base) -> bool {
+        self.restored.as_ref().is_none_or(|bases| bases.binary_search(&base).is_ok())
     }
 
     /// Records the services that are down at the start.

@@ -36,9 +36,13 @@ impl View {
             Some(None) if row.len() <= 2 => only(&master),
             _ => return Err(Hindrance::NoMaster),
         };
+        // A master stays one when it loses its majority, but it can't write.
+        if !has_quorum(&cached, |it| elections.contains_key(it) || !services.contains(it)) {
+            return Ok(None);
+        }
         let properties = replicas.properties(&master).await?;
         let stored = properties.peers.clone().unwrap_or_else(|| cached.clone());
-        if cached.len() == 1 && stored != cached {
+        if cached.len() == 1 && stored.len() > 1 && stored.contains(&master) {
             return Err(Hindrance::NoMaster);
         }
         Ok(Some(Self { row: row.clone(), master, properties, stored, cached, elections }))
@@ -54,6 +58,22 @@ impl View {
         members.map(|(service, _)| service.clone()).collect()
     }
 
+    /// Whether a slave has the writes of the master. If it has other peers in spite of that, the two
+    /// files were created apart, and it gets that of the master.
+    pub(super) async fn is_current(
+        &self,
+        replicas: &Replicas,
+        slave: &str,
+    ) -> Result<bool, Hindrance> {
+        let own = replicas.properties(slave).await?;
+        let is_current = own.has_all_of(&self.properties);
+        if is_current && own.peers.is_some_and(|peers| peers != self.stored) {
+            replicas.copy(vec![self.master.clone()], slave, true).await?;
+            return Ok(false);
+        }
+        Ok(is_current)
+    }
+
     /// Checks that a majority of `peers` has the writes of the master. With `all_up`, each one that
     /// answers must have them.
     pub(super) async fn compare(
@@ -64,7 +84,7 @@ impl View {
     ) -> Result<(), Hindrance> {
         let (mut current, mut behind) = (peers & &only(&self.master), Peers::new());
         for service in peers.iter().filter(|it| **it != self.master && self.is_up(it)) {
-            let is_current = replicas.properties(service).await?.has_all_of(&self.properties);
+            let is_current = self.is_current(replicas, service).await?;
             if is_current { &mut current } else { &mut behind }.insert(service.clone());
         }
         let has_majority = has_quorum(peers, |service| current.contains(service));

@@ -324,6 +324,12 @@ impl Namespace {
         self.databases[base.index()].has_leftover_change
     }
 
+    /// Whether such a slave has missed the next write. No request can tell its file from the
+    /// master's, since both have the same versions.
+    pub(crate) fn has_twins(&self, base: Base) -> bool {
+        self.databases[base.index()].has_twins
+    }
+
     /// The number of acknowledged writes that no service in the row of a base has.
     pub(crate) fn lost(&self, base: Base) -> u32 {
         let files = self.row(base).iter().filter_map(|service| self.file(base, service));

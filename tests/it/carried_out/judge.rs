@@ -98,7 +98,7 @@ impl Watch {
         let Some(owed) = owed.or(subject.old.has(service).then_some(subject.surviving)) else {
             return Ok(());
         };
-        let is_excused = subject.may_lose_writes() || subject.is_damaged_anyway(namespace);
+        let is_excused = subject.may_lose_writes() || subject.is_damaged_by_rollback(namespace);
         let owed = if is_excused { 0 } else { owed };
         for peer in row.iter() {
             match self.looks.get(&(base, peer)) {
@@ -121,7 +121,7 @@ fn spares_last_copies(
     writes: Writes,
 ) -> Verdict<()> {
     let others = on_disks(namespace, base, namespace.holders(base) - Set::of(service));
-    if writes & namespace.acknowledged(base) & !others != 0 {
+    if writes & namespace.acknowledged(base) & !others != 0 && !namespace.has_twins(base) {
         let details = format!("{}; {}", namespace.address(service), namespace.describe(base));
         return fail("the last copy of a write is destroyed", details);
     }
@@ -143,9 +143,11 @@ impl Subject {
         matches!(self.kind, Kind::WithoutQuorum | Kind::Dead)
     }
 
-    /// Whether OpenIO has damaged the base in a way that it could have without a plan.
-    fn is_damaged_anyway(&self, namespace: &Namespace) -> bool {
-        namespace.has_leftover_change(self.base) && self.old.len().max(self.new.len()) > 3
+    /// Whether a rollback of OpenIO has damaged the base. With four replicas or more, that can happen
+    /// without a plan. With three, it can happen during a move: the manual names this limit.
+    fn is_damaged_by_rollback(&self, namespace: &Namespace) -> bool {
+        namespace.has_twins(self.base)
+            || namespace.has_leftover_change(self.base) && self.old.len().max(self.new.len()) > 3
     }
 
     /// Whether a run can't know that the copies outside the row have no writes of their own.
@@ -190,7 +192,7 @@ pub(super) fn stuck(namespace: &Namespace, subject: &Subject, reason: &Hindrance
     let is_justified = match reason {
         Hindrance::Kept { .. } => subject.may_keep_copies(),
         Hindrance::LastReplica => kind == Kind::Missing && !namespace.row(base).is_empty(),
-        Hindrance::Failed { .. } => subject.is_damaged_anyway(namespace),
+        Hindrance::Failed { .. } => subject.is_damaged_by_rollback(namespace),
         Hindrance::Returned => kind == Kind::Dead && survivors > 0,
         Hindrance::NoOldCopy => kind == Kind::Dead && subject.written == 0,
         // One copy more makes no majority.
@@ -216,7 +218,7 @@ pub(super) fn finished(namespace: &mut Namespace, subject: &Subject, way: Way) -
     if namespace.row(base) != planned {
         return fail("meta0 doesn't have the planned row", state);
     }
-    if planned.is_empty() || subject.is_damaged_anyway(namespace) {
+    if planned.is_empty() || subject.is_damaged_by_rollback(namespace) {
         return Ok(());
     }
     let (up, required) = (planned & namespace.up(), subject.required(namespace, way));

@@ -80,6 +80,7 @@ pub(super) struct Database {
     /// The writes that have reached any file.
     pub(super) used: Writes,
     pub(super) has_leftover_change: bool,
+    pub(super) has_twins: bool,
 }
 
 impl Database {
@@ -94,6 +95,7 @@ impl Database {
             acknowledged: 0,
             used: 0,
             has_leftover_change: false,
+            has_twins: false,
         }
     }
 

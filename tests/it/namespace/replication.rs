@@ -127,6 +127,14 @@ impl Namespace {
                 self.overwrite(base, master, peer);
             }
         }
+        let database = &mut self.databases[base];
+        let is_twin = |peer| {
+            database.file(peer).zip(database.file(master)).is_some_and(|(own, other)| {
+                own != other && !own.is_behind(other) && !other.is_behind(own)
+            })
+        };
+        database.has_twins |=
+            is_committed && database.has_leftover_change && peers.iter().any(is_twin);
         self.settle(base);
         is_committed
     }

@@ -155,7 +155,8 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     let report = driver.carry_out(args.limit).map_err(|error| subject.refusal(&error))?;
     let is_half_changed = report.stuck.iter().any(|stuck| stuck.half_changed);
     if !is_half_changed && report.failure.is_none() {
-        journal.end(!report.stopped && args.wave.is_none())?;
+        // If this fails, the journal only goes on protecting the plan file.
+        _ = journal.end(!report.stopped && args.wave.is_none());
     }
     let verdict = subject.print(&preview, &report, driver.start.elapsed())?;
     interrupt().filter(|_| !verdict.is_ok()).map_or(Ok(verdict), |signal| {
