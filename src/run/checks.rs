@@ -20,6 +20,7 @@ pub(super) async fn check(line: &Line, plan: &Plan) -> Result<(), RunError> {
     for proxy in 0..line.with(|state| state.options.proxies) {
         check_digits(line, proxy, plan.digits()).await?;
     }
+    let listed = line.now();
     let mapping = read_mapping(line, plan.digits()).await?;
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
     let in_changes = plan.changes().flat_map(|change| change.from.into_iter().chain(change.to));
@@ -41,7 +42,7 @@ pub(super) async fn check(line: &Line, plan: &Plan) -> Result<(), RunError> {
     }
     line.both(|exchange, state| {
         state.set_dead(down, exchange.now);
-        (state.mapping, state.listed) = (mapping, exchange.now);
+        (state.mapping, state.listed) = (mapping, listed);
     });
     Ok(())
 }

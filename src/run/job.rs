@@ -346,9 +346,13 @@ impl Job {
             }
         }
         if self.course.has_copies {
-            self.kept.extend(stored - row);
+            self.kept.extend(extra);
         }
-        view.compare(&self.replicas, row, false).await?;
+        // Services that the master doesn't write to are always behind. They fetch the base when
+        // it leaves.
+        if has_quorum(row, |service| cached.contains(service)) {
+            view.compare(&self.replicas, row, false).await?;
+        }
         self.store_peers(view, row).await?;
         view.elect(&self.replicas, view.members(|peers| peers != row), row).await;
         Ok(Flow::Again)
@@ -514,7 +518,7 @@ impl Job {
             self.replicas.set_peers(row, Some(&kept)).await?;
         }
         self.outcome.old_copies = old_copies;
-        Ok(Flow::End)
+        self.wait_for(&others).map(|()| Flow::End)
     }
 
     /// The services that can have a copy from the plan, and don't get one by a later job.

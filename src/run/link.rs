@@ -19,8 +19,8 @@ const MAX_AGE: Duration = Duration::from_secs(30);
 const ATTEMPTS: u32 = 3;
 
 /// The number of loads for each service of a base, where a load reaches any of them. All of them
-/// miss a given service less than once in ten thousand times.
-const BLIND_LOADS: usize = 10;
+/// miss a given service less than once in a million times.
+const BLIND_LOADS: usize = 14;
 
 /// Reads the mapping. The run gives up if that fails for too long.
 pub(super) async fn list(line: &Line) -> Result<(), Hindrance> {
@@ -28,10 +28,11 @@ pub(super) async fn list(line: &Line) -> Result<(), Hindrance> {
     let (request, end) = (Request::List { digits }, line.now().saturating_add(patience));
     let mut failures = 0;
     loop {
+        let asked = line.now();
         let answer = line.send(request.clone()).await;
         let result = line.both(|exchange, state| match answer {
             Answer::Mapping(mapping) if mapping.digits() == digits => {
-                (state.mapping, state.listed) = (mapping, exchange.now);
+                (state.mapping, state.listed) = (mapping, asked);
                 Some(Ok(()))
             }
             _ if state.is_before(end, exchange.now) => None,

@@ -22,7 +22,7 @@ pub(super) fn pause(failures: u32) -> Duration {
 
 pub(super) struct State {
     pub(super) options: RunOptions,
-    /// The mapping that meta0 listed last, and the time of that.
+    /// The mapping that meta0 listed last, and the time at which it was asked.
     pub(super) mapping: PrefixMapping,
     pub(super) listed: Duration,
     /// Whether a link may have changed the mapping since.

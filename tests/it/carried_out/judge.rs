@@ -163,6 +163,8 @@ impl Subject {
         let all = namespace.acknowledged(self.base);
         match self.kind {
             Kind::WithoutQuorum => self.surviving | all & !self.written,
+            // A peer that returns during the link can take writes that only kept copies have.
+            Kind::Restored => self.written,
             Kind::Dead if way.ends_back => self.written,
             Kind::Dead if way.is_straight => all & !self.written,
             Kind::Dead => 0,

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
-use meta0::{Answer, Call, Request};
+use meta0::{Answer, Call, JsonError, PrefixMapping, Request};
 use ureq::http::{self, Uri};
 use ureq::{Agent, Error};
 
@@ -126,10 +126,18 @@ fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> 
     } else {
         agent.run(request.body(call.body().unwrap_or_default())?)?
     };
-    let limit =
-        if matches!(call.request(), Request::List { .. }) { MAPPING_SIZE } else { ANSWER_SIZE };
-    let body = response.body_mut().with_config().limit(limit).read_to_vec()?;
-    Ok(call.request().answer(response.status().as_u16(), &body))
+    let (status, body) = (response.status(), response.body_mut().with_config());
+    match call.request() {
+        // The text is ten times as large as the mapping, so it is read in pieces.
+        &Request::List { digits } if status.is_success() => {
+            Ok(match PrefixMapping::read_json(body.limit(MAPPING_SIZE).reader(), digits) {
+                Ok(mapping) => Answer::Mapping(mapping),
+                Err(error @ JsonError::Io { .. }) => Answer::none(error),
+                Err(error) => Answer::Unreadable { reason: error.to_string() },
+            })
+        }
+        request => Ok(request.answer(status.as_u16(), &body.limit(ANSWER_SIZE).read_to_vec()?)),
+    }
 }
 
 #[cfg(test)]

@@ -306,12 +306,12 @@ fn remarks(report: &RunReport) -> Vec<Note> {
     }
     let notes = by_reason.into_iter().map(|(reason, (services, count))| {
         let (why, hint) = match reason {
-            Retention::Kept => ("They may have data that their bases lack", "--remove-kept removes them"),
+            Retention::Kept => ("Such a copy may have data that its base lacks", "--remove-kept removes such copies"),
             Retention::PeerDown => (
-                "Another service of their bases is down",
+                "A service that keeps the base is down",
                 "repeat the command as soon as it is up: it then gets the new peers, and the old copies are removed",
             ),
-            _ => ("They can't be removed from a service that is down", "if it returns, the same command removes them"),
+            _ => ("Nothing can be removed from a service that is down", "if it returns, the same command removes its old copies"),
         };
         let copies = agree(count, "old copy stays", "old copies stay");
         Note::with_hint("old_copies", format!("{copies} on {}. {why}", first_names(services)), hint)
