@@ -26,7 +26,7 @@ mod rest_undo;
 mod restrictions;
 mod rules;
 #[cfg(unix)]
-mod runner;
+mod run;
 mod stories;
 #[cfg(unix)]
 mod terminal;
@@ -91,6 +91,12 @@ fn folder_with(name: &str, text: &str) -> (TempDir, PathBuf) {
 fn services(state: &Value) -> BTreeMap<&str, &Value> {
     let services = state["services"].as_array().unwrap();
     services.iter().map(|service| (service["addr"].as_str().unwrap(), service)).collect()
+}
+
+/// The kinds of the steps in a plan file that change peers, files or rows.
+fn changing_kinds(plan: &Value) -> Vec<&str> {
+    let kinds = plan["steps"].as_array().unwrap().iter().map(|it| it["kind"].as_str().unwrap());
+    kinds.filter(|kind| ["set peers", "copy", "link", "remove"].contains(kind)).collect()
 }
 
 fn names_in(folder: &Path) -> Vec<String> {
@@ -199,7 +205,7 @@ fn usage_is_status_2() {
         ("diff - x --max-per-service 0", "expected a whole number, 1 to 4294967295"),
         ("check --tolerance -1", "\"-1\" is not a tolerance"),
         ("diff - x --steps", "--plan <FILE>"),
-        ("diff - x --plan p --namespace X", "--steps"),
+        ("diff - x --namespace X", "--plan <FILE>"),
         ("decommission --services x --mapping y", "<SERVICE>..."),
         ("decommission a --strategy best", "[possible values: optimal, fewest-bases, most-avail"),
         ("bootstrap --services - --replicas 0", "expected 1 or more"),

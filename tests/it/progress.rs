@@ -277,10 +277,12 @@ fn a_row_has_just_the_names_of_its_state() {
     assert_eq!(found("0: a b c | 1: a b c | 2: a b c"), (0, 0, Some(false)));
     assert_eq!(found("0: d b c | 1: a b c | 2: a b c"), (1, 0, Some(false)));
     assert_eq!(found("0: d e c | 1: a b c | 2: a b d"), (3, 0, Some(false)));
-    // The second change before the first; one half done; both names; neither.
-    for row in ["a e c", "b c", "a b d c", "a c"] {
+    // The second change before the first; a service lost and none gained; neither name.
+    for row in ["a e c", "b c", "a c"] {
         assert_eq!(found(&format!("0: {row} | 1: a b c | 2: a b d")), (1, 1, None), "{row}");
     }
+    // With both names, a change is half done.
+    assert_eq!(found("0: a b d c | 1: a b c | 2: a b d"), (1, 0, Some(false)));
     // Another replica of a base that changes, and a base that does not.
     assert_eq!(found("0: d b x | 1: a b c | 2: a b c"), (1, 0, Some(true)));
     assert_eq!(found("0: d b c | 1: a b x | 2: a b c"), (1, 0, Some(true)));

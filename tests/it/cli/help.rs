@@ -2,13 +2,17 @@
 
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
+use itertools::Itertools;
 use tempfile::TempDir;
 
-use super::{answer, meta0};
+use super::{answer, complaint, meta0};
 use crate::fixtures::fixture;
+use crate::namespace::{Namespace, Server, Settings};
+use crate::notation::filled;
 
-const COMMANDS: [&str; 25] = [
+const COMMANDS: [&str; 27] = [
     "",
     "bootstrap",
     "check",
@@ -28,6 +32,8 @@ const COMMANDS: [&str; 25] = [
     "plan",
     "plan show",
     "plan verify",
+    "plan run",
+    "plan runner",
     "plan status",
     "plan apply",
     "plan rest",
@@ -119,10 +125,22 @@ fn run(folder: &Path, command: &str) {
     }
 }
 
+/// The proxies of an example must not be contacted. One of our own stands for them, and the run gets
+/// as far as its digits.
+fn run_with_own_proxy(folder: &Path, command: &str) {
+    let namespace = Namespace::new(["a"], &filled(0, &["a"], ""), Settings::default());
+    let server = Server::start(namespace, Duration::ZERO);
+    let proxy = server.address(0);
+    let pairs = [""].into_iter().chain(command.split_whitespace()).tuple_windows();
+    let mut words = pairs.map(|(before, word)| if before == "--proxy" { &proxy } else { word });
+    let text = complaint(meta0(&words.join(" ")).current_dir(folder), 2);
+    assert!(text.contains("ns.meta1_digits is 0"), "{command}: {text}");
+}
+
 #[test]
 fn every_example_runs() {
     let mut count = 0;
-    for command in &COMMANDS[..24] {
+    for command in &COMMANDS[..26] {
         let help = answer(&mut meta0(&format!("{command} --help")), 0).replace("\\\n", " ");
         let folder = folder();
         for example in help.lines().filter_map(|line| line.strip_prefix("  meta0 ")) {
@@ -131,7 +149,11 @@ fn every_example_runs() {
                 let services = fs::read_to_string(&file).unwrap().replace("\"10.0.1.", new);
                 fs::write(file, services).unwrap();
             }
-            run(folder.path(), example);
+            if example.contains("--proxy") {
+                run_with_own_proxy(folder.path(), example);
+            } else {
+                run(folder.path(), example);
+            }
             count += 1;
         }
     }
@@ -142,7 +164,7 @@ fn every_example_runs() {
 fn every_command_has_a_manual_page() {
     let folder = tempfile::tempdir().unwrap();
     answer(meta0("man man1").current_dir(&folder), 0);
-    for command in &COMMANDS[..24] {
+    for command in &COMMANDS[..26] {
         let page = format!("man1/{}.1", format!("meta0 {command}").trim_end().replace(' ', "-"));
         let text = fs::read_to_string(folder.path().join(&page)).unwrap_or_default();
         assert!(text.contains(".SH SYNOPSIS"), "{page}");

@@ -156,8 +156,9 @@ fn steps_in_a_plan_file_are_verified_with_it() {
     answer(meta0(rebalance).current_dir(&folder), 0);
     let verify = "verify plan.json --services services.json --mapping mapping.json";
     let text = answer(&mut plan(&folder, verify), 0);
-    assert!(text.contains("\nsteps: all 50 "), "{text}");
     let honest: Value = serde_json::from_str(&read(&folder, "plan.json")).unwrap();
+    let count = honest["steps"].as_array().unwrap().len();
+    assert!(text.contains(&format!("\nsteps: all {count} ")), "{text}");
     let refusal = |edit: &dyn Fn(&mut Vec<Value>)| {
         let mut lie = honest.clone();
         edit(lie["steps"].as_array_mut().unwrap());
@@ -172,7 +173,7 @@ fn steps_in_a_plan_file_are_verified_with_it() {
     assert_eq!(refusal(&|steps| steps[0]["route"] = json!("x")), "steps[0].route");
     assert_eq!(refusal(&|steps| steps[9]["more"] = json!(1)), "steps[9]");
     assert_eq!(refusal(&|steps| drop(steps.pop())), "steps");
-    assert_eq!(refusal(&|steps| steps.push(steps[0].clone())), "steps[50]");
+    assert_eq!(refusal(&|steps| steps.push(steps[0].clone())), format!("steps[{count}]"));
 }
 
 /// Release 0.1.0 wrote a link for each base, with newlines, which meta0 rejects.
@@ -274,7 +275,9 @@ fn what_is_left_of_a_plan_is_a_plan() {
         answer(&mut plan(&folder, rest), 0),
         "remaining: 7 moves of 7 bases in 2 waves\n\
          mapping written to end.json\n\
-         plan written to rest.json\n"
+         plan written to rest.json\n\
+         next: `meta0 plan run rest.json --namespace NS --proxy http://PROXY:6006`, with a --proxy \
+         for each proxy\n"
     );
     assert_eq!(read(&folder, "end.json"), read(&folder, "after.json"));
     let verify = "verify rest.json --services services.json --mapping now.json";

@@ -5,13 +5,16 @@ use std::fs;
 use meta0::Plan;
 use serde_json::{Value, json};
 
-use super::{THREE, answer, complaint, folder_with, meta0, names_in};
+use super::{THREE, answer, changing_kinds, complaint, folder_with, meta0, names_in};
 
 /// Two bases of one digit; one is too close.
 const MAPPING: &str = r#"{"0000": ["a:1", "c:1"], "1000": ["a:1", "b:1"]}"#;
 
 const REBALANCE: &str = "rebalance --services - --mapping m.json --digits 1 --replicas 2 \
     --missing place --min-dist 2 --max-moves-per-base 1 --max-moves 1";
+
+/// The steps of a move that change its base.
+const MOVE: [&str; 6] = ["set peers", "copy", "link", "set peers", "link", "remove"];
 
 /// What standard output and standard error get of the one move that there is.
 fn rebalance(options: &str) -> (String, String) {
@@ -75,12 +78,12 @@ fn steps_are_requests_for_the_namespace() {
     assert_eq!(plan["waves"], json!([[{"base": "0000", "from": "c:1", "to": "b:1"}]]));
 
     let stepped = run("--steps");
-    let steps = stepped["steps"].as_array().unwrap();
-    let kinds: Vec<_> = steps.iter().map(|step| step["kind"].as_str().unwrap()).collect();
-    let words = ["set peers", "copy", "link", "flush", "leave", "load", "remove", "status"];
-    assert_eq!(kinds, words);
+    assert_eq!(changing_kinds(&stepped), MOVE);
+    let copy = |plan: &Value| {
+        plan["steps"].as_array().unwrap().iter().find(|it| it["kind"] == "copy").unwrap().clone()
+    };
     assert_eq!(
-        steps[1],
+        copy(&stepped),
         json!({
             "wave": 0, "base": "0000", "kind": "copy", "method": "POST",
             "route": "/v3.0/OPENIO/admin/copy",
@@ -93,7 +96,9 @@ fn steps_are_requests_for_the_namespace() {
     assert_eq!(plan, stepped);
 
     let other = run("--steps --namespace NS/2");
-    assert_eq!(other["steps"][0]["route"], "/v3.0/NS%2F2/admin/set_properties");
+    assert_eq!(copy(&other)["route"], "/v3.0/NS%2F2/admin/copy");
+    assert_eq!((plan.get("namespace"), other.get("namespace")), (None, None));
+    assert_eq!(run("--namespace NS/2")["namespace"], "NS/2");
 }
 
 #[test]
@@ -107,7 +112,7 @@ fn a_diff_has_a_plan_too() {
     let plan: Value = serde_json::from_str(&plan).unwrap();
     assert_eq!(plan["waves"], json!([[{"base": "1000", "from": "b:1", "to": "c:1"}]]));
     assert_eq!((&plan["lower_bound"], &plan["minimal"]), (&Value::Null, &json!(false)));
-    assert_eq!(plan["steps"].as_array().unwrap().len(), 8);
+    assert_eq!(changing_kinds(&plan), MOVE);
 }
 
 #[test]

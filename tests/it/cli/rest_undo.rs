@@ -74,7 +74,7 @@ fn a_wave_that_was_interrupted_comes_first() {
         for command in ["rest", "undo"] {
             let command = format!("plan {command} steps.json --mapping m.json");
             let notes = notes(&run(&folder, &command));
-            let is_noted = notes.contains("finish the wave with the runner, or take it back");
+            let is_noted = notes.contains("`meta0 plan run steps.json --settle`");
             assert_eq!(is_noted, is_interrupted, "{notes}");
         }
     }

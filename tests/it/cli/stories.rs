@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use super::nights::input::circle;
-use super::{answer, complaint, folder_with, meta0};
+use super::{answer, changing_kinds, complaint, folder_with, meta0};
 use crate::fixtures::fixture;
 use crate::notation::topology;
 
@@ -220,9 +220,7 @@ fn new_addresses_take_over_without_a_copy() {
     assert_eq!(mapping["0000"], json!(["10.9.0.1:1", "10.9.0.1:2", "10.9.0.2:1"]));
     let plan: Value = serde_json::from_str(&read("plan.json")).unwrap();
     assert_eq!(plan["copies"], false);
-    let kinds: Vec<_> =
-        plan["steps"].as_array().unwrap().iter().map(|step| &step["kind"]).collect();
-    assert_eq!(kinds, ["link", "flush", "load", "load", "load", "status", "set peers"]);
+    assert_eq!(changing_kinds(&plan), ["link", "set peers"]);
 
     let wrong = "replace 10.0.0.2:1 10.9.0.3:1 --no-copy --digits 0 --services - --mapping m.json -o new.json";
     let error = complaint(meta0(wrong).current_dir(&folder).write_stdin(services), 2);

@@ -11,7 +11,7 @@ use rustix::termios::{Winsize, tcsetwinsize};
 use super::{THREE, folder_with};
 
 /// A terminal of 80 columns: the side of its person, and that of a program.
-fn terminal() -> (File, File) {
+pub(super) fn terminal() -> (File, File) {
     let person = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
     grantpt(&person).unwrap();
     unlockpt(&person).unwrap();
@@ -23,7 +23,7 @@ fn terminal() -> (File, File) {
 }
 
 /// Reads until something is there, or until nobody can write any more.
-fn read_until(person: &mut File, wanted: &str) -> String {
+pub(super) fn read_until(person: &mut File, wanted: &str) -> String {
     let (mut seen, mut byte) = (Vec::new(), [0]);
     while !seen.ends_with(wanted.as_bytes()) && person.read(&mut byte).is_ok_and(|read| read > 0) {
         seen.extend(byte);
