@@ -232,7 +232,7 @@ fn steps_of_the_second_release_are_outdated() {
     let ((plan, old), cluster) = (one_base("a b c", "b c d"), cluster(""));
     let verify = |steps: Vec<Step>| {
         let mut file = Vec::new();
-        plan.write_json_with_steps(&mut file, steps.into_iter()).unwrap();
+        plan.write_json_with_steps(&mut file, steps).unwrap();
         plan.verify_steps(&file, &old, &cluster).map_err(|error| error.has_outdated_steps())
     };
     let all = steps(&plan, &old, &cluster);
