@@ -35,6 +35,7 @@ const MAX_FAILURES: usize = 200;
 /// Carries out an agenda on a namespace that has passed the checks.
 pub(super) async fn carry_out(line: &Line, agenda: &Agenda) -> RunReport {
     let changes = line.with(|state| agenda.changes(&state.mapping).len());
+    line.with(|state| state.progress.changes = changes);
     if prepare(line, agenda).await.is_ok() {
         let mut only = None;
         for _ in 0..=RETURNS {
@@ -69,7 +70,10 @@ async fn work(line: &Line, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
         items.retain(|item| only.is_none_or(|bases| bases.contains(&item.base)));
         state.progress.parts += items.iter().map(parts).sum::<usize>();
         if only.is_none() {
-            state.progress.changes = items.iter().filter(|item| item.wave.is_some()).count();
+            // The link of the missing bases, or one of an earlier run, has made the others.
+            let open = items.iter().filter(|item| item.wave.is_some()).count();
+            let made = state.progress.changes.saturating_sub(open);
+            (state.progress.begun, state.progress.done) = (made, made);
         }
         items
     });

@@ -63,6 +63,13 @@ pub(super) fn only(service: &str) -> Peers {
     Peers::from([service.to_owned()])
 }
 
+/// Whether a copy began and ran out of time. The receiver has the same deadline as the proxy. If it
+/// notices first, only its message tells this from other errors of the source.
+fn is_timeout(status: u16, message: &str) -> bool {
+    matches!(status, status::READ_TIMEOUT | 504)
+        || ["Timeout (", "Deadline reached"].iter().any(|words| message.contains(words))
+}
+
 fn list(services: &Peers) -> Vec<String> {
     services.iter().cloned().collect()
 }
@@ -202,7 +209,7 @@ impl Replicas {
                 Answer::Error { status: status::OTHER_MASTER | status::IS_MASTER, .. } => {
                     return Ok(false);
                 }
-                Answer::Error { status: status::READ_TIMEOUT | 504, .. } => {
+                Answer::Error { status, message } if is_timeout(status, &message) => {
                     self.line.with(|state| state.report.slow_copies += 1);
                     failure = Hindrance::SlowCopy { service: to.to_owned() };
                 }

@@ -173,6 +173,9 @@ impl Namespace {
         if self.dice.chance(faults.late_copies) {
             let takes = timeout + self.dice.time_up_to(timeout);
             self.start_job(takes, work);
+        } else if self.settings.release == Release::Master {
+            // The receiver has the same deadline as the proxy, and can notice it first.
+            return Reply::error(500, 502, "Timeout (30.0000s) to the source").after(timeout);
         }
         self.network_error(7, "Read timeout").after(timeout)
     }
