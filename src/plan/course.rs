@@ -158,7 +158,10 @@ impl Course {
             return unless(Method::Move, self.rows[done + 1..].iter().all(is_electable));
         }
         // Only a service that the survivors don't know reads its peers from meta0, and can be elected.
-        let restores = |later: &Peers| is_electable(later) && !later.is_subset(row);
+        // A survivor has to stay: outside the row, it could elect a master with a peer that returns.
+        let has_survivor = |later: &Peers| later.intersection(row).any(|service| is_up(service));
+        let restores =
+            |later: &Peers| is_electable(later) && !later.is_subset(row) && has_survivor(later);
         let later = (done + 1..self.rows.len()).find(|&later| restores(&self.rows[later]));
         let later = later.ok_or(WithoutSteps::NoElection)?;
         unless(

@@ -245,10 +245,15 @@ impl Job {
         if self.starts_empty {
             self.separate(row, &files).await?;
         }
-        let Some(view) = View::new(&self.replicas, row, &self.course.services()).await? else {
+        let services = self.course.services();
+        let Some(view) = View::new(&self.replicas, row, &services).await? else {
             self.favour_receiver(row, &files).await?;
             return Err(Hindrance::NoMaster);
         };
+        if services.difference(&files.up).any(|service| view.is_up(service)) {
+            // A service has returned. It may have a file, which a copy would overwrite.
+            return Ok(Flow::Again);
+        }
         if view.stored != *row || !is_adjacent(&view.cached, row) {
             self.outcome.is_half_changed = true;
             self.line().with(|state| state.has_predecessor = true);
@@ -346,14 +351,19 @@ impl Job {
             }
         }
         if self.course.has_copies {
-            self.kept.extend(extra);
+            self.kept.extend(stored - row);
         }
         // Services that the master doesn't write to are always behind. They fetch the base when
         // it leaves.
         if has_quorum(row, |service| cached.contains(service)) {
             view.compare(&self.replicas, row, false).await?;
+        } else if self.course.has_copies {
+            self.kept.extend(extra);
         }
-        self.store_peers(view, row).await?;
+        // A master that a former peer refuses can't write. The next one stores the kept copies.
+        self.store_peers(view, row)
+            .await
+            .or_else(|it| if stored == row { Ok(()) } else { Err(it) })?;
         view.elect(&self.replicas, view.members(|peers| peers != row), row).await;
         Ok(Flow::Again)
     }
@@ -376,8 +386,11 @@ impl Job {
         if !known.is_subset(next) {
             view.compare(&self.replicas, next, true).await?;
         }
+        // A service in the election gets the base from there. A copy could overwrite newer writes.
+        let voters = view.members(|_| true);
         let receivers = (next - &(row & stored)).into_iter().filter(|it| view.is_up(it));
-        let (old, new): (Vec<_>, Vec<_>) = receivers.partition(|it| files.held.contains(it));
+        let (old, new): (Vec<_>, Vec<_>) =
+            receivers.partition(|it| files.held.contains(it) || voters.contains(it));
         // An old file has old peers, so it is overwritten before anybody asks its service.
         for receiver in old.iter().filter(|receiver| !known.contains(*receiver)) {
             self.overwrite(receiver, &view.properties.kept, row, &files).await?;

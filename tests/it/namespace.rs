@@ -324,8 +324,8 @@ impl Namespace {
         self.databases[base.index()].has_leftover_change
     }
 
-    /// Whether such a slave has missed the next write. No request can tell its file from the
-    /// master's, since both have the same versions.
+    /// Whether a peer has had the versions of its master, and other data. No request can show this.
+    /// It follows from such a rollback, or when a peer returns to a base that was restored.
     pub(crate) fn has_twins(&self, base: Base) -> bool {
         self.databases[base.index()].has_twins
     }

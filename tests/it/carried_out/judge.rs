@@ -121,7 +121,8 @@ fn spares_last_copies(
     writes: Writes,
 ) -> Verdict<()> {
     let others = on_disks(namespace, base, namespace.holders(base) - Set::of(service));
-    if writes & namespace.acknowledged(base) & !others != 0 && !namespace.has_twins(base) {
+    let is_unseen = namespace.has_leftover_change(base) && namespace.has_twins(base);
+    if writes & namespace.acknowledged(base) & !others != 0 && !is_unseen {
         let details = format!("{}; {}", namespace.address(service), namespace.describe(base));
         return fail("the last copy of a write is destroyed", details);
     }
@@ -146,8 +147,8 @@ impl Subject {
     /// Whether a rollback of OpenIO has damaged the base. With four replicas or more, that can happen
     /// without a plan. With three, it can happen during a move: the manual names this limit.
     fn is_damaged_by_rollback(&self, namespace: &Namespace) -> bool {
-        namespace.has_twins(self.base)
-            || namespace.has_leftover_change(self.base) && self.old.len().max(self.new.len()) > 3
+        namespace.has_leftover_change(self.base)
+            && (namespace.has_twins(self.base) || self.old.len().max(self.new.len()) > 3)
     }
 
     /// Whether a run can't know that the copies outside the row have no writes of their own.
@@ -197,8 +198,11 @@ pub(super) fn stuck(namespace: &Namespace, subject: &Subject, reason: &Hindrance
         Hindrance::Failed { .. } => subject.is_damaged_by_rollback(namespace),
         Hindrance::Returned => kind == Kind::Dead && survivors > 0,
         Hindrance::NoOldCopy => kind == Kind::Dead && subject.written == 0,
-        // One copy more makes no majority.
-        Hindrance::NoQuorum => 2 * (survivors + (new - old).len().min(1)) <= old.len(),
+        // One copy more makes no majority, or the plan drops the survivors.
+        Hindrance::NoQuorum => {
+            2 * (survivors + (new - old).len().min(1)) <= old.len()
+                || kind == Kind::WithoutQuorum && (old & new & namespace.up()).is_empty()
+        }
         _ => false,
     };
     let state = namespace.describe(base);
@@ -240,7 +244,9 @@ pub(super) fn finished(namespace: &mut Namespace, subject: &Subject, way: Way) -
             return fail("a copy doesn't have the planned peers", state);
         }
     }
-    works(namespace, base, up, required)?;
+    let is_restored = matches!(subject.kind, Kind::WithoutQuorum | Kind::Restored);
+    let of_each_peer = if is_restored && namespace.has_twins(base) { 0 } else { required };
+    works(namespace, base, up, of_each_peer)?;
     let kept = if subject.may_keep_copies() { subject.old | subject.new } else { Set::EMPTY };
     if namespace.up() & (subject.old | subject.new) == subject.old | subject.new
         && !(namespace.holders(base) - planned - kept).is_empty()

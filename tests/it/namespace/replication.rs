@@ -133,8 +133,7 @@ impl Namespace {
                 own != other && !own.is_behind(other) && !other.is_behind(own)
             })
         };
-        database.has_twins |=
-            is_committed && database.has_leftover_change && peers.iter().any(is_twin);
+        database.has_twins |= is_committed && peers.iter().any(is_twin);
         self.settle(base);
         is_committed
     }
