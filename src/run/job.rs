@@ -46,7 +46,7 @@ pub(super) struct Job {
     pub(super) replicas: Replicas,
     /// The course in the direction of the run.
     pub(super) course: Course,
-    aim: Aim,
+    pub(super) aim: Aim,
     pub(super) is_back: bool,
     /// Whether the plan starts the base empty.
     pub(super) starts_empty: bool,
@@ -60,7 +60,7 @@ pub(super) struct Job {
 }
 
 /// What follows a look.
-enum Flow {
+pub(super) enum Flow {
     Again,
     End,
 }
@@ -499,50 +499,6 @@ impl Job {
             state.progress.parts_done += part;
         });
         self.line().until(|_, state| state.linked.remove(&task)).await
-    }
-
-    /// Checks the copies of a base that has its peers, and removes those of other services.
-    async fn finish(&mut self, view: &View) -> Result<Flow, Hindrance> {
-        let row = &view.row;
-        let others = &(&self.former(row) | &view.properties.kept) - row;
-        if self.starts_empty {
-            self.kept.extend(others.iter().cloned());
-        }
-        self.wait_for(&(row | &others))?;
-        view.compare(&self.replicas, row, true).await?;
-        let files = self.replicas.files(&others).await?;
-        let (kept, remove_kept) =
-            (&view.properties.kept | &self.kept, self.line().with(|it| it.options.remove_kept));
-        let mut old_copies = Vec::new();
-        for service in &others - &(&files.up - &files.held) {
-            let retention = if kept.contains(&service) && !remove_kept {
-                Retention::Kept
-            } else if !row.iter().all(|peer| view.is_up(peer)) {
-                Retention::PeerDown
-            } else if files.up.contains(&service) && self.replicas.remove(&service).await? {
-                continue;
-            } else {
-                Retention::Down
-            };
-            old_copies.push((service, retention));
-        }
-        let kept = &kept & &old_copies.iter().map(|(service, _)| service.clone()).collect();
-        if kept != view.properties.kept {
-            self.replicas.set_peers(row, Some(&kept)).await?;
-        }
-        self.outcome.old_copies = old_copies;
-        self.wait_for(&others).map(|()| Flow::End)
-    }
-
-    /// The services that can have a copy from the plan, and don't get one by a later job.
-    fn former(&self, row: &Peers) -> Peers {
-        if !self.course.has_copies {
-            return Peers::new();
-        }
-        let done = self.course.station(row).map_or(0, |station| station.done);
-        let is_last = self.aim == Aim::Retreat || self.line().with(|it| it.options.settle);
-        let last = if is_last { self.course.waves.len().min(done + 1) } else { done };
-        self.course.rows[..=last].iter().flatten().cloned().collect()
     }
 }
 

@@ -7,7 +7,7 @@
 //! | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
 //! | `job.rs` | the procedure for one base, and why it loses no write |
 //! | `view.rs`, `replicas.rs` | what a job sees of its base, and the requests for that |
-//! | `damaged.rs` | the changes that no master can make |
+//! | `damaged.rs`, `old_copies.rs` | the changes that no master can make; the end of a job |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
 //! | `steps.rs` | the requests of a run when all goes well |
 
@@ -18,6 +18,7 @@ mod damaged;
 mod exchange;
 mod job;
 mod link;
+mod old_copies;
 mod options;
 mod replicas;
 mod report;
@@ -54,7 +55,8 @@ type Ending = Result<RunReport, RunError>;
 /// A run loses no write that a client has been told is stored, unless the same failures would have
 /// lost it without a plan. This holds wherever the run ends, and whichever requests or answers get
 /// lost. There are two exceptions, and the [`Preview`] names their bases: those that are restored
-/// without a quorum, and those that start empty.
+/// without a quorum, and those that start empty. `docs/carrying-out.md` has the limits of OpenIO
+/// that no procedure can see.
 ///
 /// A run goes by what the namespace shows, and needs no journal. After a crash, start a new one
 /// with the same plan. Never let two runs work on one namespace at the same time.
