@@ -105,13 +105,12 @@ impl FromStr for StepKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Otherwise {
-    /// Pause, go back `back` steps of the same base, and send the steps from there again. Stop
-    /// after a few attempts.
+    /// The next steps of the base have to wait until this one has succeeded.
     Repeat {
         /// The number of earlier steps to repeat; 0 repeats only this step.
         back: usize,
     },
-    /// Continue, and send the step again later. The old copy that it removes does no harm.
+    /// The next steps don't depend on this one. The old copy that it removes does no harm.
     Continue,
 }
 

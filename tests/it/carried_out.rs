@@ -19,7 +19,7 @@ use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
 use self::judge::{Breach, Verdict, Way, fail};
 use self::player::Player;
-use self::schedule::{Schedule, State, dead, schedules};
+use self::schedule::{Schedule, Scope, State, dead, schedules};
 use self::stage::{ADDRESSES, Kind, Stage};
 use crate::namespace::{Faults, PROXIES};
 
@@ -39,6 +39,7 @@ fn play(player: &mut Player, schedule: &Schedule) -> Verdict<()> {
     let way = Way {
         ends_back: schedule.ends_back && can_go_back,
         is_straight: is_dead_throughout && schedule.legs.iter().all(|leg| !leg.is_back),
+        removes_kept: false,
     };
     player.writes = schedule.writes;
     player.most_down = most_down(schedule, &player.stage);
@@ -49,7 +50,13 @@ fn play(player: &mut Player, schedule: &Schedule) -> Verdict<()> {
         }
         let is_back = leg.is_back && can_go_back;
         player.note(|| format!("=== disturbed run, back: {is_back}"));
-        player.play(&options(schedule, is_back), &leg.incidents)?;
+        let options = options(schedule, is_back);
+        let options = match leg.scope {
+            Scope::Whole => options,
+            Scope::Wave(wave) => options.wave(wave % player.stage.plan.waves().len().max(1)),
+            Scope::Settle => options.settle(true),
+        };
+        player.play(&options, &leg.incidents)?;
         player.pass(Duration::from_secs(leg.pause.into()))?;
     }
     player.stage.namespace.settings.faults =
@@ -59,7 +66,12 @@ fn play(player: &mut Player, schedule: &Schedule) -> Verdict<()> {
         finish(player, schedule, Way { ends_back: false, ..way })?;
     }
     start_the_dead(player);
-    finish(player, schedule, way)
+    finish(player, schedule, way)?;
+    if schedule.removes_kept {
+        player.watch.may_remove_kept = true;
+        finish(player, schedule, Way { removes_kept: true, is_straight: false, ..way })?;
+    }
+    Ok(())
 }
 
 /// The number of services that may be down at once, beside the dead ones.
@@ -85,7 +97,8 @@ fn start_the_dead(player: &mut Player) {
 fn finish(player: &mut Player, schedule: &Schedule, way: Way) -> Verdict<()> {
     player.pass(CALM)?;
     player.note(|| format!("=== undisturbed run, back: {}", way.ends_back));
-    let report = match player.play(&options(schedule, way.ends_back), &[])?.unwrap() {
+    let options = options(schedule, way.ends_back).remove_kept(way.removes_kept);
+    let report = match player.play(&options, &[])?.unwrap() {
         Ok(report) => report,
         Err(error) => return fail("an undisturbed run fails", error),
     };
@@ -99,7 +112,7 @@ fn finish(player: &mut Player, schedule: &Schedule, way: Way) -> Verdict<()> {
     }
     subjects.iter().try_for_each(|subject| {
         match report.stuck.iter().find(|stuck| stuck.base == subject.base) {
-            Some(stuck) => judge::stuck(namespace, subject, &stuck.reason),
+            Some(stuck) => judge::stuck(namespace, subject, &stuck.reason, way),
             None => judge::finished(namespace, subject, way),
         }
     })

@@ -54,7 +54,12 @@ fn complete(player: &mut Player, options: RunOptions, ends_back: bool) -> RunRep
     assert!(report.is_complete(), "{report:?}");
     let Stage { namespace, subjects, .. } = &mut player.stage;
     for subject in subjects {
-        judge::finished(namespace, subject, Way { ends_back, is_straight: true }).unwrap();
+        judge::finished(
+            namespace,
+            subject,
+            Way { ends_back, is_straight: true, removes_kept: false },
+        )
+        .unwrap();
     }
     report
 }
@@ -188,7 +193,12 @@ fn a_stuck_base_does_not_stop_the_others() {
     assert!(!report.is_complete());
     assert!(report.stuck.iter().map(|stuck| stuck.base).eq([subjects[0].base]));
     for (subject, ends_back) in subjects.iter().zip([true, false, false]) {
-        judge::finished(namespace, subject, Way { ends_back, is_straight: true }).unwrap();
+        judge::finished(
+            namespace,
+            subject,
+            Way { ends_back, is_straight: true, removes_kept: false },
+        )
+        .unwrap();
     }
 }
 
@@ -200,7 +210,11 @@ fn a_run_that_is_asked_to_stop_leaves_no_base_half_changed() {
         let Stage { namespace, subjects, .. } = &mut player.stage;
         for subject in subjects {
             let ends_back = namespace.row(subject.base) == subject.old;
-            let verdict = judge::finished(namespace, subject, Way { ends_back, is_straight: true });
+            let verdict = judge::finished(
+                namespace,
+                subject,
+                Way { ends_back, is_straight: true, removes_kept: false },
+            );
             assert!(verdict.is_ok(), "after {requests} requests: {verdict:?}");
         }
     }

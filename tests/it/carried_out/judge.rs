@@ -32,6 +32,8 @@ pub(super) struct Watch {
     owed: BTreeMap<(Base, Id), Writes>,
     /// When each copy began.
     pub(super) copies: Vec<Duration>,
+    /// Whether the run has been told to remove the copies that damaged bases have left.
+    pub(super) may_remove_kept: bool,
 }
 
 impl Watch {
@@ -76,10 +78,10 @@ impl Watch {
                 Event::Copy { to, at, .. } => {
                     self.copies.push(at);
                     let writes = on_disks(namespace, subject.base, Set::of(to));
-                    spares_last_copies(namespace, subject.base, to, writes)?;
+                    self.spares_last_copies(namespace, subject, to, writes)?;
                 }
                 Event::Removal { service, writes, .. } => {
-                    spares_last_copies(namespace, subject.base, service, writes)?;
+                    self.spares_last_copies(namespace, subject, service, writes)?;
                     self.see_removal(namespace, subject, service)?;
                 }
             }
@@ -111,22 +113,27 @@ impl Watch {
         }
         Ok(())
     }
-}
 
-/// A file that is removed or overwritten has no acknowledged write that all other files lack.
-fn spares_last_copies(
-    namespace: &Namespace,
-    base: Base,
-    service: Id,
-    writes: Writes,
-) -> Verdict<()> {
-    let others = on_disks(namespace, base, namespace.holders(base) - Set::of(service));
-    let is_unseen = namespace.has_leftover_change(base) && namespace.has_twins(base);
-    if writes & namespace.acknowledged(base) & !others != 0 && !is_unseen {
-        let details = format!("{}; {}", namespace.address(service), namespace.describe(base));
-        return fail("the last copy of a write is destroyed", details);
+    /// A file that is removed or overwritten has no acknowledged write that all other files lack.
+    fn spares_last_copies(
+        &self,
+        namespace: &Namespace,
+        subject: &Subject,
+        service: Id,
+        writes: Writes,
+    ) -> Verdict<()> {
+        if self.may_remove_kept && subject.may_keep_copies() {
+            return Ok(());
+        }
+        let base = subject.base;
+        let others = on_disks(namespace, base, namespace.holders(base) - Set::of(service));
+        let is_unseen = namespace.has_leftover_change(base) && namespace.has_twins(base);
+        if writes & namespace.acknowledged(base) & !others != 0 && !is_unseen {
+            let details = format!("{}; {}", namespace.address(service), namespace.describe(base));
+            return fail("the last copy of a write is destroyed", details);
+        }
+        Ok(())
     }
-    Ok(())
 }
 
 fn one_at_a_time(namespace: &Namespace, subject: &Subject, old: Set, new: Set) -> Verdict<()> {
@@ -180,6 +187,7 @@ pub(super) struct Way {
     pub(super) ends_back: bool,
     /// Whether no run went back, and no dead service returned before the plan was done.
     pub(super) is_straight: bool,
+    pub(super) removes_kept: bool,
 }
 
 /// The writes that any of some services has.
@@ -189,11 +197,16 @@ fn on_disks(namespace: &Namespace, base: Base, services: Set) -> Writes {
 }
 
 /// Judges a base that an undisturbed run reports as stuck. Only a damaged base has a reason.
-pub(super) fn stuck(namespace: &Namespace, subject: &Subject, reason: &Hindrance) -> Verdict<()> {
+pub(super) fn stuck(
+    namespace: &Namespace,
+    subject: &Subject,
+    reason: &Hindrance,
+    way: Way,
+) -> Verdict<()> {
     let Subject { base, kind, old, new, .. } = *subject;
     let survivors = (old & namespace.up()).len();
     let is_justified = match reason {
-        Hindrance::Kept { .. } => subject.may_keep_copies(),
+        Hindrance::Kept { .. } => subject.may_keep_copies() && !way.removes_kept,
         Hindrance::LastReplica => kind == Kind::Missing && !namespace.row(base).is_empty(),
         Hindrance::Failed { .. } => subject.is_damaged_by_rollback(namespace),
         Hindrance::Returned => kind == Kind::Dead && survivors > 0,
@@ -234,6 +247,7 @@ pub(super) fn finished(namespace: &mut Namespace, subject: &Subject, way: Way) -
     // This can't hold for a base without a quorum. A peer that returns invites the former ones,
     // with or without a run, and they fetch the new file.
     if subject.kind == Kind::Dead
+        && !way.removes_kept
         && subject.written & !on_disks(namespace, base, namespace.holders(base)) != 0
     {
         return fail("the old copies of a damaged base are gone", state);
@@ -247,7 +261,11 @@ pub(super) fn finished(namespace: &mut Namespace, subject: &Subject, way: Way) -
     let is_restored = matches!(subject.kind, Kind::WithoutQuorum | Kind::Restored);
     let of_each_peer = if is_restored && namespace.has_twins(base) { 0 } else { required };
     works(namespace, base, up, of_each_peer)?;
-    let kept = if subject.may_keep_copies() { subject.old | subject.new } else { Set::EMPTY };
+    let kept = if subject.may_keep_copies() && !way.removes_kept {
+        subject.old | subject.new
+    } else {
+        Set::EMPTY
+    };
     if namespace.up() & (subject.old | subject.new) == subject.old | subject.new
         && !(namespace.holders(base) - planned - kept).is_empty()
     {

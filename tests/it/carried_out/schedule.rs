@@ -31,6 +31,8 @@ pub(super) struct Schedule {
     pub(super) legs: Vec<Leg>,
     /// Whether the last run goes back.
     pub(super) ends_back: bool,
+    /// Whether one more run follows, which removes the kept copies.
+    pub(super) removes_kept: bool,
 }
 
 /// How a base changes. The services form a ring.
@@ -82,10 +84,22 @@ pub(super) enum State {
 #[serde(default)]
 pub(super) struct Leg {
     pub(super) is_back: bool,
+    pub(super) scope: Scope,
     /// Each incident, after a number of requests since the one before it.
     pub(super) incidents: Vec<(usize, Incident)>,
     /// The seconds until the next run.
     pub(super) pause: u8,
+}
+
+/// The part of the plan that a run is about.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(super) enum Scope {
+    #[default]
+    Whole,
+    /// One wave. The numbers form a ring.
+    Wave(usize),
+    /// The changes that have begun.
+    Settle,
 }
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -143,8 +157,16 @@ pub(super) fn schedules(
     let options = (select(&[1, 2, 8][..]), select(&[200, 2, 1][..]));
     let trouble = (faults(), select(&[0, 5, 20, 60][..]), vec(legs(), 0..=3));
     let seed = (0..1_000_000_u32).no_shrink();
-    (seed, cluster, plan, options, trouble, prop::bool::weighted(0.3)).prop_map(
-        |(seed, cluster, plan, (jobs, batch), (faults, writes, legs), ends_back)| {
+    let end = (prop::bool::weighted(0.3), prop::bool::weighted(0.2));
+    (seed, cluster, plan, options, trouble, end).prop_map(
+        |(
+            seed,
+            cluster,
+            plan,
+            (jobs, batch),
+            (faults, writes, legs),
+            (ends_back, removes_kept),
+        )| {
             let ((release, digits, replicas), (bases, state, wave)) = (cluster, plan);
             Schedule {
                 seed,
@@ -160,6 +182,7 @@ pub(super) fn schedules(
                 writes,
                 legs,
                 ends_back,
+                removes_kept,
             }
         },
     )
@@ -213,10 +236,15 @@ fn legs() -> impl Strategy<Value = Leg> {
     let gap = || prop_oneof![0..6_usize, 0..40_usize];
     let end = prop::option::weighted(0.7, (0..70_usize, end));
     let pause = prop_oneof![Just(0), 0..120_u8];
-    (prop::bool::weighted(0.25), vec((gap(), incident), 0..8), end, pause).prop_map(
-        |(is_back, mut incidents, end, pause)| {
+    let scope = prop_oneof![
+        6 => Just(Scope::Whole),
+        1 => (0..3_usize).prop_map(Scope::Wave),
+        1 => Just(Scope::Settle),
+    ];
+    (prop::bool::weighted(0.25), scope, vec((gap(), incident), 0..8), end, pause).prop_map(
+        |(is_back, scope, mut incidents, end, pause)| {
             incidents.extend(end);
-            Leg { is_back, incidents, pause }
+            Leg { is_back, scope, incidents, pause }
         },
     )
 }
