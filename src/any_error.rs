@@ -5,8 +5,8 @@ use std::{fmt, io};
 
 use crate::mapping::{AssignError, JsonError};
 use crate::nouns::{
-    LocationError, PrefixError, RatioError, RulesError, ServiceListError, ToleranceError,
-    TopologyError,
+    DecimalWeightError, LocationError, PrefixError, RatioError, RulesError, ServiceListError,
+    ToleranceError, TopologyError,
 };
 use crate::operations::{
     BootstrapError, DecommissionError, ReaddressError, ReplaceError, RulesFileError,
@@ -85,6 +85,8 @@ pub enum AnyError {
     Scenario(ScenarioError),
     /// A [`ServiceListError`].
     ServiceList(ServiceListError),
+    /// A [`DecimalWeightError`].
+    DecimalWeight(DecimalWeightError),
     /// A [`ToleranceError`].
     Tolerance(ToleranceError),
     /// A [`TopologyError`].
@@ -145,6 +147,7 @@ errors! {
     Run(RunError),
     Scenario(ScenarioError),
     ServiceList(ServiceListError),
+    DecimalWeight(DecimalWeightError),
     Tolerance(ToleranceError),
     Topology(TopologyError),
     Unsatisfiable(Unsatisfiable),

@@ -90,6 +90,7 @@
 //! |---|---|
 //! | [`bootstrap`](PrefixMapping::bootstrap) | a new mapping: valid, balanced and mixed |
 //! | [`check`](PrefixMapping::check) | every broken rule, every load outside its band, and the losses that the cluster survives |
+//! | [`spread`](PrefixMapping::spread) | the crowded bases, and those that one loss would destroy |
 //! | [`rebalance`](PrefixMapping::rebalance) | the plan with the fewest moves to a valid and balanced mapping |
 //! | [`rebalance_curve`](PrefixMapping::rebalance_curve) | the best result for each number of moves |
 //! | [`decommission`](PrefixMapping::decommission) | the plan that takes bases off services and moves nothing else |
@@ -157,16 +158,17 @@ mod util;
 pub use any_error::AnyError;
 pub use check::{
     Breach, BreachKind, BrokenRule, CheckOptions, CheckReport, CheckSummary, DomainLoad, OverCap,
-    ServiceLoad,
+    ServiceLoad, Spread,
 };
 pub use mapping::{
     AssignError, JsonError, PrefixMapping, Rows, ServicesOf, SyntaxError, with_digits,
 };
 pub use nouns::{
-    Base, Digits, Domain, Level, Location, LocationError, MinDist, MissingLocation, PREFIXES,
-    Prefix, PrefixError, Ratio, RatioError, Rules, RulesError, Service, ServiceIndex, ServiceList,
-    ServiceListError, Tolerance, ToleranceError, Topology, TopologyError, count_prefixes,
-    generate_prefixes, generate_short_prefixes, prefix_siblings, prefix_to_base, read_services,
+    Base, DecimalWeight, DecimalWeightError, Digits, Domain, Level, Location, LocationError,
+    MinDist, MissingLocation, PREFIXES, Prefix, PrefixError, Ratio, RatioError, Rules, RulesError,
+    Service, ServiceIndex, ServiceList, ServiceListError, Tolerance, ToleranceError, Topology,
+    TopologyError, count_prefixes, generate_prefixes, generate_short_prefixes, prefix_siblings,
+    prefix_to_base, read_services,
 };
 pub use operations::{
     BootstrapError, BootstrapOptions, DecommissionError, Degradation, Prepared, ReaddressError,

@@ -38,9 +38,10 @@ pub enum BreachKind {
     TooClose,
     /// A domain has more replicas of the base than the degradation allows.
     Degradation,
-    /// A domain has more replicas of the base than [`Rules::at_most`] allows.
+    /// A domain has more replicas of the base than [`Rules::at_most`] or [`Rules::spread`] allows.
     ///
     /// [`Rules::at_most`]: crate::Rules::at_most
+    /// [`Rules::spread`]: crate::Rules::spread
     Crowded,
 }
 
@@ -181,9 +182,10 @@ pub enum BrokenRule {
     },
     /// A domain has more replicas of the base than the degradation allows.
     Degradation(OverCap),
-    /// A domain has more replicas of the base than [`Rules::at_most`] allows.
+    /// A domain has more replicas of the base than [`Rules::at_most`] or [`Rules::spread`] allows.
     ///
     /// [`Rules::at_most`]: crate::Rules::at_most
+    /// [`Rules::spread`]: crate::Rules::spread
     Crowded(OverCap),
 }
 

@@ -6,10 +6,12 @@ use super::lost::Tolerated;
 use super::pass_limits::PassLimits;
 use super::path::{Path, by_domain};
 use super::shape::{SHAPE_WIDTH, Shape, Shapes, Spot};
+use super::spread::Seats;
 use super::tally::Tally;
 use super::wide::WideBases;
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Cap, CapRule, Level, Rules, ServiceIndex, Topology};
+use crate::nouns::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
+use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::util::Name;
 
 /// The service that a name in the mapping stands for. Known services come first, ascending by
@@ -72,7 +74,8 @@ pub(super) struct Inspection<'a> {
     names: PeerNames<'a>,
     topology: &'a Topology,
     rules: Rules,
-    caps: Vec<Cap>,
+    /// The caps to judge.
+    caps: Vec<RuleCaps>,
     /// The peer of each name.
     peers: Vec<Peer>,
     /// The spot of each name.
@@ -106,7 +109,7 @@ impl<'a> Inspection<'a> {
             names: PeerNames { mapping, topology },
             topology,
             rules: options.rules,
-            caps: options.rules.caps().collect(),
+            caps: Vec::new(),
             tally: Tally::new(found.len()),
             spots: found.iter().map(|&found| Spot::new(topology, found)).collect(),
             peers: Name::all(found.len()).zip(&found).map(peer).collect(),
@@ -124,7 +127,23 @@ impl<'a> Inspection<'a> {
         inspection
     }
 
-    pub(super) fn run(mut self) -> Findings {
+    /// `shares` is `None` if the rules can't be satisfied.
+    pub(super) fn run(mut self, shares: Option<&Shares>) -> Findings {
+        self.caps = DomainCaps::new(self.topology, self.rules, shares).by_rule;
+        if self.rules.is_spread() && shares.is_some() {
+            // Even caps differ between domains, so a shape doesn't tell whether a base keeps them.
+            let mapping = self.names.mapping;
+            for base in Seats::new(self.topology, self.rules, shares).spread(mapping).crowded {
+                self.gather(mapping.row(base.index()));
+                self.judge_caps(base, CapRule::AtMost, BreachKind::Crowded, BrokenRule::Crowded);
+            }
+            self.caps.retain(|caps| caps.rule != CapRule::AtMost);
+        }
+        self.pass();
+        self.finish()
+    }
+
+    fn pass(&mut self) {
         let mapping = self.names.mapping;
         let replicas = self.rules.replicas();
         let mut next = 0;
@@ -147,7 +166,6 @@ impl<'a> Inspection<'a> {
             // not more than it has replicas beyond its quorum.
             self.tolerated.lower_all((replicas - self.rules.quorum()).into());
         }
-        self.finish()
     }
 
     /// Inspects a base of any kind. If its shape has been examined before, it is only counted.
@@ -304,8 +322,12 @@ impl<'a> Inspection<'a> {
         broken: fn(OverCap) -> BrokenRule,
     ) {
         let mut worst: Option<(&[Located], Level, u16)> = None;
-        for &Cap { level, most: cap, .. } in self.caps.iter().filter(|cap| cap.rule == rule) {
-            let crowd = fullest(&self.known, level);
+        let caps = self.caps.iter().filter(|caps| caps.rule == rule);
+        let crowds = caps.flat_map(|caps| {
+            by_domain(&self.known, caps.level, |it| it.path).map(move |crowd| (crowd, caps))
+        });
+        for (crowd, &RuleCaps { level, ref most, .. }) in crowds {
+            let cap = most[self.topology.domain_at(level, crowd[0].service)];
             let is_fuller = |&(other, _, other_cap): &(&[Located], Level, u16)| {
                 crowd.len() * usize::from(other_cap) > other.len() * usize::from(cap)
             };
@@ -361,10 +383,4 @@ impl<'a> Inspection<'a> {
 
 fn is_available(topology: &Topology, service: ServiceIndex) -> bool {
     topology.at(service).is_available()
-}
-
-/// The replicas in the domain of a level that has the most of them, or in the first such domain.
-fn fullest(known: &[Located], level: Level) -> &[Located] {
-    let domains = by_domain(known, level, |located| located.path);
-    domains.fold(&[], |fullest, domain| if domain.len() > fullest.len() { domain } else { fullest })
 }

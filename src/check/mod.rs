@@ -40,6 +40,7 @@ mod pass_limits;
 mod path;
 mod report;
 mod shape;
+mod spread;
 mod summary;
 mod tally;
 mod wide;
@@ -47,6 +48,7 @@ mod wide;
 pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
 pub use load::{DomainLoad, ServiceLoad};
 pub use report::CheckReport;
+pub use spread::Spread;
 pub use summary::CheckSummary;
 
 use serde::{Deserialize, Serialize};
@@ -127,6 +129,7 @@ impl PrefixMapping {
     ///
     /// Each rule is checked with its own cap: the minimum distance, the degradation
     /// ([`Rules::degradation_cap`]), and the caps that were set directly ([`Rules::get_at_most`]).
+    /// With [`Rules::spread`], the even caps take the place of the last.
     /// A base that breaks several rules counts once for each [kind](BreachKind).
     ///
     /// The number of domains that can fail ([`CheckReport::tolerated`]) is exact.
@@ -140,7 +143,7 @@ impl PrefixMapping {
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {
         let shares = Shares::new(topology, self.digits(), options.rules);
         let shares = shares.map(|shares| shares.tolerance(options.tolerance));
-        let findings = Inspection::new(self, topology, options).run();
+        let findings = Inspection::new(self, topology, options).run(shares.as_ref().ok());
         CheckReport::new(topology, shares, findings)
     }
 }

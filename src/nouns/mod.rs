@@ -1,5 +1,6 @@
 //! The terms of all other modules: bases, locations, services, their topology, and rules.
 
+mod decimal_weight;
 mod location;
 mod prefix;
 mod ratio;
@@ -9,6 +10,7 @@ mod service_list;
 mod tolerance;
 mod topology;
 
+pub use decimal_weight::{DecimalWeight, DecimalWeightError};
 pub use location::{Level, Location, LocationError, MinDist};
 pub use prefix::{
     Base, Digits, PREFIXES, Prefix, PrefixError, count_prefixes, generate_prefixes,
@@ -22,5 +24,5 @@ pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
 pub(crate) use prefix::short_names;
-pub(crate) use rules::{AtMost, Cap, CapRule, RuleSet, RulesObject};
+pub(crate) use rules::{AtMost, Cap, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;

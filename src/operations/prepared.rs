@@ -66,7 +66,7 @@ impl Prepared<'_> {
     /// - the rules are those of [`PrefixMapping::prepare`];
     /// - the topology is the same, or was made from it by [`Topology::drained`] or
     ///   [`Topology::with_down`];
-    /// - no service or base is held;
+    /// - the rules are without [`Rules::spread`], and no service or base is held;
     /// - the mapping names services by address.
     ///
     /// Otherwise it takes as long as `rebalance`.

@@ -23,8 +23,9 @@ impl PrefixMapping {
     /// bands. [`Plan::certificate`] proves that the number of moves is minimal, and
     /// [`Plan::verify`] checks the proof.
     ///
-    /// Among minimal plans, those in which few bases have several moves are preferred; this is not
-    /// guaranteed. After each wave, no base breaks a rule that it kept before the plan.
+    /// If a minimal plan makes no base more [crowded](crate::Spread), the result is such a plan.
+    /// Otherwise few crowded bases are preferred. Other ties are broken as if at random, and the same
+    /// way for the same input. After each wave, no base breaks a rule that it kept before the plan.
     ///
     /// If the mapping names services by ID, the plan and the new mapping name them by address
     /// ([`PrefixMapping::resolve`]).

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use crate::nouns::{
-    Base, Digits, Level, MinDist, PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology,
-    TopologyError,
+    Base, DecimalWeight, Digits, Level, LoadLevel, MinDist, PrefixError, Rules, RulesError,
+    RulesObject, Tolerance, Topology, TopologyError,
 };
 use crate::proof::RebalanceOptions;
 use crate::util::{Shown, distinct};
@@ -42,50 +42,112 @@ use crate::util::{Shown, distinct};
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(from = "Keys", into = "Keys")]
 #[non_exhaustive]
 pub struct RulesFile {
     /// The maximum number of replicas of a base in a domain, by level. In a round of a scenario, an
     /// empty map removes all of them.
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "caps")]
     pub at_most: Option<BTreeMap<Level, u16>>,
+    /// Whether the level is [`cluster`](Rules::cluster_level). This counts only without `level`.
+    pub cluster_level: bool,
+    /// The weights that aren't whole numbers. In a file, they are under `weight` too.
+    pub decimal_weight: BTreeMap<String, DecimalWeight>,
     /// How many domains of the level can fail while every base keeps its quorum.
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
     pub degradation: Option<Degradation>,
     /// The number of hex digits that name a base. Use [`RulesFile::digits`] for the default.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub digits: Option<Digits>,
     /// Services that get no replicas and lose those that they have.
-    #[serde(alias = "drain", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
     pub drained: Vec<String>,
     /// Services that keep their replicas and get no new ones.
-    #[serde(alias = "hold", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
     pub held: Vec<String>,
     /// Bases that keep their services.
+    pub held_bases: Vec<String>,
+    /// The level whose domains get equal loads.
+    pub level: Option<Level>,
+    /// The smallest distance between two replicas of a base.
+    pub min_dist: Option<MinDist>,
+    /// The number of replicas of each base.
+    pub replicas: Option<u16>,
+    /// Whether crowded bases are invalid.
+    pub spread: Option<bool>,
+    /// How far a load may be outside its fair share.
+    pub tolerance: Option<Tolerance>,
+    /// The weights of services and locations that are whole numbers.
+    pub weight: BTreeMap<String, NonZeroU64>,
+    /// The number in a list of services that is their weight, such as `tag.capacity`.
+    pub weight_from: Option<String>,
+}
+
+/// The keys of a rules file.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields, rename = "RulesFile", expecting = "struct RulesFile")]
+struct Keys {
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "caps")]
+    at_most: Option<BTreeMap<Level, u16>>,
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
+    degradation: Option<Degradation>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    digits: Option<Digits>,
+    #[serde(alias = "drain", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
+    drained: Vec<String>,
+    #[serde(alias = "hold", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
+    held: Vec<String>,
     #[serde(
         alias = "hold_base",
         skip_serializing_if = "Vec::is_empty",
         deserialize_with = "names"
     )]
-    pub held_bases: Vec<String>,
-    /// The level whose domains get equal loads.
+    held_bases: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub level: Option<Level>,
-    /// The smallest distance between two replicas of a base.
+    level: Option<LoadLevel>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub min_dist: Option<MinDist>,
-    /// The number of replicas of each base.
+    min_dist: Option<MinDist>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub replicas: Option<u16>,
-    /// How far a load may be outside its fair share.
+    replicas: Option<u16>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spread: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
-    pub tolerance: Option<Tolerance>,
-    /// The weights of services and locations.
+    tolerance: Option<Tolerance>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "weights")]
-    pub weight: BTreeMap<String, NonZeroU64>,
-    /// The number in a list of services that is their weight, such as `tag.capacity`.
+    weight: BTreeMap<String, DecimalWeight>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub weight_from: Option<String>,
+    weight_from: Option<String>,
+}
+
+impl From<Keys> for RulesFile {
+    #[rustfmt::skip]
+    fn from(keys: Keys) -> Self {
+        let Keys {
+            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
+            tolerance, weight_from, level, weight: mut decimal_weight,
+        } = keys;
+        let whole = decimal_weight.iter().filter_map(|(name, it)| Some((name.clone(), it.whole()?)));
+        let weight = whole.collect();
+        decimal_weight.retain(|_, weight| weight.whole().is_none());
+        let (level, cluster_level) = match level {
+            Some(LoadLevel::Domains(level)) => (Some(level), false),
+            level => (None, level.is_some()),
+        };
+        Self {
+            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
+            tolerance, weight_from, level, cluster_level, weight, decimal_weight,
+        }
+    }
+}
+
+impl From<RulesFile> for Keys {
+    #[rustfmt::skip]
+    fn from(file: RulesFile) -> Self {
+        let (level, weight) = (file.load_level(), file.weights());
+        let RulesFile {
+            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
+            tolerance, weight_from, ..
+        } = file;
+        Self {
+            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
+            tolerance, weight_from, level, weight,
+        }
+    }
 }
 
 impl RulesFile {
@@ -93,6 +155,16 @@ impl RulesFile {
     #[must_use]
     pub fn digits(&self) -> Digits {
         self.digits.unwrap_or_default()
+    }
+
+    fn load_level(&self) -> Option<LoadLevel> {
+        self.level.map(LoadLevel::Domains).or(self.cluster_level.then_some(LoadLevel::Cluster))
+    }
+
+    /// The whole and the decimal weights.
+    fn weights(&self) -> BTreeMap<String, DecimalWeight> {
+        let whole = self.weight.iter().map(|(name, &weight)| (name.clone(), weight.into()));
+        self.decimal_weight.clone().into_iter().chain(whole).collect()
     }
 
     /// The rules.
@@ -106,13 +178,14 @@ impl RulesFile {
         let rules = RulesObject {
             replicas,
             min_dist: self.min_dist.unwrap_or_default(),
-            level: self.level,
+            level: self.load_level(),
             degradation: match self.degradation {
                 None => 0,
                 Some(Degradation::Auto) => replicas.saturating_sub(1) / 2,
                 Some(Degradation::Domains(domains)) => domains,
             },
             at_most: at_most.into(),
+            spread: self.spread.unwrap_or_default(),
         };
         rules.try_into()
     }
@@ -133,6 +206,7 @@ impl RulesFile {
     /// The topology with the [weights](crate::Service::with_weight) of the file. If several names
     /// stand for a service, the one for the fewest services counts. If several stand for equally
     /// few, an address or ID counts before a location, and a longer location before a shorter one.
+    /// If there are decimals, all weights are [scaled](DecimalWeight::scale).
     ///
     /// # Errors
     ///
@@ -143,32 +217,40 @@ impl RulesFile {
             return Err(RulesFileError::WeightFrom { key: key.clone() });
         }
         let mut named = Vec::new();
-        for (name, &weight) in &self.weight {
-            let services = topology.select_all([name]).map_err(RulesFileError::Weight)?;
-            let weight = NonZeroU16::try_from(weight).map_err(|_| RulesFileError::LargeWeight {
-                name: name.clone(),
-                weight: weight.get(),
-            })?;
-            named.push((services.len(), name, weight));
+        for (name, weight) in self.weights() {
+            let services = topology.select_all([&name]).map_err(RulesFileError::Weight)?;
+            if let Some(whole) = weight.whole().filter(|&it| NonZeroU16::try_from(it).is_err()) {
+                return Err(RulesFileError::LargeWeight { name, weight: whole.get() });
+            }
+            named.push((services, name, weight));
         }
         let length = |name: &str| topology.find(name).map_or(name.len(), |_| usize::MAX);
-        named.sort_by_key(|&(services, name, _)| (Reverse(services), length(name)));
-        named.into_iter().try_fold(topology.clone(), |topology, (_, name, weight)| {
-            topology.with_weight_named([name], weight).map_err(RulesFileError::Weight)
-        })
+        named.sort_by_key(|(services, name, _)| (Reverse(services.len()), length(name)));
+        let listed = topology.services().iter().map(|it| NonZeroU64::from(it.weight()).into());
+        let mut weights: Vec<DecimalWeight> = listed.collect();
+        for (services, _, weight) in named {
+            services.iter().for_each(|service| weights[service.index()] = weight);
+        }
+        let services = topology.services().iter().zip(DecimalWeight::scale(&weights));
+        let services = services.map(|(service, weight)| service.clone().with_weight(weight));
+        Topology::new(services).map_err(RulesFileError::Weight)
     }
 
     /// Takes over the rules that another file has: `replicas`, `min_dist`, `level`, `degradation`,
-    /// `at_most`.
+    /// `at_most`, `spread`.
     pub fn change_rules(&mut self, other: &Self) {
         #[rustfmt::skip]
         let Self {
-            replicas, min_dist, level, degradation, at_most,
-            digits: _, tolerance: _, drained: _, held: _, held_bases: _, weight: _, weight_from: _,
+            replicas, min_dist, level, cluster_level, degradation, at_most, spread,
+            digits: _, tolerance: _, drained: _, held: _, held_bases: _,
+            weight: _, decimal_weight: _, weight_from: _,
         } = other;
         self.replicas = replicas.or(self.replicas);
         self.min_dist = min_dist.or(self.min_dist);
-        self.level = level.or(self.level);
+        if other.load_level().is_some() {
+            (self.level, self.cluster_level) = (*level, *cluster_level);
+        }
+        self.spread = spread.or(self.spread);
         self.degradation = degradation.or(self.degradation);
         if at_most.is_some() {
             self.at_most.clone_from(at_most);
@@ -323,14 +405,17 @@ fn caps<'de, D: Deserializer<'de>>(
 
 fn weights<'de, D: Deserializer<'de>>(
     deserializer: D,
-) -> Result<BTreeMap<String, NonZeroU64>, D::Error> {
-    let weights: BTreeMap<String, u64> = distinct(deserializer)?;
-    let weight = |(name, weight): (String, u64)| {
-        let expected = || {
-            let (name, most) = (Shown(&name), u16::MAX);
-            D::Error::custom(format_args!("{name} has weight 0: expected 1 to {most}"))
-        };
-        Ok((name.trim().to_owned(), NonZeroU64::new(weight).ok_or_else(expected)?))
+) -> Result<BTreeMap<String, DecimalWeight>, D::Error> {
+    let weights: BTreeMap<String, Value> = distinct(deserializer)?;
+    let weight = |(name, value): (String, Value)| {
+        let weight = DecimalWeight::deserialize(&value).map_err(|_| {
+            let (name, value) = (Shown(&name), value.to_string());
+            D::Error::custom(format_args!(
+                "{name} has weight {}: expected a number above 0",
+                Shown(&value)
+            ))
+        });
+        Ok((name.trim().to_owned(), weight?))
     };
     weights.into_iter().map(weight).collect()
 }

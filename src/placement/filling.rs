@@ -31,6 +31,8 @@
 //! - from each unit down to its services. Each has its own weight and the capacity `B`. The amount
 //!   is the load of the unit.
 //!
+//! With the level `cluster`, the whole cluster is the only unit, so only the second run is left.
+//!
 //! # Why this is the fair share
 //!
 //! The caps are those of a laminar family. So `B` times the maximum number of replicas of one base
@@ -75,15 +77,6 @@ pub(crate) fn fair_shares(
     rules: Rules,
     room: &Room,
 ) -> Vec<Ratio> {
-    let level = rules.get_level();
-    let mut unit_holds = vec![Water::whole(0); topology.domains(level).len()];
-    let mut filling = Filling::new(topology, digits, rules, room, Leaves::Domains(level));
-    let sites = 0..topology.domains(Level::Site).len();
-    filling.rise_all(Level::Site, sites.clone());
-    let total = digits.count() as u64 * u64::from(rules.replicas());
-    let water = filling.fill(0, Water::whole(total)).map(|filled| filled.0);
-    filling.settle(Level::Site, sites, water, &mut |unit, holds| unit_holds[unit] = holds);
-
     let mut shares = vec![Ratio::ZERO; topology.services().len()];
     // Most services have the same share as the one before them.
     let mut last = (Water::whole(0), Ratio::ZERO);
@@ -93,6 +86,17 @@ pub(crate) fn fair_shares(
         }
         shares[service] = last.1;
     };
+    let total = Water::whole(digits.count() as u64 * u64::from(rules.replicas()));
+    let sites = 0..topology.domains(Level::Site).len();
+    let mut filling = Filling::new(topology, digits, rules, room, Leaves::Services);
+    if rules.is_cluster_level() {
+        filling.pour(Level::Site, sites, total, &mut set_share);
+        return shares;
+    }
+    let level = rules.get_level();
+    let mut unit_holds = vec![Water::whole(0); topology.domains(level).len()];
+    filling.leaves = Leaves::Domains(level);
+    filling.pour(Level::Site, sites, total, &mut |unit, holds| unit_holds[unit] = holds);
     filling.leaves = Leaves::Services;
     for (unit, holds) in topology.domains(level).iter().zip(unit_holds) {
         filling.divide(unit, holds, &mut set_share);
@@ -180,6 +184,20 @@ impl<'a> Filling<'a> {
         let bases = digits.count() as u64;
         let caps = Level::ALL.map(|level| bases * u64::from(rules.cap(level)));
         Self { topology, bases, caps, room, leaves, full_at, stops: Vec::new() }
+    }
+
+    /// Divides an amount among the leaves in some domains of a level.
+    fn pour(
+        &mut self,
+        level: Level,
+        domains: Range<usize>,
+        amount: Water,
+        set_share: &mut impl FnMut(usize, Water),
+    ) {
+        self.stops.clear();
+        self.rise_all(level, domains.clone());
+        let water = self.fill(0, amount).map(|filled| filled.0);
+        self.settle(level, domains, water, set_share);
     }
 
     /// Adds the stops of some domains of a level.
@@ -322,11 +340,7 @@ impl<'a> Filling<'a> {
                 Water { numerator, denominator: denominator * u64::from(all.weight.max(1)) };
             return self.settle_services(unit.members(), Some(water), set_share);
         };
-        let parts = self.topology.parts(unit);
-        self.stops.clear();
-        self.rise_all(finer, parts.clone());
-        let water = self.fill(0, holds).map(|filled| filled.0);
-        self.settle(finer, parts, water, set_share);
+        self.pour(finer, self.topology.parts(unit), holds, set_share);
     }
 
     fn settle_services(

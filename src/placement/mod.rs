@@ -1,5 +1,6 @@
 //! What the rules allow on a topology: the room of one base, and the fair share of each service.
 
+mod caps;
 mod filling;
 mod remedy;
 mod room;
@@ -10,4 +11,5 @@ pub use remedy::{Addition, Remedy};
 pub use share::{Band, Shares};
 pub use unsatisfiable::{FullDomain, Unsatisfiable};
 
+pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
 pub(crate) use room::Room;

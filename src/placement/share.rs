@@ -13,6 +13,9 @@ use crate::placement::room::Room;
 use crate::placement::unsatisfiable::Unsatisfiable;
 use crate::util::padded;
 
+/// The cap of a domain in which a base may have any number of replicas.
+pub(super) const NO_CAP: u16 = u16::MAX;
+
 /// The range of balanced loads: `floor..=ceil`, in replicas.
 ///
 /// A share can be a fraction, so its band is the share rounded down and up. A [`Tolerance`] of `t`
@@ -52,7 +55,8 @@ impl fmt::Display for Band {
 /// equal parts, and within each domain among its available services in proportion to their
 /// [weights](crate::Service::with_weight) (1 by default). If the rules don't allow a domain or
 /// service its part, the others share the surplus in the same proportions (max-min fairness, also
-/// called water filling). The share of a domain is the sum of the shares of its services.
+/// called water filling). With [`Rules::cluster_level`], all available services share the replicas
+/// in proportion to their weights. The share of a domain is the sum of the shares of its services.
 ///
 /// Shares are exact fractions. A topology and rules have exactly one set of shares.
 ///
@@ -84,6 +88,7 @@ impl fmt::Display for Band {
 pub struct Shares {
     services: Vec<Ratio>,
     domains: [Vec<Ratio>; 4],
+    bases: u64,
     tolerance: Tolerance,
 }
 
@@ -104,7 +109,12 @@ impl Shares {
         }
         let services = fair_shares(topology, digits, rules, &room);
         let domains = sum_by_domain(topology, &services);
-        Ok(Self { services, domains, tolerance: Tolerance::default() })
+        Ok(Self {
+            services,
+            domains,
+            bases: digits.count() as u64,
+            tolerance: Tolerance::default(),
+        })
     }
 
     /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
@@ -147,6 +157,16 @@ impl Shares {
         level: Level,
     ) -> impl ExactSizeIterator<Item = Band> + DoubleEndedIterator + Clone + '_ {
         self.domains(level).iter().map(|&share| self.band(share))
+    }
+
+    /// The even cap of every domain of a level. It is 1 for a domain without a share, whose
+    /// replicas have to leave anyway.
+    pub(crate) fn even_caps(&self, level: Level, rules: Rules) -> Vec<u16> {
+        let cap = |share: &Ratio| {
+            let most = u16::try_from(share.ceil().div_ceil(self.bases).max(1)).ok();
+            most.filter(|&most| most < rules.replicas()).unwrap_or(NO_CAP)
+        };
+        self.domains(level).iter().map(cap).collect()
     }
 
     fn band(&self, share: Ratio) -> Band {

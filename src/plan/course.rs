@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use crate::mapping::PrefixMapping;
 use crate::nouns::{Base, Topology};
+use crate::plan::senders::Senders;
 use crate::plan::{ApplyError, Origin, Plan};
 use crate::util::Shown;
 
@@ -27,6 +28,8 @@ pub(crate) struct Courses {
     before: PrefixMapping,
     /// The changes of the plan by base, and in order for each base.
     order: Vec<usize>,
+    /// In the same order. Empty until they are chosen.
+    senders: Senders,
 }
 
 impl Courses {
@@ -45,7 +48,14 @@ impl Courses {
     pub(crate) fn starting_at(plan: Plan, before: PrefixMapping) -> Self {
         let mut order: Vec<_> = (0..plan.changes.len()).collect();
         order.sort_by_key(|&change| plan.changes[change].base);
-        Self { plan, before, order }
+        Self { plan, before, order, senders: Senders::default() }
+    }
+
+    /// Chooses the services that send the copies while these are down.
+    pub(crate) fn with_senders(mut self, down: &Peers) -> Self {
+        let changes: Vec<_> = self.order.iter().map(|&at| self.plan.changes[at]).collect();
+        self.senders = Senders::live(&self.plan, &changes, &self.before, |it| !down.contains(it));
+        self
     }
 
     pub(crate) const fn plan(&self) -> &Plan {
@@ -69,7 +79,12 @@ impl Courses {
             rows.push(peers(&row));
             waves.push(self.plan.ends.partition_point(|&end| end <= number));
         }
-        Course { rows, waves, has_copies: self.plan.has_copies }
+        let sender = |at: usize| {
+            let sender = (*self.senders.of_changes.get(first + at)?)?;
+            Some(self.senders.names[sender as usize].to_string())
+        };
+        let senders = (0..waves.len()).map(sender).collect();
+        Course { rows, waves, senders, has_copies: self.plan.has_copies }
     }
 }
 
@@ -80,6 +95,8 @@ pub(crate) struct Course {
     pub(crate) rows: Vec<Peers>,
     /// The wave of each change.
     pub(crate) waves: Vec<usize>,
+    /// The service that should send the copy of each change.
+    pub(crate) senders: Vec<Option<String>>,
     pub(crate) has_copies: bool,
 }
 

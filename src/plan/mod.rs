@@ -33,7 +33,6 @@ pub use file::PlanFileError;
 pub use partial::{Partial, WavePartial};
 pub use progress::Progress;
 pub use rest::RestError;
-pub(crate) use senders::spread;
 pub use shortfall::Shortfall;
 pub use verify::Verified;
 pub use verify_error::VerifyError;

@@ -18,6 +18,7 @@ use super::{Plan, VerifyError};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
 use crate::nouns::{Rules, Topology};
+use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::proof::Goal;
 use crate::util::{Lists, Name, Place, PlanName};
 
@@ -28,6 +29,7 @@ impl Plan {
         &self,
         before: &PrefixMapping,
         topology: &Topology,
+        shares: &Shares,
         goal: &Goal,
     ) -> Result<(), VerifyError> {
         let wanted = goal.limits_moves().then_some(usize::from(goal.rules().replicas()));
@@ -38,7 +40,7 @@ impl Plan {
         let blank = RawChange { base: 0, from: PlanName::NONE, to: PlanName::NONE };
         let changes = self.changes.iter().map(|change| (change.base.into(), *change));
         let changes = Lists::sorted(self.digits.count(), changes, blank);
-        let mut judge = Judge::new(self, before, topology, goal.rules());
+        let mut judge = Judge::new(self, before, topology, shares, goal.rules());
         for (index, base) in self.digits.bases().enumerate() {
             let changes = changes.get(index);
             if !changes.is_empty() && !judge.is_safe(before.row(index), changes, wanted) {
@@ -70,7 +72,8 @@ struct Judge {
 
 /// The maximum number of replicas of a base in each domain of a level.
 struct Cap {
-    most: usize,
+    /// By domain.
+    most: Vec<u16>,
     /// The domain of each holder; `None` if it is not a service of the topology.
     domains: Vec<Option<usize>>,
 }
@@ -83,7 +86,13 @@ struct Count {
 }
 
 impl Judge {
-    fn new(plan: &Plan, before: &PrefixMapping, topology: &Topology, rules: Rules) -> Self {
+    fn new(
+        plan: &Plan,
+        before: &PrefixMapping,
+        topology: &Topology,
+        shares: &Shares,
+        rules: Rules,
+    ) -> Self {
         let mut places = topology.locate(before.boxed_names());
         let mut add = |name| {
             places.push(topology.find(name).map_or(Place::NONE, |it| topology.place(it)));
@@ -92,12 +101,13 @@ impl Judge {
         let holder = |name| before.name_of(name).map_or_else(|| add(name), Name::index);
         let of_plan = plan.names.iter().map(AsRef::as_ref).map(holder).collect();
         let is_up = topology.are_up(&places);
-        let cap = |(level, most)| {
+        let cap = |RuleCaps { level, most, .. }| {
             let domain = |&place| Some(topology.domain_at(level, topology.index_at(place)?));
             Cap { most, domains: places.iter().map(domain).collect() }
         };
-        let caps = rules.caps().filter(|cap| cap.most < rules.replicas());
-        let caps = caps.map(|it| cap((it.level, it.most.into()))).collect();
+        let caps = DomainCaps::new(topology, rules, Some(shares)).by_rule.into_iter();
+        let caps = caps.filter(|caps| caps.most.iter().any(|&most| most < rules.replicas()));
+        let caps = caps.map(cap).collect();
         Self { of_plan, is_up, caps, was: Vec::new(), is: Vec::new(), repeats: Vec::new() }
     }
 
@@ -169,12 +179,12 @@ impl Judge {
         for Cap { most, domains } in &self.caps {
             let is_in = |other: &&Holder| domains[**other] == domains[holder];
             let is = self.is.iter().filter(is_in).count();
-            if is == 1 || domains[holder].is_none() {
+            let Some(domain) = domains[holder].filter(|_| is > 1) else {
                 // A replica that is alone in a domain is also alone in the smaller domains within
                 // it.
                 return false;
-            }
-            if is > *most && is > self.was.iter().filter(is_in).count() {
+            };
+            if is > most[domain].into() && is > self.was.iter().filter(is_in).count() {
                 return true;
             }
         }

@@ -67,13 +67,12 @@ struct Turns {
 
 impl AllTurns {
     /// No limit per service.
-    pub(super) const fn unlimited() -> Self {
-        let senders = Senders { of_changes: Vec::new(), count: 0 };
-        Self { most: usize::MAX, senders, turns: Vec::new() }
+    pub(super) fn unlimited() -> Self {
+        Self { most: usize::MAX, senders: Senders::default(), turns: Vec::new() }
     }
 
     pub(super) fn new(senders: Senders, receivers: usize, most: usize) -> Self {
-        let turns = vec![Turns::default(); senders.count + receivers];
+        let turns = vec![Turns::default(); senders.names.len() + receivers];
         Self { most, senders, turns }
     }
 
@@ -84,7 +83,7 @@ impl AllTurns {
             return earliest;
         }
         let from = self.senders.of_changes[at].map(|sender| sender as usize);
-        let to = to.is_some().then(|| self.senders.count + to.index());
+        let to = to.is_some().then(|| self.senders.names.len() + to.index());
         let used: Vec<_> = from.into_iter().chain(to).collect();
         let start = used.iter().map(|&turn| self.turns[turn].low).fold(earliest, usize::max);
         let mut word = start / 64;
@@ -140,7 +139,11 @@ mod tests {
     fn limited(changes: &[RawChange<PlanName>], names: usize, most: usize) -> AllTurns {
         let from = changes.iter().map(|change| change.from);
         let from = from.map(|name| name.is_some().then(|| u32::try_from(name.index()).unwrap()));
-        AllTurns::new(Senders { of_changes: from.collect(), count: names }, names, most)
+        AllTurns::new(
+            Senders { of_changes: from.collect(), names: vec![Box::default(); names] },
+            names,
+            most,
+        )
     }
 
     /// A simple version of [`arrange`] that looks at every wave.

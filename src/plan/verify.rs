@@ -143,7 +143,7 @@ impl Plan {
     /// assert!(verified.is_minimal());
     /// assert_eq!(
     ///     verified.to_string(),
-    ///     "plan: 192 moves of 192 bases in 1 wave\n\
+    ///     "plan: 192 moves of 156 bases in 2 waves\n\
     ///      result: every base is valid, every load is in its band\n\
     ///      proven: no plan has fewer moves"
     /// );
@@ -243,7 +243,7 @@ impl Case<'_> {
             self.refuse_repeats()?;
         }
         self.refuse_beyond_limits()?;
-        self.plan.refuse_unsafe_waves(before, &topology, goal)?;
+        self.plan.refuse_unsafe_waves(before, &topology, &shares, goal)?;
         let Some(proof) = &self.plan.proof else {
             // A strategy chooses where freed replicas go. It doesn't change their number.
             terms.misses_after(self.after)?;

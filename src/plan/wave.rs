@@ -110,10 +110,11 @@ impl Plan {
         self.in_waves(most, Senders::old, &[])
     }
 
-    /// Like [`Plan::max_per_service`], but considers which services are down.
+    /// Like [`Plan::max_per_service`], but for the services that really send the copies.
     ///
-    /// - Nothing is copied from a service that is down, so any number of replicas may leave it in
-    ///   one wave. The service that [sends the copy](Plan::steps) instead counts.
+    /// - Each peer of a base that is up can [send its copy](Plan::steps), and the copies are divided
+    ///   evenly among them. The limit applies to this service, not to the one that loses the
+    ///   replica. So a drain takes far fewer waves.
     /// - The first changes of [bases without a quorum](PrefixMapping::bases_to_revive) that still
     ///   have a replica up are placed first. So they get the first waves with room. Other changes
     ///   share these waves.
@@ -150,7 +151,10 @@ impl Plan {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Self {
-        let senders = |plan: &Self, changes: &[_]| Senders::live(plan, changes, mapping, topology);
+        let is_up = |name: &str| topology.find(name).is_some_and(|it| topology.at(it).is_up());
+        let senders = |plan: &Self, changes: &[_]| {
+            Senders::live(plan, changes, &mapping.renamed(&plan.aliases), is_up)
+        };
         let is_alike = mapping.digits() == self.digits;
         let first = if is_alike { mapping.bases_to_revive(topology) } else { Vec::new() };
         self.in_waves(most, senders, &first)
@@ -191,6 +195,7 @@ impl Plan {
         let mut sequence = std::mem::take(&mut self.changes);
         // The changes are in wave order, so a stable sort keeps the order within a base.
         sequence.sort_by_key(|change| change.base);
+        let mut senders = (most != usize::MAX).then(|| senders(&self, &sequence));
         let mut urgent = 0;
         if !first.is_empty() {
             let mut last = None;
@@ -199,13 +204,16 @@ impl Plan {
                 last.replace(base) != Some(base)
                     && first.binary_search_by_key(&base, |base| base.index()).is_ok()
             };
-            let (firsts, others): (Vec<_>, Vec<_>) = sequence.into_iter().partition(is_urgent);
-            urgent = firsts.len();
-            sequence = [firsts, others].concat();
+            let are_urgent: Vec<_> = sequence.iter().map(is_urgent).collect();
+            urgent = are_urgent.iter().filter(|is_urgent| **is_urgent).count();
+            sequence = marked_first(&sequence, &are_urgent);
+            if let Some(senders) = &mut senders {
+                senders.of_changes = marked_first(&senders.of_changes, &are_urgent);
+            }
         }
-        let turns = match most {
-            usize::MAX => AllTurns::unlimited(),
-            _ => AllTurns::new(senders(&self, &sequence), self.names.len(), most.max(1)),
+        let turns = match senders {
+            None => AllTurns::unlimited(),
+            Some(senders) => AllTurns::new(senders, self.names.len(), most.max(1)),
         };
         (self.changes, self.ends) = arrange(sequence, urgent, turns);
         if !first.is_empty() {
@@ -217,4 +225,10 @@ impl Plan {
         }
         self
     }
+}
+
+/// The items with a mark, and then the others.
+fn marked_first<T: Copy>(items: &[T], marks: &[bool]) -> Vec<T> {
+    let with = |wanted| items.iter().zip(marks).filter(move |(_, mark)| **mark == wanted);
+    with(true).chain(with(false)).map(|(item, _)| *item).collect()
 }

@@ -1,5 +1,7 @@
 //! The domains that are full for a base.
 
+use std::cmp::Reverse;
+
 use super::caps::{Caps, Tier};
 use super::waiver::Waiver;
 use crate::util::Place;
@@ -42,9 +44,35 @@ impl Blocked {
         }
     }
 
+    /// Adds the domains in which a base with these services has its cap, and as many replicas as it
+    /// `had`.
+    pub(crate) fn add_as_full_as(
+        &mut self,
+        held: impl Iterator<Item = Place>,
+        had: &(impl Iterator<Item = Place> + Clone),
+        caps: &Caps,
+    ) {
+        self.held.clear();
+        self.held.extend(held);
+        self.held.sort_unstable();
+        for (_, tier) in &caps.by_rule {
+            for alike in self.held.chunk_by(|a, b| tier.domain(*a) == tier.domain(*b)) {
+                if alike.len() >= tier.cap(alike[0]).max(tier.count(had.clone(), alike[0])) {
+                    self.intervals.push(tier.interval(alike[0]));
+                }
+            }
+        }
+        self.intervals.sort_unstable_by_key(|&(first, end)| (first, Reverse(end)));
+        self.intervals.dedup_by(|inner, outer| inner.1 <= outer.1);
+    }
+
     fn fill_by_tiers(&mut self, caps: &Caps, waiver: Option<&Waiver>) {
         let Some(waiver) = waiver else {
-            return caps.tiers.iter().rev().for_each(|tier| self.add_full(tier, |_| tier.cap));
+            return caps
+                .tiers
+                .iter()
+                .rev()
+                .for_each(|tier| self.add_full(tier, |place| tier.cap(place)));
         };
         for rule in caps.by_rule.iter().rev() {
             self.add_full(&rule.1, |place| waiver.cap(rule, place));

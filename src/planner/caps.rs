@@ -1,65 +1,108 @@
 //! The rules, as caps on the places of one base.
 //!
 //! In location order, the services of each domain are an interval of places, at every level. So all
-//! caps have the same form: a maximum number of replicas in each interval of a level.
+//! caps have the same form: a maximum number of replicas in an interval.
 //!
 //! There are two lists of caps. The solver uses those that bind: caps that follow from those of a
-//! coarser level are left out, so the others increase with the size of the domains. The order of
+//! coarser domain are left out, so the others increase with the size of the domains. The order of
 //! changes uses the caps of each rule separately, since a base that breaks one rule may still keep
 //! another.
 
-use std::cmp::Reverse;
+use std::cmp::{Ordering, Reverse};
 
-use crate::nouns::{Cap, CapRule, Level, Rules, Topology};
+use crate::nouns::{CapRule, Topology};
+use crate::placement::{DomainCaps, Tile};
 use crate::util::{Id, Place};
 
-/// The domains of one level, as intervals of places, with their cap.
-#[derive(Debug, Clone)]
-pub(crate) struct Tier {
-    /// The maximum number of replicas of a base in each domain.
-    pub(crate) cap: usize,
-    /// The domain of each place: its first place, which identifies it, and the place after its
-    /// last.
-    intervals: Vec<(Place, u16)>,
+/// The domain around a place.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(align(8))]
+pub(crate) struct Around {
+    /// Its first place, which identifies it.
+    pub(crate) first: Place,
+    /// The place after its last.
+    end: u16,
+    /// The maximum number of replicas of a base in it.
+    pub(crate) cap: u16,
 }
 
-impl Tier {
-    fn new(topology: &Topology, level: Level, cap: u16) -> Self {
-        let places = topology.services().len();
-        let mut intervals = Vec::with_capacity(places);
-        for domain in topology.domains(level) {
-            let members = domain.members();
-            let end = u16::try_from(members.end).expect("at most 65,535 places");
-            intervals.resize(members.end, (Place::new(members.start), end));
+impl Around {
+    /// All places, without a cap.
+    pub(crate) const ALL: Self = Self { first: Place::new(0), end: u16::MAX, cap: u16::MAX };
+
+    /// Whether a place is in the domain. [`Place::NONE`] is in none.
+    #[inline]
+    pub(crate) const fn has(self, place: Place) -> bool {
+        let first = self.first.bits();
+        place.bits().wrapping_sub(first) < self.end.wrapping_sub(first)
+    }
+
+    /// The number of these places in the domain.
+    #[inline]
+    pub(crate) fn count(self, places: impl Iterator<Item = Place>) -> usize {
+        places.filter(|&place| self.has(place)).count()
+    }
+
+    /// The same for a row.
+    #[inline]
+    pub(crate) fn count_in(self, row: &[Place]) -> usize {
+        let mut count = 0;
+        for &place in row {
+            count += usize::from(self.has(place));
         }
-        Self { cap: cap.into(), intervals }
+        count
+    }
+}
+
+/// Domains that cover all places, as intervals with their caps.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Tier(Vec<Around>);
+
+impl Tier {
+    pub(super) fn new(tiles: impl IntoIterator<Item = Tile>, count: usize) -> Self {
+        let mut around = Vec::with_capacity(count);
+        for Tile { places, most: cap } in tiles {
+            let end = u16::try_from(places.end).expect("at most 65,535 places");
+            around.resize(places.end, Around { first: Place::new(places.start), end, cap });
+        }
+        Self(around)
     }
 
     /// The first place of the domain around a place, which identifies the domain. `None` if there
     /// is no service at the place.
     #[inline]
     pub(crate) fn domain(&self, place: Place) -> Option<Place> {
-        self.intervals.get(place.index()).map(|&(first, _)| first)
+        self.0.get(place.index()).map(|around| around.first)
+    }
+
+    /// The cap of the domain around a place. There is none if there is no service at the place.
+    #[inline]
+    pub(crate) fn cap(&self, place: Place) -> usize {
+        self.0.get(place.index()).map_or(usize::MAX, |around| around.cap.into())
     }
 
     /// The interval of the domain around a place: its first place, and the one after its last.
     #[inline]
     pub(crate) fn interval(&self, place: Place) -> (Place, u16) {
-        self.intervals[place.index()]
+        let Around { first, end, .. } = self.0[place.index()];
+        (first, end)
     }
 
     /// The number of these places in the domain around another.
     #[inline]
     pub(crate) fn count(&self, places: impl Iterator<Item = Place>, around: Place) -> usize {
-        let domain = self.domain(around);
-        places.filter(|&place| self.domain(place) == domain).count()
+        self.0.get(around.index()).map_or(0, |around| around.count(places))
     }
 
-    /// Whether none of these places is in the domain around another.
+    /// All domains, in the order of their places.
+    pub(crate) fn all(&self) -> impl Iterator<Item = Around> {
+        std::iter::successors(self.0.first(), |last| self.0.get(usize::from(last.end))).copied()
+    }
+
+    /// The domain around a place; `None` if there is no service at the place.
     #[inline]
-    fn is_apart(&self, mut places: impl Iterator<Item = Place>, around: Place) -> bool {
-        let domain = self.domain(around);
-        places.all(|place| self.domain(place) != domain)
+    pub(crate) fn around(&self, place: Place) -> Option<Around> {
+        self.0.get(place.index()).copied()
     }
 }
 
@@ -77,14 +120,14 @@ pub(crate) struct Caps {
 }
 
 impl Caps {
-    /// The caps of these rules. `open_flags` tells for each place whether it may receive replicas.
-    pub(crate) fn new(topology: &Topology, rules: Rules, open_flags: Vec<bool>) -> Self {
-        let tier = |(level, cap)| Tier::new(topology, level, cap);
-        let tiers = rules.binding_caps().into_iter().map(tier).collect();
-        let mut caps: Vec<_> = rules.caps().collect();
-        caps.sort_by_key(|cap| Reverse(cap.level));
-        let by_rule = |cap: Cap| (cap.rule, Tier::new(topology, cap.level, cap.most));
-        let by_rule = caps.into_iter().map(by_rule).collect();
+    /// `open_flags` tells for each place whether it may receive replicas.
+    pub(crate) fn new(topology: &Topology, caps: &DomainCaps, open_flags: Vec<bool>) -> Self {
+        let count = open_flags.len();
+        let tiers = caps.tiers(topology).into_iter().map(|tiles| Tier::new(tiles, count)).collect();
+        let mut by_rule: Vec<_> = caps.by_rule.iter().collect();
+        by_rule.sort_by_key(|caps| Reverse(caps.level));
+        let by_rule =
+            by_rule.iter().map(|it| (it.rule, Tier::new(it.tiles(topology), count))).collect();
         let services = topology.by_location().iter();
         let up = services.map(|service| topology.services()[service.index()].is_up()).collect();
         Self { tiers, by_rule, open_flags, up }
@@ -130,18 +173,52 @@ impl Caps {
         others: &(impl Iterator<Item = Place> + Clone),
         place: Place,
     ) -> bool {
-        // Usually there is one tier, and the first replica in the same domain decides.
-        let Some((exclusive, wider)) = self.tiers.split_first() else { return true };
-        exclusive.cap > 0
-            && exclusive.is_apart(others.clone(), place)
-            && wider.iter().all(|tier| tier.count(others.clone(), place) < tier.cap)
+        self.tiers.iter().all(|tier| {
+            tier.around(place).is_none_or(|it| it.count(others.clone()) < it.cap.into())
+        })
+    }
+
+    /// Whether a row may have a replica at `to` in place of the one at `from`, or beside all if that
+    /// is [`Place::NONE`]. This is faster than [`Caps::lets`].
+    #[inline]
+    pub(crate) fn lets_replace(&self, row: &[Place], from: Place, to: Place) -> bool {
+        for around in self.tiers.iter().filter_map(|tier| tier.around(to)) {
+            if around.count_in(row) >= usize::from(around.cap) + usize::from(around.has(from)) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// The domain that a replica of a row has to leave to make room at a place: the finest one that
+    /// is full. `None` if one replica isn't enough.
+    #[inline]
+    pub(crate) fn to_leave(&self, row: &[Place], place: Place) -> Option<Around> {
+        let mut finest = Around::ALL;
+        for tier in self.tiers.iter().rev() {
+            let around = tier.around(place)?;
+            match around.count_in(row).cmp(&around.cap.into()) {
+                Ordering::Less => {}
+                Ordering::Equal => finest = around,
+                Ordering::Greater => return None,
+            }
+        }
+        Some(finest)
+    }
+
+    /// Whether the replica at a place is in a domain in which a row has more than the cap.
+    #[inline]
+    pub(crate) fn is_crowded(&self, row: &[Place], place: Place) -> bool {
+        let mut domains = self.tiers.iter().filter_map(|tier| tier.around(place));
+        domains.any(|it| it.count_in(row) > it.cap.into())
     }
 }
 
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::planner::tests::cluster;
+    use crate::nouns::{Level, Rules};
+    use crate::planner::tests::{caps_in, cluster};
 
     /// 12 services: 2 sites of 2 racks of 3 hosts.
     pub(in crate::planner) fn twelve() -> Topology {
@@ -149,13 +226,13 @@ pub(super) mod tests {
     }
 
     pub(in crate::planner) fn caps_of(rules: Rules) -> Caps {
-        Caps::new(&twelve(), rules, vec![true; 12])
+        caps_in(&twelve(), rules)
     }
 
     #[test]
     fn a_cap_that_a_coarser_one_implies_is_no_tier() {
         let caps = |rules: Rules| -> Vec<usize> {
-            caps_of(rules).tiers.iter().map(|tier| tier.cap).collect()
+            caps_of(rules).tiers.iter().map(|tier| tier.cap(Place::new(0))).collect()
         };
         let rules = Rules::new(5).unwrap();
         assert_eq!(caps(rules), [1]);

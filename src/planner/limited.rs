@@ -5,7 +5,7 @@
 //! services, bases can stay invalid for good because no load may get worse. Then loads get some
 //! [`Leeway`].
 
-use super::flow::{Bounds, Limited, Milestone, MoveLimits, NodeSpec, widen};
+use super::flow::{Bounds, Limited, Milestone, Mixing, MoveLimits, NodeSpec, widen};
 use super::solution::{Solution, Whole};
 use super::start::Start;
 use super::survey::Survey;
@@ -62,13 +62,21 @@ impl Task<'_> {
         }
         let before = survey.movable_loads();
         let (start, network) = self.start(survey);
-        let (whole, potentials) = start.clone().solver(&network.nodes).run();
-        let needed = whole.needed();
-        if needed.all <= limits.all && needed.per_base <= limits.per_base {
-            return self.solution(&whole, &potentials, &network);
-        }
-        let after = self.soft_loads(&whole);
+        let solve = |mixing| start.clone().solver(&network.nodes).run(mixing);
+        let (whole, potentials) = solve(Mixing::None);
+        let (needed, after) = (whole.needed(), self.soft_loads(&whole));
         drop(whole);
+        if needed.all <= limits.of(self.mapping.num_bases()) {
+            for mixing in [Mixing::Free, Mixing::FewMovesPerBase] {
+                let (whole, potentials) = solve(mixing);
+                if whole.needed().per_base <= limits.per_base {
+                    return self.solution(&whole, &potentials, &network);
+                }
+            }
+            if needed.per_base <= limits.per_base {
+                return self.solution(&solve(Mixing::None).0, &potentials, &network);
+            }
+        }
         let loads = Loads::new(before, &network.nodes, &after);
         let within = |all: usize| {
             self.stop_early(&start, &loads, MoveLimits { all: all.min(limits.all), ..limits })
@@ -126,7 +134,7 @@ impl Task<'_> {
         let survey = self.survey();
         let before = survey.movable_loads();
         let (start, network) = self.start(survey);
-        let whole = self.is_soft.then(|| start.clone().solver(&network.nodes).run().0);
+        let whole = self.is_soft.then(|| start.clone().solver(&network.nodes).run(Mixing::None).0);
         let after = whole.map_or_else(Vec::new, |whole| self.soft_loads(&whole));
         let loads = Loads::new(before, &network.nodes, &after);
         let solver = start.solver(&loads.reachable);

@@ -13,6 +13,7 @@
 mod blocked;
 mod caps;
 mod error;
+mod floors;
 mod flow;
 mod ids;
 mod leftover;
@@ -40,7 +41,7 @@ pub(crate) use solution::{Solution, Whole, count_moves};
 pub(crate) use survey::{Broken, Survey};
 pub(crate) use task::{Baseline, Task};
 
-use flow::{Bases, Changed};
+use flow::{Bases, Changed, Mixing};
 use load_nodes::Network;
 use sequence::Sequencer;
 use survey::Intact;
@@ -82,7 +83,7 @@ impl Task<'_> {
     /// Solves the flow.
     pub(crate) fn solve(&self, survey: Survey<'_>) -> Solution {
         let (start, network) = self.start(survey);
-        let (bases, potentials) = start.solver(&network.nodes).run();
+        let (bases, potentials) = start.solver(&network.nodes).run(Mixing::Free);
         self.solution(&bases, &potentials, &network)
     }
 
@@ -101,12 +102,7 @@ impl Task<'_> {
     /// The number of movable replicas of each service, by place. Empty unless loads may have to be
     /// outside their bands.
     fn soft_loads(&self, bases: &Bases<'_>) -> Vec<i64> {
-        if !self.is_soft {
-            return Vec::new();
-        }
-        let mut loads = vec![0; self.caps.places()];
-        bases.for_each_movable(|_, place| loads[place.index()] += 1);
-        loads
+        if self.is_soft { bases.movable_loads(self.caps.places()) } else { Vec::new() }
     }
 
     /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
@@ -135,7 +131,7 @@ impl Task<'_> {
     /// an order that breaks no rule that a base keeps.
     pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<Id>> {
         let after_ids: Vec<Id> = after.names().map(|name| self.id(name)).collect();
-        let mut sequencer = Sequencer::new(&self.caps, self.replicas.into());
+        let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
         let (mut has, mut wants, mut changes) = (Vec::new(), Vec::new(), Vec::new());
         for (base, (row, row_after)) in (0..=u16::MAX).zip(self.mapping.rows().zip(after.rows())) {
             has.clear();
@@ -158,7 +154,7 @@ impl Task<'_> {
     pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<Id>> {
         let ids = &self.ids;
         let mut changes = Vec::new();
-        let mut sequencer = Sequencer::new(&self.caps, self.replicas.into());
+        let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
         // If nothing is held, every base has room for all its replicas.
         let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.refills_only;
         let (mut has, mut wants) = (Vec::new(), Vec::new());
@@ -198,8 +194,10 @@ pub(crate) mod tests {
     use proptest::collection::{btree_set, vec};
     use proptest::prelude::*;
 
+    use super::caps::Caps;
     use crate::mapping::PrefixMapping;
     use crate::nouns::{Base, Digits, Level, Rules, Service, Topology};
+    use crate::placement::DomainCaps;
     use crate::proof::RebalanceOptions;
 
     /// 16 bases on a few services. Some services are unavailable.
@@ -242,6 +240,12 @@ pub(crate) mod tests {
             Service::new(format!("a{n:02}"), location.as_ref().parse().unwrap())
         });
         Topology::new(services).unwrap()
+    }
+
+    /// The caps of rules on a topology in which all services may receive replicas.
+    pub(crate) fn caps_in(topology: &Topology, rules: Rules) -> Caps {
+        let open = vec![true; topology.services().len()];
+        Caps::new(topology, &DomainCaps::new(topology, rules, None), open)
     }
 
     /// Rules with caps for sites, racks and hosts.

@@ -32,6 +32,10 @@
 //! base has more replicas than `T`. So it had from the start, and step 1 removed those that were down.
 //! So each new service replaced one that was up, and the number didn't rise.
 //!
+//! Most bases with several changes only exchange services that are up, and all for the same reason.
+//! They take a shorter way: each new service replaces a removed one that makes room under
+//! the even caps. So they don't get crowded between two waves either.
+//!
 //! If a service is listed twice, its second entry is removed first, since no replica is lost with
 //! it.
 
@@ -40,10 +44,14 @@ use crate::mapping::change::RawChange;
 use crate::mapping::is_to_revive;
 use crate::util::{Id, Place};
 
+/// The maximum number of replicas of a base that takes the shorter way.
+const SHORT_ROW: usize = 24;
+
 /// Puts the changes of bases in order, one base after the other.
 #[derive(Debug)]
 pub(crate) struct Sequencer<'a> {
     caps: &'a Caps,
+    even: &'a Caps,
     replicas: usize,
     /// The services after the steps so far, in any order.
     held: Vec<Id>,
@@ -56,9 +64,10 @@ pub(crate) struct Sequencer<'a> {
 }
 
 impl<'a> Sequencer<'a> {
-    pub(crate) const fn new(caps: &'a Caps, replicas: usize) -> Self {
+    pub(crate) const fn new(caps: &'a Caps, even: &'a Caps, replicas: usize) -> Self {
         Self {
             caps,
+            even,
             replicas,
             held: Vec::new(),
             wanted: Vec::new(),
@@ -79,6 +88,13 @@ impl<'a> Sequencer<'a> {
         is_sound: impl Fn(Id) -> bool,
         changes: &mut Vec<RawChange<Id>>,
     ) {
+        let before = changes.len();
+        if self
+            .exchange(has, wants, &is_sound, |from, to| changes.push(RawChange { base, from, to }))
+        {
+            return;
+        }
+        changes.truncate(before);
         let mut add = |from, to| changes.push(RawChange { base, from, to });
         self.start(has, wants, |repeated| add(repeated, Id::NONE));
         if let ([from], [to]) = (&self.going[..], &self.coming[..])
@@ -112,6 +128,50 @@ impl<'a> Sequencer<'a> {
         for &goes in &self.going {
             add(goes, Id::NONE);
         }
+    }
+
+    /// Shows the changes of a base that only exchanges services, each within the even caps. Returns
+    /// false if the base needs more care, perhaps after some changes.
+    fn exchange(
+        &mut self,
+        has: &[Id],
+        wants: &[Id],
+        is_sound: impl Fn(Id) -> bool,
+        mut show: impl FnMut(Id, Id),
+    ) -> bool {
+        if has.len() != wants.len()
+            || has.len() > SHORT_ROW
+            || has.windows(2).any(|it| it[0] == it[1])
+        {
+            return false;
+        }
+        let mut row = [Place::NONE; SHORT_ROW];
+        let row = &mut row[..has.len()];
+        // A bit for each cell whose service leaves.
+        let (mut going, mut kinds) = (0_u32, [false; 2]);
+        for (cell, &id) in has.iter().enumerate() {
+            row[cell] = Place::new(id.index());
+            if wants[cell] != id && !wants.iter().any(|&other| other == id) {
+                going |= 1 << cell;
+                kinds[usize::from(is_sound(id))] = true;
+                if !self.caps.is_up(id) || kinds == [true; 2] {
+                    return false;
+                }
+            }
+        }
+        for (own, &id) in wants.iter().enumerate() {
+            if has[own] == id || has.iter().any(|&other| other == id) {
+                continue;
+            }
+            let to = Place::new(id.index());
+            let makes_room = |&cell: &usize| {
+                going >> cell & 1 == 1 && self.even.lets_replace(row, row[cell], to)
+            };
+            let Some(cell) = (own..has.len()).chain(0..own).find(makes_room) else { return false };
+            (row[cell], going) = (to, going & !(1 << cell));
+            show(has[cell], id);
+        }
+        going == 0
     }
 
     /// Sets the lists for a base. Shows each repeated service.
@@ -175,7 +235,7 @@ impl<'a> Sequencer<'a> {
         self.caps.by_rule.iter().position(|(_, tier)| {
             let near = domain(tier, comes);
             self.going.iter().any(|&goes| domain(tier, goes) == near)
-                && count(tier, &self.held, comes) >= tier.cap
+                && count(tier, &self.held, comes) >= cap(tier, comes)
         })
     }
 
@@ -188,7 +248,7 @@ impl<'a> Sequencer<'a> {
     fn is_beyond_repair(&self, goes: Id) -> bool {
         self.caps.by_rule.iter().any(|(_, tier)| {
             let stay = count(tier, &self.wanted, goes);
-            stay > tier.cap && stay >= count(tier, &self.held, goes)
+            stay > cap(tier, goes) && stay >= count(tier, &self.held, goes)
         })
     }
 }
@@ -196,6 +256,10 @@ impl<'a> Sequencer<'a> {
 /// The domain of an ID. An unknown name has none, since its ID is after all places.
 fn domain(tier: &Tier, id: Id) -> Option<Place> {
     tier.domain(Place::new(id.index()))
+}
+
+fn cap(tier: &Tier, id: Id) -> usize {
+    tier.cap(Place::new(id.index()))
 }
 
 /// The number of these services in the domain around another.
@@ -227,6 +291,7 @@ mod tests {
 
     use super::*;
     use crate::nouns::{Level, Rules, Service, Topology};
+    use crate::planner::tests::caps_in;
     use crate::planner::tests::{cluster, rules};
 
     /// The steps on services at these locations, which ascend. Higher numbers are unknown names.
@@ -238,11 +303,11 @@ mod tests {
         unsound: &[usize],
     ) -> Vec<(Option<usize>, Option<usize>)> {
         assert!(locations.is_sorted(), "so that ids are places in this list");
-        let caps = Caps::new(&cluster(locations), rules, vec![true; locations.len()]);
+        let caps = caps_in(&cluster(locations), rules);
         let ids = |list: &[usize]| -> Vec<Id> { list.iter().map(|&id| Id::new(id)).collect() };
         let is_sound = |id: Id| !unsound.contains(&id.index()) && id.index() < locations.len();
         let mut changes = Vec::new();
-        Sequencer::new(&caps, rules.replicas().into()).add(
+        Sequencer::new(&caps, &caps, rules.replicas().into()).add(
             0,
             &ids(has),
             &ids(wants),
@@ -304,7 +369,7 @@ mod tests {
             Service::new(format!("a{n:02}"), location.parse().unwrap()).with_up(n < DOWN)
         };
         let topology = Topology::new((0..SERVICES).map(service)).unwrap();
-        Caps::new(&topology, rules, vec![true; SERVICES])
+        caps_in(&topology, rules)
     }
 
     fn is_known(id: Id) -> bool {
@@ -323,7 +388,9 @@ mod tests {
         let (before, after) = (places(before), places(after));
         caps.by_rule.iter().any(|(_, tier)| {
             let count = |ids: &[Place], around| tier.count(ids.iter().copied(), around);
-            after.iter().any(|&place| count(&after, place) > tier.cap.max(count(&before, place)))
+            after
+                .iter()
+                .any(|&place| count(&after, place) > tier.cap(place).max(count(&before, place)))
         })
     }
 
@@ -350,7 +417,7 @@ mod tests {
             let is_sound = |id: Id| wants.contains(&id) || is_up(id) && !unsound.contains(&id.index());
             let list = |ids: &BTreeSet<Id>| ids.iter().rev().copied().collect::<Vec<_>>();
             let mut changes = Vec::new();
-            let mut sequencer = Sequencer::new(&caps, replicas);
+            let mut sequencer = Sequencer::new(&caps, &caps, replicas);
             sequencer.add(7, &list(&had), &list(&wants), is_sound, &mut changes);
             let up = |ids: &BTreeSet<Id>| ids.iter().filter(|id| is_up(**id)).count();
             let (mut held, mut ups) = (had.clone(), vec![up(&had)]);

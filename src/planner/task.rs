@@ -5,6 +5,7 @@ use std::borrow::Cow;
 
 use super::caps::Caps;
 use super::error::RebalanceError;
+use super::floors::Floors;
 use super::ids::Ids;
 use super::roles::{Role, Roles};
 use super::select::Selection;
@@ -12,7 +13,7 @@ use super::survey::Intact;
 use crate::mapping::change::RawChange;
 use crate::mapping::{Alias, PrefixMapping, TABLE_LIMIT};
 use crate::nouns::{Base, Digits, Rules, Service, Topology};
-use crate::placement::Shares;
+use crate::placement::{DomainCaps, Shares};
 use crate::plan::{Origin, Plan, Proof, Weights};
 use crate::proof::Goal;
 use crate::util::{Id, Place, PlanName};
@@ -45,6 +46,9 @@ pub(crate) struct Task<'a> {
     pub(crate) ids: Ids,
     pub(crate) roles: Roles,
     pub(crate) caps: Caps,
+    /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
+    pub(super) even: Option<Caps>,
+    pub(super) floors: Vec<Floors>,
     pub(crate) replicas: u16,
     /// Whether loads may have to be outside their bands.
     pub(crate) is_soft: bool,
@@ -76,11 +80,16 @@ impl<'a> Task<'a> {
         let ids = Ids::new(&places, topology.services().len());
         let ids = ids.map_err(|count| RebalanceError::TooManyNames { count })?;
         let (roles, open) = named.roles(&mapping, &topology, &ids, &goal)?;
-        let caps = Caps::new(&topology, goal.rules(), open);
+        let caps_of = |rules| {
+            Caps::new(&topology, &DomainCaps::new(&topology, rules, Some(&shares)), open.clone())
+        };
+        let caps = caps_of(goal.rules());
+        let even = Some(caps_of(goal.rules().spread(true))).filter(|even| even.tiers != caps.tiers);
         // Put-locked services are among the held ones now.
         let goal = named.resolve(goal, &mapping, &topology);
         Ok(Self {
             is_soft: goal.may_miss_bands(),
+            floors: Floors::all(&topology, &shares, digits.count(), replicas),
             goal,
             mapping,
             places,
@@ -90,6 +99,7 @@ impl<'a> Task<'a> {
             ids,
             roles,
             caps,
+            even,
             replicas,
             baseline: None,
         })
@@ -101,9 +111,16 @@ impl<'a> Task<'a> {
         let is_renamed = matches!(self.mapping, Cow::Owned(_));
         let is_of_use = !is_renamed
             && baseline.rules == self.goal.rules()
+            // Even caps depend on which services are available.
+            && !baseline.rules.is_spread()
             && baseline.topology.has_places_of(&self.topology);
         self.baseline = is_of_use.then_some(baseline);
         self
+    }
+
+    /// The even caps.
+    pub(super) fn even(&self) -> &Caps {
+        self.even.as_ref().unwrap_or(&self.caps)
     }
 
     /// The ID of a service, or of a name that only the mapping has. `Id::NONE` for any other name.

@@ -12,7 +12,7 @@ use crate::util::Place;
 /// The rules that these places break: some domain has more replicas than its cap.
 pub(crate) fn broken_by(places: &[Place], caps: &Caps) -> RuleSet {
     let is_over = |(_, tier): &&(CapRule, Tier)| {
-        places.iter().any(|&place| tier.count(places.iter().copied(), place) > tier.cap)
+        places.iter().any(|&place| tier.count(places.iter().copied(), place) > tier.cap(place))
     };
     caps.by_rule.iter().filter(is_over).map(|&(rule, _)| rule).collect()
 }
@@ -30,9 +30,9 @@ impl Waiver {
     /// The maximum number of replicas of the base in the domain around a place.
     pub(crate) fn cap(&self, (rule, tier): &(CapRule, Tier), around: Place) -> usize {
         if self.rules.has(*rule) {
-            tier.cap.max(tier.count(self.had.iter().copied(), around))
+            tier.cap(around).max(tier.count(self.had.iter().copied(), around))
         } else {
-            tier.cap
+            tier.cap(around)
         }
     }
 

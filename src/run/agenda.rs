@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 
-use super::options::RunOptions;
 use super::report::{Preview, RunError};
 use super::state::{Link, State};
 use crate::mapping::PrefixMapping;
@@ -46,11 +45,8 @@ struct Standing {
 
 impl Agenda {
     /// Fails if the plan doesn't fit the mapping.
-    pub(super) fn new(
-        plan: Plan,
-        mapping: &PrefixMapping,
-        options: &RunOptions,
-    ) -> Result<Self, RunError> {
+    pub(super) fn new(plan: Plan, state: &State) -> Result<Self, RunError> {
+        let State { mapping, options, dead, .. } = state;
         let (progress, waves) = (plan.progress(mapping), plan.waves().len());
         let foreign = progress.foreign().to_vec();
         if !(progress.is_on_the_way()
@@ -70,7 +66,7 @@ impl Agenda {
             is_back: options.back,
             is_settling: options.settle,
             left_out: foreign,
-            ..Self::whole(courses)
+            ..Self::whole(courses.with_senders(dead))
         };
         let is_begun = |it: Standing| it.row != it.course.rows[0];
         agenda.is_resumed =
@@ -175,7 +171,8 @@ impl Agenda {
             if self.is_back && self.starts_empty(base) {
                 // Nothing may make the old services join before the others have left.
                 let old = course.rows[0].clone();
-                links.push(Link { ends_election: true, ..Link::new(base, old, Peers::new()) });
+                let old_master = old.last().cloned();
+                links.push(Link { old_master, ..Link::new(base, old, Peers::new()) });
                 continue;
             }
             for service in &row - &course.rows[0] {

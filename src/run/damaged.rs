@@ -48,7 +48,7 @@ impl Job {
                 self.course.last().clone()
             }
         };
-        self.link(row, &next, false).await?;
+        self.link(row, &next, None).await?;
         self.outcome.is_half_changed = true;
         if !files.held.is_empty() {
             self.favour_receiver(&next, files).await?;
@@ -77,8 +77,20 @@ impl Job {
         for receiver in next - row {
             if files.held.contains(&receiver) {
                 // OpenIO 7 and older can't tell this without a master.
-                let kept = self.replicas.properties(survivor).await.map(|it| it.kept);
-                self.overwrite(&receiver, &kept.unwrap_or_default(), row, files).await?;
+                let known = self.replicas.properties(survivor).await.ok();
+                // A receiver that is a peer already can have writes that the survivor lacks.
+                if let Some(known) = &known
+                    && known.peers.as_ref().is_some_and(|peers| peers.contains(&receiver))
+                    && self
+                        .replicas
+                        .properties(&receiver)
+                        .await
+                        .is_ok_and(|it| it.has_all_of(known))
+                {
+                    continue;
+                }
+                let kept = known.map(|it| it.kept).unwrap_or_default();
+                self.overwrite(&receiver, &kept, row, files).await?;
             } else {
                 self.replicas.copy(self.sources(row, files), &receiver, false).await?;
             }
@@ -97,17 +109,19 @@ impl Job {
             return Err(Hindrance::NoOldCopy);
         }
         self.outcome.is_half_changed = true;
+        let mut master = row.last().cloned();
         if has_quorum(row, |service| files.held.contains(service)) {
             // With these peers, the present services can't join an election after the link.
             self.replicas.set_peers(&old, None).await?;
+            master = self.replicas.master(row).await?.or(master);
         }
-        self.link(row, &old, true).await
+        self.link(row, &old, master).await
     }
 
     /// Makes a service that has received the base the first candidate. If the stored peers have no
     /// quorum, only this service can be elected: it isn't among them, and so uses the row.
     pub(super) async fn favour_receiver(
-        &self,
+        &mut self,
         row: &Peers,
         files: &Files,
     ) -> Result<(), Hindrance> {
@@ -115,11 +129,16 @@ impl Job {
             // A second peer that meta0 doesn't name votes only with a copy that names it.
             let peers = self.replicas.elections(row).await?.into_values().flatten().flatten();
             for peer in peers.filter(|it| files.up.contains(it) && !row.contains(it)) {
-                self.replicas.copy(self.sources(row, files), &peer, true).await?;
+                // One that is in the election can become master before the copy arrives.
+                if self.replicas.elections(&only(&peer)).await?.values().all(Option::is_none) {
+                    self.replicas.copy(self.sources(row, files), &peer, true).await?;
+                }
             }
         }
         let receivers = &(row & &files.up) - &self.course.rows[0];
-        let Some(receiver) = receivers.first() else {
+        // A candidate gives way to a newer copy, so each attempt takes another one.
+        self.attempts += 1;
+        let Some(receiver) = receivers.iter().cycle().nth(self.attempts - 1) else {
             self.replicas.leave(&(&files.up - row)).await;
             return Ok(());
         };

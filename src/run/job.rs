@@ -23,7 +23,7 @@ use super::report::{Hindrance, Retention};
 use super::state::{GRACE, Line, Link, Outcome, pause};
 use super::view::View;
 use crate::nouns::Base;
-use crate::plan::{Course, Peers, Station, has_quorum, spread};
+use crate::plan::{Course, Peers, Station, has_quorum};
 
 /// The number of looks after which a base that gets nowhere counts as failing.
 const LOOKS: u32 = 4;
@@ -56,6 +56,8 @@ pub(super) struct Job {
     files: Option<Files>,
     /// Services whose old copies have to be kept, besides those that the base names.
     pub(super) kept: Peers,
+    /// The number of elections in which a receiver was favoured.
+    pub(super) attempts: usize,
     pub(super) outcome: Outcome,
 }
 
@@ -88,6 +90,7 @@ impl Job {
             parts,
             files: None,
             kept: Peers::new(),
+            attempts: 0,
             outcome: Outcome::default(),
         }
     }
@@ -101,10 +104,15 @@ impl Job {
         self.course.station(&self.line().with(|state| state.row(self.replicas.base)))
     }
 
+    fn has_reached(&self, aim: Aim) -> bool {
+        self.station()
+            .is_some_and(|station| matches!(aim, Aim::Forward(goal) if station.done >= goal))
+    }
+
     /// Brings the base to its aim. If that fails, takes back the change that has begun. Returns
     /// `None` if the run stops before the job has begun.
     pub(super) async fn carry_out(mut self) -> Option<Outcome> {
-        let (services, is_change) = (self.course.services(), self.parts == PARTS);
+        let (services, is_change, aim) = (self.course.services(), self.parts == PARTS, self.aim);
         // A job waits for its turn in its first request.
         self.files = self.replicas.files(&services).await.ok();
         let (patience, is_stopping) =
@@ -116,15 +124,14 @@ impl Job {
             let (has_failed, is_unknown) = self
                 .line()
                 .with(|state| (state.report.failure.is_some(), state.is_mapping_unknown));
-            if hindrance != Hindrance::Foreign && !is_unknown {
-                self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
-                _ = self.reach(patience.min(GRACE)).await;
-            }
-            self.outcome.hindrance = Some(hindrance);
+            let may_settle = hindrance != Hindrance::Foreign && !is_unknown;
+            self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
+            // If the row was right already, this last attempt can complete the change.
+            let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
+            let is_late = is_settled && hindrance == Hindrance::NoMaster && self.has_reached(aim);
+            self.outcome.hindrance = (!is_late).then_some(hindrance);
         }
-        let is_done = self
-            .station()
-            .is_some_and(|station| matches!(self.aim, Aim::Forward(goal) if station.done >= goal));
+        let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
         self.outcome.lacked = self.line().with(|state| {
             state.progress.begun += usize::from(self.parts == PARTS);
             state.progress.done += usize::from(is_change && is_done);
@@ -289,7 +296,7 @@ impl Job {
             if let Some(service) = next.intersection(&files.held).next() {
                 self.remove_unless_kept(service).await?;
             }
-            self.link(row, &next, false).await?;
+            self.link(row, &next, None).await?;
             return Ok(Flow::Again);
         }
         // A candidate without a majority creates no file, but keeps others from being elected.
@@ -382,6 +389,9 @@ impl Job {
             return Ok(Flow::Again);
         }
         self.wait_for(&(row | next))?;
+        if let Some(service) = next.difference(row).find(|service| !view.is_up(service)) {
+            return Err(Hindrance::Down { service: service.clone() });
+        }
         let known = &(row | stored) | cached;
         if !known.is_subset(next) {
             view.compare(&self.replicas, next, true).await?;
@@ -398,13 +408,16 @@ impl Job {
         self.outcome.is_half_changed = true;
         if next.len() == 1 && next != row {
             // A single peer takes writes without an election, so clients must reach no other.
-            self.link(row, next, false).await?;
+            self.link(row, next, None).await?;
             return Ok(Flow::Again);
         }
-        if !(&(stored & next) - row).is_empty() && !self.line().with(|state| state.has_direct_loads)
-        {
-            // A copy of an earlier run may still arrive. Up to OpenIO 7, it overwrites even a master.
-            self.line().sleep(self.replicas.copy_time().saturating_sub(self.line().now())).await;
+        let wait = self.replicas.copy_time().saturating_sub(self.line().now());
+        // A copy of an earlier run may still arrive. It overwrites a single replica, and up to OpenIO 7
+        // any master.
+        let is_exposed = row.len() == 1 || !self.line().with(|state| state.has_direct_loads);
+        if is_exposed && !(&(stored & next) - row).is_empty() && !wait.is_zero() {
+            self.line().sleep(wait).await;
+            return Ok(Flow::Again);
         }
         self.store_peers(view, next).await?;
         // Writes to a single replica raise no version, so no election can tell that a copy lacks them.
@@ -421,10 +434,12 @@ impl Job {
             files.held.insert(receiver);
         }
         if next != row {
-            self.link(row, next, false).await?;
+            self.link(row, next, None).await?;
         }
         // A receiver can have joined since the look, but then it has the new peers.
-        view.elect(&self.replicas, view.members(|peers| peers != next), next).await;
+        // A peer that was down can have returned, with peers that are older still.
+        let down = row.iter().filter(|peer| !view.is_up(peer)).cloned().collect();
+        view.elect(&self.replicas, &view.members(|peers| peers != next) | &down, next).await;
         self.files = Some(files);
         Ok(Flow::Again)
     }
@@ -444,14 +459,12 @@ impl Job {
         self.replicas.copy(self.sources(row, files), receiver, true).await.map(drop)
     }
 
-    /// The services that can send the base: first the one that loses it next.
+    /// The services that can send the base: first the one that the plan has chosen.
     pub(super) fn sources(&self, row: &Peers, files: &Files) -> Vec<String> {
         let done = self.course.station(row).map_or(0, |station| station.done);
-        let next = self.course.rows.get(done + 1).unwrap_or(row);
-        let (mut staying, mut sources): (Vec<_>, Vec<_>) =
-            row.intersection(&files.held).cloned().partition(|service| next.contains(service));
-        spread(&mut staying, self.replicas.base);
-        sources.extend(staying);
+        let chosen = self.course.senders.get(done).and_then(Option::as_ref);
+        let mut sources: Vec<_> = row.intersection(&files.held).cloned().collect();
+        sources.sort_by_key(|service| Some(service) != chosen);
         sources
     }
 
@@ -478,7 +491,7 @@ impl Job {
         &mut self,
         old: &Peers,
         new: &Peers,
-        ends_election: bool,
+        old_master: Option<String>,
     ) -> Result<(), Hindrance> {
         let (task, base) = (self.line().task, self.replicas.base);
         let (is_first, part) = (self.parts == PARTS, usize::from(self.parts > 1));
@@ -487,13 +500,7 @@ impl Job {
             if state.links.is_empty() {
                 state.first_link = exchange.now;
             }
-            state.links.push(Link {
-                task,
-                base,
-                old: old.clone(),
-                new: new.clone(),
-                ends_election,
-            });
+            state.links.push(Link { task, base, old: old.clone(), new: new.clone(), old_master });
             state.last_event = exchange.now;
             state.progress.begun += usize::from(is_first);
             state.progress.parts_done += part;

@@ -123,12 +123,20 @@ async fn force(line: &Line, links: &[Link]) -> Result<(), Hindrance> {
 /// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
 /// a service also loads its bases when it starts, when a client reads one, and every minute.
 pub(super) async fn announce(line: &Line, links: &[Link]) {
-    let ending = links.iter().filter(|link| link.ends_election);
-    let leave = |link: &Link| Request::Leave {
-        base: link.base,
-        services: link.old.iter().cloned().collect(),
-    };
-    line.send_all(ending.map(|link| (None, leave(link))).collect()).await;
+    // The master leaves last. Otherwise a candidate follows it, and the new services get its file.
+    for is_master in [false, true] {
+        let leave = |link: &Link| {
+            let master = link.old_master.as_ref()?;
+            let services = link.old.iter().filter(|service| (*service == master) == is_master);
+            let services: Vec<_> = services.cloned().collect();
+            (!services.is_empty()).then_some((None, Request::Leave { base: link.base, services }))
+        };
+        let mut leaves: Vec<_> = links.iter().filter_map(leave).collect();
+        for _ in 0..ATTEMPTS {
+            let mut answers = line.send_all(leaves.clone()).await.into_iter();
+            leaves.retain(|_| !matches!(answers.next(), Some(Answer::Peers(_))));
+        }
+    }
     // One load is enough for all bases of a service.
     let mut receivers = BTreeMap::<&str, (Base, usize)>::new();
     let silent = line.with(|state| state.silent());

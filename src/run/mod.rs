@@ -122,7 +122,7 @@ impl Run {
             Box::pin(async move {
                 checks::check(&line, &own).await?;
                 let agenda = line.with(|state| {
-                    let agenda = Agenda::new(own, &state.mapping, &state.options)?;
+                    let agenda = Agenda::new(own, state)?;
                     let preview = agenda.preview(state)?;
                     (state.restored, state.preview) =
                         (Some(preview.restored.clone()), Some(preview));
@@ -208,7 +208,7 @@ impl Run {
     /// after [`Next::Confirm`].
     pub fn steps(&self) -> impl Iterator<Item = Step> + use<> {
         let steps = self.line.with(|state| {
-            let agenda = Agenda::new(self.plan.clone()?, &state.mapping, &state.options).ok()?;
+            let agenda = Agenda::new(self.plan.clone()?, state).ok()?;
             let namespace = crate::proxy::percent_encode(&state.options.namespace);
             let (mapping, down) = (state.mapping.clone(), state.dead.clone());
             Some(steps::Rehearsal::new(agenda, &state.options, namespace, mapping, down))

@@ -64,14 +64,15 @@ pub(super) struct Link {
     pub(super) base: Base,
     pub(super) old: Peers,
     pub(super) new: Peers,
-    /// Whether the old services have to leave the election before clients reach the new ones.
-    pub(super) ends_election: bool,
+    /// The master of the old services, if they have to leave the election before clients reach the
+    /// new ones.
+    pub(super) old_master: Option<String>,
 }
 
 impl Link {
     /// A link for which no job waits.
     pub(super) const fn new(base: Base, old: Peers, new: Peers) -> Self {
-        Self { task: MAIN, base, old, new, ends_election: false }
+        Self { task: MAIN, base, old, new, old_master: None }
     }
 }
 

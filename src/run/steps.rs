@@ -123,7 +123,8 @@ impl Plan {
         let mapping = self.accept(mapping)?.into_owned();
         let down = self.down_in(&mapping, topology);
         let plan = self.clone().starting_on(&mapping, topology);
-        let mut agenda = Agenda::whole(Courses::starting_at(plan, mapping.clone()));
+        let mut agenda =
+            Agenda::whole(Courses::starting_at(plan, mapping.clone()).with_senders(&down));
         agenda.left_out = left_out.into_iter().map(|(base, _)| base).collect();
         Ok(Rehearsal::new(agenda, &RunOptions::new(""), namespace, mapping, down))
     }

@@ -67,8 +67,13 @@ impl View {
     ) -> Result<bool, Hindrance> {
         let own = replicas.properties(slave).await?;
         let is_current = own.has_all_of(&self.properties);
-        if is_current && own.peers.is_some_and(|peers| peers != self.stored) {
-            replicas.copy(vec![self.master.clone()], slave, true).await?;
+        if let Some(peers) = own.peers.filter(|peers| is_current && *peers != self.stored) {
+            if peers.contains(&self.master) && !self.stored.contains(&self.master) {
+                // The master has a copy from before it was added, so the file of the slave is newer.
+                replicas.leave(&only(&self.master)).await;
+            } else {
+                replicas.copy(vec![self.master.clone()], slave, true).await?;
+            }
             return Ok(false);
         }
         Ok(is_current)

@@ -94,6 +94,12 @@ impl Place {
     pub(crate) const fn from_low_bits(bits: u32) -> Self {
         Self(bits as u16)
     }
+
+    /// The place as a number of 16 bits, for loops that compare many at once.
+    #[inline]
+    pub(crate) const fn bits(self) -> u16 {
+        self.0
+    }
 }
 
 impl From<Place> for Id {

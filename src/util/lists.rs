@@ -32,6 +32,11 @@ impl<T> Lists<T> {
         Self { starts, items: Vec::with_capacity(items) }
     }
 
+    /// The lists in `items` that begin at `starts`. Its last number is the end of the last list.
+    pub(crate) const fn from_starts(starts: Vec<u32>, items: Vec<T>) -> Self {
+        Self { starts, items }
+    }
+
     /// All items, one list after another, and the end of each list.
     pub(crate) fn into_parts(self) -> (Vec<T>, Vec<usize>) {
         let ends = self.starts[1..].iter().map(|&end| end as usize).collect();

@@ -7,8 +7,9 @@ LEVELS, VOID = ("root", "site", "rack", "host", "volume", "service"), (None, "",
 ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "removals", "waves",
           "lower_bound", "minimal", "certificate", "steps"}
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
-MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", "weight"}, "diff": set(),
-         "decommission": {"leaving", "bases", "strategy", "weight"}, "undo": set(), "part": set()}
+MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", "weight", "spread"},
+         "decommission": {"leaving", "bases", "strategy", "weight", "spread"}, "diff": set(),
+         "undo": set(), "part": set()}
 def require(holds, message, error=SystemExit):  # ValueError where a file is bad, not the plan.
     if not holds: raise error(message)
 def read(file):  # The JSON, in no object of which a key stands twice; a float stays a text.
@@ -112,6 +113,8 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
             held <= {*paths}.union(*before) and come <= choice and not frozen & {*states}, "a list")
     limited, hard = {*plan} & {"max_moves", "max_moves_per_base"}, whole and not held | frozen
     caps, level, t = [replicas] * 4 + [1, 1], plan["level"], Fraction(plan["tolerance"])
+    by_weight = level == "cluster"  # No domains get equal loads.
+    if by_weight: level = LEVELS[5 - plan["min_dist"]]
     unit, rules = LEVELS.index(level), [(depth, 1, 0) for depth in range(5 - plan["min_dist"], 5)]
     rules += [(LEVELS.index(at), cap, 2) for at, cap in plan["at_most"].items() if cap < replicas]
     if plan["degradation"] + 0: rules += [(unit, (replicas - 1) // 2 // plan["degradation"], 1)]
@@ -119,7 +122,12 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
             range(1, 5) and {level, *plan["at_most"]} <= {*LEVELS[1:5]}, "no such rule", ValueError)
     for depth, cap, _ in rules: caps[depth] = min(caps[depth], cap)
     weights = weigh(weights, plan)
-    shares = fair_shares({paths[n]: weights[n] for n in available}, caps, unit, size)
+    shares = fair_shares({paths[n]: weights[n] for n in available}, caps, 0 if by_weight else unit, size)
+    if plan.get("spread"):  # The even caps, written 0, replace at_most above the volumes.
+        rules = [r for r in rules if r[2] < 2 or r[0] == 4] + [(depth, 0, 2) for depth in (1, 2, 3)]
+    def limit(x, cap):
+        even = max(1, math.ceil(Fraction(shares[x]) / size))
+        return cap or (even if even < replicas else 2**16)
     bands = {x: (math.floor(q * (1 - t)), math.ceil(q * (1 + t))) for x, q in shares.items()}
     chains = {n: [path[:k] for k in range(1, 6)] for n, path in paths.items()}
     def at(names): return Counter(x for n in names for x in chains.get(n, ()))
@@ -127,8 +135,8 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         most, up = at({*before[base]}), lambda names: len(alive & names)
         for now in [*between, end][:None if limited else -1]:
             require(all(f(now) >= min(f({*before[base]}), replicas if limited else f(end)) for f in
-                    (len, up)) and all(n <= max(cap, most[x]) for depth, cap, _ in rules for x, n in
-                    at(now).items() if len(x) == depth and cap < replicas), f"base {base} unsafe")
+                    (len, up)) and all(n <= max(limit(x, cap), most[x]) for depth, cap, _ in rules
+                    for x, n in at(now).items() if len(x) == depth and cap < replicas), f"base {base} unsafe")
     numbers = {"root": 0, **dict.fromkeys(LEVELS[1:], {}), **(plan["certificate"] or {})}
     p = {x: numbers[LEVELS[len(x)]].pop(x[-1] if x[4:] else ".".join(x), 0) for x in at(paths)}
     p[()], prices = numbers.pop("root"), [2**80] * 6 if hard else [2**20] * 5 + [2**40]
@@ -136,10 +144,10 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
             all(abs(number) <= 2**60 for number in p.values()), "no such certificate", ValueError)
     def price(x, load): return max(bands[x][0] - load, load - bands[x][1], 0) * prices[len(x)]
     def broken(names): return {kind for depth, cap, kind in rules for x, n in at(names).items()
-                               if len(x) == depth and n > cap}
+                               if len(x) == depth and n > limit(x, cap)}
     def greed(order, stay, want, had, waived):  # The first (value, name)s that the caps allow.
-        def cap(x): return min([1 if x[4:] else 2**16] + [max(cap, had[x] * (kind in waived))
-                                for depth, cap, kind in rules if len(x) == depth])
+        def cap(x): return min([1 if x[4:] else 2**16] + [
+            max(limit(x, cap), had[x] * (kind in waived)) for depth, cap, kind in rules if len(x) == depth])
         used, picked = at(stay), []
         for pair in order:
             if len(picked) >= want: break

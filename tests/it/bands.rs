@@ -211,8 +211,12 @@ pub(crate) fn shares(
 ) -> Option<BTreeMap<&str, Exact>> {
     let bases = digits.count();
     let available = available(topology.services());
-    let units = cut(&available, rules.get_level());
-    let (coarse, fine) = Level::ALL.split_at(rules.get_level().index() + 1);
+    let (units, coarse) = if rules.is_cluster_level() {
+        (vec![available.clone()], 0)
+    } else {
+        (cut(&available, rules.get_level()), rules.get_level().index() + 1)
+    };
+    let (coarse, fine) = Level::ALL.split_at(coarse);
     let total = Exact::whole(bases * usize::from(rules.replicas()));
     let alike = vec![1; units.len()];
     let of_units = fill(&alike, limits(&available, &units, coarse, bases, rules), total)?;
@@ -224,7 +228,7 @@ pub(crate) fn shares(
         let one = |thing| Limit { things: [thing].into(), room: Exact::whole(bases) };
         limits.extend((0..unit.len()).map(one));
         let weights: Vec<_> = unit.iter().map(|service| service.weight().get().into()).collect();
-        let parts = fill(&weights, limits, total).expect("a unit takes what it may have");
+        let parts = fill(&weights, limits, total)?;
         shares.extend(unit.iter().map(|service| service.address()).zip(parts));
     }
     Some(shares)

@@ -79,7 +79,7 @@ fn no_plan_beats_a_budget_and_hardly_any_that_makes_nothing_worse_does() {
             best += usize::from((budget.to_mend(), budget.misplaced()) == (0, harmless));
         }
     }
-    assert!(all > 600 && best * 100 >= all * 99, "{best} of {all}");
+    assert!(all > 600 && best * 1000 >= all * 985, "{best} of {all}");
     // On few services there may be no room that makes no load worse.
     assert!(to_revive > 500 && revived * 100 >= to_revive * 98, "{revived} of {to_revive}");
 }

@@ -50,6 +50,7 @@ fn play(player: &mut Player, schedule: &Schedule) -> Verdict<()> {
         }
         let is_back = leg.is_back && can_go_back;
         player.note(|| format!("=== disturbed run, back: {is_back}"));
+        player.spares_dead_bases |= is_back;
         let options = options(schedule, is_back);
         let options = match leg.scope {
             Scope::Whole => options,
@@ -97,6 +98,7 @@ fn start_the_dead(player: &mut Player) {
 fn finish(player: &mut Player, schedule: &Schedule, way: Way) -> Verdict<()> {
     player.pass(CALM)?;
     player.note(|| format!("=== undisturbed run, back: {}", way.ends_back));
+    player.spares_dead_bases |= way.ends_back;
     let options = options(schedule, way.ends_back).remove_kept(way.removes_kept);
     let report = match player.play(&options, &[])?.unwrap() {
         Ok(report) => report,

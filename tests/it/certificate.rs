@@ -129,7 +129,12 @@ fn rebalances(instance: &Instance, seed: u64) -> Vec<(&'static str, Plan)> {
     let hold_bases = holding.clone().hold_bases(instance.some_bases(seed));
     let limit = |options: &RebalanceOptions| options.clone().max_moves(3);
     let limit_each = |options: &RebalanceOptions| options.clone().max_moves_per_base(1);
+    let by_weight = rules.degradation(0).unwrap().cluster_level();
     let all = [
+        ("spread", whole.clone().rules(rules.spread(true))),
+        ("spread-held", hold_bases.clone().rules(rules.spread(true))),
+        ("spread-crowded", crowded.clone().rules(rules.spread(true))),
+        ("cluster", drain.clone().rules(by_weight)),
         ("limited", limit(&whole)),
         ("limited-held", limit_each(&hold_bases)),
         ("whole", whole),

@@ -27,6 +27,7 @@ mod restrictions;
 mod rules;
 #[cfg(unix)]
 mod run;
+mod spread;
 mod stories;
 #[cfg(unix)]
 mod terminal;
@@ -211,7 +212,10 @@ fn usage_is_status_2() {
         ("bootstrap --services - --replicas 0", "expected 1 or more"),
         ("bootstrap --services - --digits 5", "5 is not a number of digits: expected 0 to 4"),
         ("bootstrap --services - --min-dist 9", "expected 1 to 4"),
-        ("bootstrap --services - --level room", "[possible values: site, rack, host, volume]"),
+        (
+            "bootstrap --services - --level room",
+            "[possible values: cluster, site, rack, host, volume]",
+        ),
         ("bootstrap --services - --degradation some", "invalid value 'some'"),
         ("bootstrap --services - --format yaml", "[possible values: text, json]"),
         (

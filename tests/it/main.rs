@@ -49,6 +49,7 @@ mod scale;
 mod scenario;
 mod services;
 mod share;
+mod spread;
 mod steps;
 mod tidy;
 mod up;

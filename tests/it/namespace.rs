@@ -330,6 +330,12 @@ impl Namespace {
         self.databases[base.index()].has_twins
     }
 
+    /// Whether a copy has overwritten a service that became master meanwhile. No request shows
+    /// such a copy on its way, and only releases before master accept it.
+    pub(crate) fn is_overwritten_late(&self, base: Base) -> bool {
+        self.databases[base.index()].is_overwritten_late
+    }
+
     /// The number of acknowledged writes that no service in the row of a base has.
     pub(crate) fn lost(&self, base: Base) -> u32 {
         let files = self.row(base).iter().filter_map(|service| self.file(base, service));

@@ -93,6 +93,22 @@ pub(crate) fn least_waiving(
     restrictions: Restrictions<'_>,
     waives: impl Fn(Base) -> BTreeSet<Rule>,
 ) -> Option<Least> {
+    least_within(mapping, topology, (rules, tolerance), restrictions, waives, &|_, _, _| usize::MAX)
+}
+
+/// A further cap on a domain. It gets the level, the domain, and the number of replicas that the
+/// base had there.
+pub(crate) type FurtherCap<'a> = &'a dyn Fn(Level, usize, usize) -> usize;
+
+/// The same with further caps.
+pub(crate) fn least_within(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    (rules, tolerance): (Rules, Tolerance),
+    restrictions: Restrictions<'_>,
+    waives: impl Fn(Base) -> BTreeSet<Rule>,
+    further: FurtherCap<'_>,
+) -> Option<Least> {
     let Restrictions { held, drained, held_bases } = restrictions;
     let find = |names: &[&str]| names.iter().filter_map(|name| topology.find(name)).collect();
     let drained: Vec<_> = find(drained);
@@ -107,6 +123,7 @@ pub(crate) fn least_waiving(
     let held: BTreeSet<ServiceIndex> = find(held).into_iter().collect();
     let mut task = Task::new(mapping, topology, rules, keeps);
     task.open.retain(|service| !held.contains(service));
+    task.further = further;
     for (base, task) in mapping.digits().bases().zip(&mut task.bases) {
         let up = |names: &mut dyn Iterator<Item = &str>| Standing::of(names, topology, rules).up;
         let wants = usize::from(rules.replicas()).saturating_sub(task.kept.len());
@@ -190,6 +207,7 @@ struct Task<'a> {
     /// The services that may get something.
     open: Vec<ServiceIndex>,
     bases: Vec<BaseTask<'a>>,
+    further: FurtherCap<'a>,
 }
 
 /// One base: the replicas that stay, all that it holds, and how many to place.
@@ -216,7 +234,7 @@ impl<'a> Task<'a> {
         let is_available = |index: &ServiceIndex| topology.services()[index.index()].is_available();
         let open = topology.by_location().iter().copied().filter(is_available).collect();
         let bases = mapping.digits().bases().map(base_task).collect();
-        Self { mapping, topology, rules, open, bases }
+        Self { mapping, topology, rules, open, bases, further: &|_, _, _| usize::MAX }
     }
 
     /// The services that each base gets, and how many in all. The weights are
@@ -315,6 +333,7 @@ impl<'a> Task<'a> {
                             if base.waives.contains(&rule) { cap.max(before) } else { cap }
                         });
                         let cap = caps.min().unwrap_or(usize::from(u16::MAX));
+                        let cap = cap.min((self.further)(level, domain, before));
                         let room = cap.saturating_sub(count(&mut kept.iter().copied()));
                         let in_domain = network.vertex();
                         network.arc(above, in_domain, room as u64, 0);

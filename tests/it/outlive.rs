@@ -75,7 +75,7 @@ fn what_it_takes_depends_on_what_is_there() {
     let five = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";
     // One host may be lost already: what moves is due in any case.
     let kept =
-        "18 moves of 16 bases in 2 waves for 3 replicas, min_dist 1, level volume, at_most host=1";
+        "18 moves of 13 bases in 2 waves for 3 replicas, min_dist 1, level volume, at_most host=1";
     assert_eq!(ways(five, 3, 1), [kept]);
     let more =
         "32 moves of 16 bases in 2 waves for 5 replicas, min_dist 1, level volume, at_most host=1";

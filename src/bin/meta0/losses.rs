@@ -9,7 +9,7 @@ use std::fmt;
 
 use meta0::{
     BreachKind, CheckOptions, CheckReport, DomainsLost, Goal, Level, Plan, PrefixMapping, Rules,
-    Service, ServiceIndex, Topology, WorstLosses, WorstOptions,
+    Service, ServiceIndex, Spread, Topology, WorstLosses, WorstOptions,
 };
 use serde::Serialize;
 
@@ -275,6 +275,35 @@ pub(crate) fn check_undamaged<'a>(
     }
     let filled = filled((mapping, cluster));
     check(filled.as_ref().unwrap_or(mapping), &with_up(cluster, cluster.by_location()))
+}
+
+/// The spread of a mapping as if all services were up, like [`check_undamaged`]. `known` is the spread
+/// with the real services.
+pub(crate) fn spread_undamaged<'a>(
+    (mapping, cluster): Placement<'_>,
+    rules: Rules,
+    known: Option<&'a Spread>,
+) -> Cow<'a, Spread> {
+    let are_listed = mapping.names().all(|name| cluster.find(name).is_some());
+    if let Some(known) =
+        known.filter(|_| are_listed && cluster.services().iter().all(Service::is_up))
+    {
+        return Cow::Borrowed(known);
+    }
+    let filled = (!are_listed).then(|| filled((mapping, cluster))).flatten();
+    Cow::Owned(
+        filled.as_ref().unwrap_or(mapping).spread(&with_up(cluster, cluster.by_location()), rules),
+    )
+}
+
+/// Adds caps with which the loss of one domain leaves a replica to every base, at the levels where
+/// it does so `before`.
+pub(crate) fn keep_data(rules: Rules, before: &Spread) -> Rules {
+    // A cap at one level holds for the finer ones too.
+    let level = Level::ALL.into_iter().find(|&level| before.confined(level) == 0);
+    let cap = rules.replicas() - 1;
+    let is_open = |level: &Level| Level::ALL.iter().all(|it| it > level || rules.cap(*it) > cap);
+    level.filter(is_open).and_then(|level| rules.at_most(level, cap).ok()).unwrap_or(rules)
 }
 
 /// The cluster in which these services are up.

@@ -9,6 +9,7 @@
 
 mod args;
 mod commands;
+mod crowding;
 mod failure;
 mod input;
 mod likely_mistakes;
@@ -30,6 +31,7 @@ mod shown;
 
 mod styles;
 mod terminal;
+mod unequal_loads;
 mod words;
 
 use std::env;

@@ -1,13 +1,13 @@
 //! The notes of a report: facts about the services that no rule covers, one line each.
 
 use std::collections::BTreeSet;
-use std::num::NonZeroU16;
 
-use meta0::{CheckReport, Digits, Level, Rules, Service, Shares, Topology};
+use meta0::{CheckReport, Level, Rules, Service, Topology};
 
 use crate::input::{Cluster, take_domains};
 use crate::likely_mistakes::{self, ALL_LOCKED, UNLOCK, UNLOCK_SOME};
 use crate::note::Note;
+use crate::unequal_loads;
 use crate::words::{agree, first_names, plural};
 
 /// The notes about a list of services.
@@ -29,38 +29,8 @@ pub(crate) fn of_cluster(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     let mistakes = likely_mistakes::in_locations(&cluster.topology).into_iter();
     let mistakes = mistakes.chain(single_domain(&cluster.topology, rules));
     notes.extend(mistakes.map(|text| Note::new("location", text)));
-    notes.extend(of_weights(&cluster.topology, rules));
+    notes.extend(unequal_loads::note(&cluster.topology, rules));
     notes
-}
-
-/// A note if weights have no effect. The hint names the finest level where they have one.
-fn of_weights(cluster: &Topology, rules: Rules) -> Option<Note> {
-    if !cluster.has_weights() {
-        return None;
-    }
-    let alike = cluster.services().iter().map(|it| it.clone().with_weight(NonZeroU16::MIN));
-    let alike = Topology::new(alike).ok()?;
-    let have_effect = |level: &Level| {
-        let [weighted, alike] =
-            [cluster, &alike].map(|it| Shares::new(it, Digits::MAX, rules.level(*level)).ok());
-        let bands = |shares: &Option<Shares>| {
-            shares.iter().flat_map(Shares::service_bands).collect::<Vec<_>>()
-        };
-        bands(&weighted) != bands(&alike)
-    };
-    let level = rules.get_level();
-    if have_effect(&level) {
-        return None;
-    }
-    let finest = Level::ALL.into_iter().rev().find(have_effect);
-    Some(match finest {
-        Some(finest) => Note::with_hint(
-            "weight",
-            format!("weights have no effect: all {level}s get equal loads"),
-            format!("--level {finest} lets weights count"),
-        ),
-        None => Note::new("weight", "weights have no effect: the rules leave no choice"),
-    })
 }
 
 /// The services that a mapping names and the list lacks. `expected` are names of such services that

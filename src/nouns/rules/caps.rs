@@ -8,6 +8,7 @@ use crate::nouns::location::Level;
 pub(crate) enum CapRule {
     MinDist,
     Degradation,
+    /// The caps that are set directly, and the even caps of [`Rules::spread`].
     AtMost,
 }
 
@@ -36,62 +37,11 @@ impl Rules {
         }
     }
 
-    /// The caps of all rules, coarsest levels first. A base that breaks one rule can still keep
-    /// another: two replicas on the same site can be on different hosts.
+    /// The caps that are the same for all domains of a level, coarsest levels first.
     pub(crate) fn caps(self) -> impl Iterator<Item = Cap> {
         Level::ALL.into_iter().flat_map(move |level| {
             let cap = move |rule| Some(Cap { rule, level, most: self.cap_of(rule, level)? });
             CapRule::ALL.into_iter().filter_map(cap)
         })
-    }
-
-    /// The caps that have an effect, finest levels first. Each is less than the next one, and less
-    /// than the number of replicas. The cap of the minimum distance is always included.
-    pub(crate) fn binding_caps(self) -> Vec<(Level, u16)> {
-        let mut least = u16::MAX;
-        let is_apart = |level: Level| level == self.min_dist.level();
-        let caps = Level::ALL.into_iter().map(|level| (level, self.cap(level)));
-        let binding = caps.filter(|&(level, cap)| {
-            let binds = (cap < self.replicas() || is_apart(level)) && cap < least;
-            least = if binds { cap } else { least };
-            binds
-        });
-        let mut binding: Vec<_> = binding.collect();
-        binding.reverse();
-        binding
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    proptest! {
-        #[test]
-        fn binding_caps_allow_the_same_as_all(
-            replicas in 1..9_u16,
-            min_dist in 1..5_u8,
-            level in 0..4_usize,
-            degradation in 0..4_u16,
-            at_most in [1..9_u16, 1..9_u16, 1..9_u16, 1..9_u16],
-        ) {
-            let rules = Rules::new(replicas).unwrap().min_dist(min_dist.try_into().unwrap());
-            let rules = rules.level(Level::ALL[level]);
-            let rules = rules.degradation(degradation).unwrap_or(rules);
-            let caps = Level::ALL.into_iter().zip(at_most);
-            let rules = caps.fold(rules, |rules, (level, cap)| rules.at_most(level, cap).unwrap());
-            let binding = rules.binding_caps();
-            prop_assert!(binding.windows(2).all(|pair| pair[0].0 > pair[1].0 && pair[0].1 < pair[1].1));
-            for level in Level::ALL {
-                let least = |caps: &mut dyn Iterator<Item = (Level, u16)>| {
-                    let coarser = caps.filter(|(other, _)| *other <= level).map(|(_, cap)| cap);
-                    coarser.min().unwrap_or(replicas).min(replicas)
-                };
-                let all = least(&mut Level::ALL.into_iter().map(|at| (at, rules.cap(at))));
-                prop_assert_eq!(least(&mut binding.iter().copied()), all);
-            }
-        }
     }
 }

@@ -17,7 +17,7 @@ use crate::nouns::location::{Level, MinDist};
 use crate::util::padded;
 
 pub(crate) use caps::{Cap, CapRule};
-pub(crate) use object::{AtMost, RulesObject};
+pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 pub(crate) use rule_set::RuleSet;
 
 /// The number of replicas of a base, and the maximum number of them in a domain.
@@ -27,13 +27,14 @@ pub(crate) use rule_set::RuleSet;
 ///
 /// - [`Rules::min_dist`]: the cap 1 at the level of the distance;
 /// - [`Rules::degradation`] `n`: the cap `(replicas - quorum) / n` at [`Rules::level`];
-/// - [`Rules::at_most`]: the cap itself.
+/// - [`Rules::at_most`]: the cap itself;
+/// - [`Rules::spread`]: the *even cap* of each domain, which follows from its fair share.
 ///
 /// The cap of a volume is always 1.
 ///
 /// A base is *valid* if it has exactly `replicas` replicas on distinct, known, available services,
-/// and no domain has more of them than [`Rules::cap`]. All operations and the check use the rules
-/// in this sense.
+/// and no domain has more of them than its cap. All operations and the check use the rules in this
+/// sense.
 ///
 /// [`Rules::new`] and the setters reject rules that no base could satisfy. Whether a topology can
 /// satisfy them is checked by [`Shares::new`](crate::Shares::new) and every operation.
@@ -80,9 +81,10 @@ pub(crate) use rule_set::RuleSet;
 pub struct Rules {
     replicas: NonZeroU16,
     min_dist: MinDist,
-    level: Option<Level>,
+    level: Option<LoadLevel>,
     degradation: u16,
     at_most: [Option<u16>; 4],
+    spread: bool,
 }
 
 impl Rules {
@@ -93,6 +95,7 @@ impl Rules {
         level: None,
         degradation: 0,
         at_most: [None; 4],
+        spread: false,
     };
 
     /// Creates rules for `replicas` replicas of each base on different volumes, with no other cap.
@@ -121,7 +124,49 @@ impl Rules {
     /// of its services.
     #[must_use]
     pub const fn level(mut self, level: Level) -> Self {
-        self.level = Some(level);
+        self.level = Some(LoadLevel::Domains(level));
+        self
+    }
+
+    /// Divides the replicas among all services in proportion to their
+    /// [weights](crate::Service::with_weight), as far as the caps allow. No domains get equal loads.
+    ///
+    /// This and [`Rules::level`] replace each other. [`Rules::degradation`] then applies to the
+    /// level of the minimum distance.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, MinDist, Rules, Service, Shares, Topology};
+    ///
+    /// let service = |(name, weight): (&str, u16)| {
+    ///     let location = format!("{name}.disk").parse().unwrap();
+    ///     Service::new(name, location).with_weight(weight.try_into().unwrap())
+    /// };
+    /// let topology = Topology::new([("large", 3), ("small", 1)].map(service))?;
+    /// let rules = Rules::new(1)?.min_dist(MinDist::HOST).cluster_level();
+    /// let shares = Shares::new(&topology, Digits::try_from(1)?, rules)?;
+    /// assert!(shares.service_bands().map(|band| band.floor).eq([12, 4]));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub const fn cluster_level(mut self) -> Self {
+        self.level = Some(LoadLevel::Cluster);
+        self
+    }
+
+    /// Sets whether crowded bases are invalid. Defaults to false.
+    ///
+    /// The *even cap* of a domain is its [share](crate::Shares) divided by the number of bases,
+    /// rounded up. A base is *crowded* if it has more replicas in a domain than this. A bootstrap
+    /// crowds no base, so this rule never makes the others unsatisfiable.
+    ///
+    /// Without this rule, a plan crowds bases only if this saves moves. With it, a rebalance repairs
+    /// all crowded bases, and a check reports them as [`BreachKind::Crowded`](crate::BreachKind).
+    /// [`Spread`](crate::Spread) has an example.
+    #[must_use]
+    pub const fn spread(mut self, spread: bool) -> Self {
+        self.spread = spread;
         self
     }
 
@@ -179,7 +224,7 @@ impl Rules {
     /// [`RulesError`] if the number is 0, or if it is too small for a quorum with the same
     /// degradation.
     pub const fn with_replicas(self, replicas: u16) -> Result<Self, RulesError> {
-        let Self { replicas: _, min_dist, level, degradation, mut at_most } = self;
+        let Self { degradation, mut at_most, .. } = self;
         let Some(replicas) = NonZeroU16::new(replicas) else { return Err(RulesError::NoReplicas) };
         let mut at = 0;
         while at < at_most.len() {
@@ -190,7 +235,7 @@ impl Rules {
             }
             at += 1;
         }
-        Self { replicas, min_dist, level, degradation, at_most }.degradation(degradation)
+        Self { replicas, at_most, ..self }.degradation(degradation)
     }
 
     /// Adds a cap with which every base keeps its quorum if any `losses` domains of a level fail.
@@ -270,12 +315,34 @@ impl Rules {
         self.min_dist
     }
 
-    /// The level whose domains get equal loads, and to which the degradation applies.
+    /// The level to which the degradation applies. Its domains get equal loads, unless
+    /// [`Rules::is_cluster_level`] is true.
     #[must_use]
     pub const fn get_level(self) -> Level {
         match self.level {
-            Some(level) => level,
-            None => self.min_dist.level(),
+            Some(LoadLevel::Domains(level)) => level,
+            Some(LoadLevel::Cluster) | None => self.min_dist.level(),
+        }
+    }
+
+    /// Whether [`Rules::cluster_level`] is set.
+    #[must_use]
+    pub const fn is_cluster_level(self) -> bool {
+        matches!(self.level, Some(LoadLevel::Cluster))
+    }
+
+    /// Whether [`Rules::spread`] is set.
+    #[must_use]
+    pub const fn is_spread(self) -> bool {
+        self.spread
+    }
+
+    /// Where loads are equal.
+    const fn load_level(self) -> LoadLevel {
+        if self.is_cluster_level() {
+            LoadLevel::Cluster
+        } else {
+            LoadLevel::Domains(self.get_level())
         }
     }
 
@@ -311,7 +378,8 @@ impl Rules {
     }
 
     /// The maximum number of replicas of a base in a domain of a level: the smallest cap that
-    /// applies, or `replicas` if there is none.
+    /// applies, or `replicas` if there is none. Even caps don't count, since they differ between
+    /// domains.
     #[must_use]
     pub const fn cap(self, level: Level) -> u16 {
         let (mut at, mut cap) = (0, self.replicas());
@@ -327,9 +395,9 @@ impl Rules {
     }
 
     /// The values that decide whether two rules are equal.
-    fn meaning(self) -> (u16, Level, [[Option<u16>; 4]; CapRule::ALL.len()]) {
+    fn meaning(self) -> impl Eq + Hash {
         let caps = |rule| Level::ALL.map(|level| self.cap_of(rule, level));
-        (self.replicas(), self.get_level(), CapRule::ALL.map(caps))
+        (self.replicas(), self.load_level(), CapRule::ALL.map(caps), self.spread)
     }
 }
 
@@ -356,7 +424,7 @@ impl Hash for Rules {
 
 impl fmt::Display for Rules {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { replicas, min_dist, level: _, degradation, at_most: _ } = *self;
+        let Self { replicas, min_dist, degradation, spread, .. } = *self;
         let plural = if replicas.get() == 1 { "" } else { "s" };
         let degradation = match degradation {
             0 => String::new(),
@@ -365,11 +433,12 @@ impl fmt::Display for Rules {
         let cap = |level| Some(format!("{level}={}", self.get_at_most(level)?));
         let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
         let at_most = if caps.is_empty() { "" } else { ", at_most " };
+        let spread = if spread { ", spread" } else { "" };
         padded(
             f,
             format_args!(
-                "{replicas} replica{plural}, min_dist {min_dist}, level {}{degradation}{at_most}{}",
-                self.get_level(),
+                "{replicas} replica{plural}, min_dist {min_dist}, level {}{degradation}{at_most}{}{spread}",
+                self.load_level(),
                 caps.join(",")
             ),
         )

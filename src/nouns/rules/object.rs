@@ -1,9 +1,13 @@
 //! The serde form of rules. Every reader and writer of rules goes through it.
 
-use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::str::FromStr;
+
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{Rules, RulesError};
-use crate::nouns::location::{Level, MinDist};
+use crate::nouns::location::{Level, LocationError, MinDist};
 
 /// The object that serde reads and writes.
 #[derive(Debug, Serialize, Deserialize)]
@@ -11,9 +15,53 @@ use crate::nouns::location::{Level, MinDist};
 pub(crate) struct RulesObject {
     pub(crate) replicas: u16,
     pub(crate) min_dist: MinDist,
-    pub(crate) level: Option<Level>,
+    pub(crate) level: Option<LoadLevel>,
     pub(crate) degradation: u16,
     pub(crate) at_most: AtMost,
+    /// Absent unless it is set: earlier releases reject the key.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) spread: bool,
+}
+
+/// The value of the key `level`: the domains that get equal loads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum LoadLevel {
+    /// None: the weights of services count in the whole cluster.
+    Cluster,
+    Domains(Level),
+}
+
+const CLUSTER: &str = "cluster";
+
+impl fmt::Display for LoadLevel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Cluster => f.write_str(CLUSTER),
+            Self::Domains(level) => level.fmt(f),
+        }
+    }
+}
+
+impl FromStr for LoadLevel {
+    type Err = LocationError;
+
+    fn from_str(text: &str) -> Result<Self, LocationError> {
+        if text == CLUSTER { Ok(Self::Cluster) } else { text.parse().map(Self::Domains) }
+    }
+}
+
+impl Serialize for LoadLevel {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for LoadLevel {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        const NAMES: &[&str] = &[CLUSTER, "site", "rack", "host", "volume"];
+        let text = String::deserialize(deserializer)?;
+        text.parse().map_err(|_| D::Error::unknown_variant(&text, NAMES))
+    }
 }
 
 /// The caps that are set.
@@ -45,13 +93,14 @@ impl RulesObject {
 
 impl From<Rules> for RulesObject {
     fn from(rules: Rules) -> Self {
-        let Rules { replicas, min_dist, level: _, degradation, at_most } = rules;
+        let Rules { replicas, min_dist, level: _, degradation, at_most, spread } = rules;
         Self {
             replicas: replicas.get(),
             min_dist,
-            level: Some(rules.get_level()),
+            level: Some(rules.load_level()),
             degradation,
             at_most: at_most.into(),
+            spread,
         }
     }
 }
@@ -60,9 +109,10 @@ impl TryFrom<RulesObject> for Rules {
     type Error = RulesError;
 
     fn try_from(object: RulesObject) -> Result<Self, RulesError> {
-        let RulesObject { replicas, min_dist, level, degradation, at_most } = object;
+        let RulesObject { replicas, min_dist, level, degradation, at_most, spread } = object;
         let AtMost { site, rack, host, volume } = at_most;
-        let rules = Self { min_dist, level, ..Self::new(replicas)? }.degradation(degradation)?;
+        let rules =
+            Self { min_dist, level, spread, ..Self::new(replicas)? }.degradation(degradation)?;
         let caps = Level::ALL.into_iter().zip([site, rack, host, volume]);
         let mut caps = caps.filter_map(|(level, cap)| Some((level, cap?)));
         caps.try_fold(rules, |rules, (level, cap)| rules.at_most(level, cap))

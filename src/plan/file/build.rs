@@ -89,6 +89,7 @@ impl Object {
             level: Some(take!(self.level)?),
             degradation: take!(self.degradation)?,
             at_most: take!(self.at_most)?.0,
+            spread: self.spread.take().unwrap_or_default(),
         };
         rules
             .try_into()

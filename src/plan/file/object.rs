@@ -10,7 +10,7 @@ use serde::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, SeqAcce
 use serde::ser::{Serialize, Serializer};
 
 use super::waves::{BaseName, TextVisitor, Waves};
-use crate::nouns::{AtMost, Digits, Level, MinDist, Tolerance, weight};
+use crate::nouns::{AtMost, Digits, LoadLevel, MinDist, Tolerance, weight};
 use crate::proof::Certificate;
 use crate::util::{Shown, distinct};
 
@@ -34,11 +34,14 @@ pub(super) struct Object {
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
     pub(super) min_dist: Option<MinDist>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "level")]
-    pub(super) level: Option<Level>,
+    pub(super) level: Option<LoadLevel>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
     pub(super) degradation: Option<u16>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
     pub(super) at_most: Option<OfObject<AtMost>>,
+    /// Absent unless the rule is set: earlier releases reject the key.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
+    pub(super) spread: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "tolerance")]
     pub(super) tolerance: Option<Tolerance>,
     /// Absent if all services have the same weight: release 0.1.0 rejects the key.
@@ -160,7 +163,7 @@ where
     deserializer.deserialize_str(TextVisitor { expected: "a string", read })
 }
 
-fn level<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Level>, D::Error> {
+fn level<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<LoadLevel>, D::Error> {
     text_as(deserializer, |text| text.parse().map(Some))
 }
 

@@ -111,13 +111,14 @@ impl Object {
     }
 
     fn with_rules(self, rules: Rules) -> Self {
-        let RulesObject { replicas, min_dist, level, degradation, at_most } = rules.into();
+        let RulesObject { replicas, min_dist, level, degradation, at_most, spread } = rules.into();
         Self {
             replicas: Some(replicas),
             min_dist: Some(min_dist),
             level,
             degradation: Some(degradation),
             at_most: Some(OfObject(at_most)),
+            spread: spread.then_some(true),
             ..self
         }
     }

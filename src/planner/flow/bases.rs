@@ -8,7 +8,7 @@ use super::move_limits::MoveLimits;
 use crate::planner::blocked::Blocked;
 use crate::planner::caps::Caps;
 use crate::planner::waiver::Waiver;
-use crate::util::{Name, Place};
+use crate::util::{Lists, Name, Place};
 
 /// The replicas of all bases, current and before the plan.
 ///
@@ -282,6 +282,7 @@ impl<'a> Bases<'a> {
     }
 
     /// The leaving replicas of a base that stay, as far as they are chosen.
+    #[inline]
     pub(crate) fn stays(&self, base: usize) -> &[Place] {
         self.waiver(base).map_or(&[], |waiver| &waiver.stays)
     }
@@ -290,7 +291,7 @@ impl<'a> Bases<'a> {
     pub(crate) fn lets(&self, base: usize, leaving: Place, service: Place, caps: &Caps) -> bool {
         let held = self.without(base, leaving);
         match self.waiver(base) {
-            None => caps.lets(&held, service),
+            None => caps.lets_replace(self.row(base), leaving, service),
             Some(waiver) => waiver.lets(&held.chain(waiver.stays.iter().copied()), service, caps),
         }
     }
@@ -309,43 +310,50 @@ impl<'a> Bases<'a> {
         }
     }
 
-    /// The bases by service. Those of `s` are `list[start[s]..start[s + 1]]`, ascending.
-    pub(super) fn by_service(&self, services: usize) -> (Vec<u32>, Vec<u32>) {
+    /// The bases of each service that may lose them, in the given order of all bases.
+    pub(super) fn by_service(
+        &self,
+        services: usize,
+        order: impl Iterator<Item = usize>,
+    ) -> Lists<u32> {
         let mut start = vec![0_u32; services + 2];
-        self.for_each_movable(|_, service| start[service.index() + 2] += 1);
+        self.for_each_movable(0..self.changed.len(), |_, service| start[service.index() + 2] += 1);
         for service in 2..start.len() {
             start[service] += start[service - 1];
         }
         let mut list = vec![0; start[services + 1] as usize];
-        self.for_each_movable(|base, service| {
+        self.for_each_movable(order, |base, service| {
             let slot = &mut start[service.index() + 1];
             list[*slot as usize] = base;
             *slot += 1;
         });
         start.pop();
-        (start, list)
+        Lists::from_starts(start, list)
     }
 
-    /// Shows each base with each of its current services that may lose it.
+    /// Shows some bases, each with each of its current services that may lose it.
     #[inline]
-    pub(crate) fn for_each_movable(&self, mut show: impl FnMut(u32, Place)) {
-        if self.are_all_fixed() {
-            // Only services that bases got in the flow may lose them again, and these bases are
-            // changed.
-            for (base, _) in self.all_changed() {
-                let number = u32::try_from(base).expect("at most 65,536 bases");
-                self.movable(base).for_each(|place| show(number, place));
-            }
-            return;
-        }
-        let has_fixed = !self.before.fixed.is_empty();
-        for (base, row) in (0_u32..).zip(self.rows.chunks_exact(self.width.max(1))) {
-            for (cell, &place) in row.iter().enumerate() {
-                let is_fixed = || has_fixed && self.before.is_fixed(base as usize, cell, place);
-                if place.is_some() && !is_fixed() {
-                    show(base, place);
+    fn for_each_movable(
+        &self,
+        bases: impl Iterator<Item = usize>,
+        mut show: impl FnMut(u32, Place),
+    ) {
+        let (has_fixed, are_all_fixed) = (!self.before.fixed.is_empty(), self.are_all_fixed());
+        // If all replicas are fixed, only those that bases got in the flow may leave again.
+        for base in bases.filter(|&base| !are_all_fixed || self.is_changed(base)) {
+            let number = u32::try_from(base).expect("at most 65,536 bases");
+            for (cell, &place) in self.row(base).iter().enumerate() {
+                if place.is_some() && !(has_fixed && self.before.is_fixed(base, cell, place)) {
+                    show(number, place);
                 }
             }
         }
+    }
+
+    /// The number of replicas of each service that it may lose, by place.
+    pub(crate) fn movable_loads(&self, services: usize) -> Vec<i64> {
+        let mut loads = vec![0; services];
+        self.for_each_movable(0..self.changed.len(), |_, place| loads[place.index()] += 1);
+        loads
     }
 }

@@ -3,6 +3,7 @@
 //! The *own* services of a base held it before and may lose it. Returning it to an own service
 //! isn't a move. *Fixed* services held it before and have to keep it.
 
+use crate::mapping::distinct;
 use crate::util::{Id, Name, Place};
 
 /// The services of all bases before the plan: a table of names, with a row for each base. Repeated
@@ -37,6 +38,12 @@ impl Before<'_> {
         let names = if self.own.is_empty() { &[] } else { self.names(base) };
         let place = |&name: &Name| self.own.get(name.index()).copied().unwrap_or(Place::NONE);
         names.iter().map(place).filter(|place| place.is_some())
+    }
+
+    /// The places of all services of a base, without repeats. Those of unknown names are in no domain.
+    pub(super) fn places(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
+        let ids = distinct(self.names(base)).filter_map(|name| self.ids.get(name.index()));
+        ids.map(|id| Place::new(id.index()))
     }
 
     /// Whether a name stands for the service at a place.

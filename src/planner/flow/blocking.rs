@@ -13,9 +13,10 @@ use super::solve::Solver;
 use crate::util::Place;
 
 impl Solver<'_> {
-    /// Takes paths along the layers. Without a gate, it takes at least one if the layers reach a
-    /// deficit.
-    pub(super) fn take_paths(&mut self) {
+    /// Takes paths along the layers. Returns whether it took any. Without a gate, it takes at least
+    /// one if the layers reach a deficit.
+    pub(super) fn take_paths(&mut self) -> bool {
+        let mut is_any_taken = false;
         let (layer, tree) = (&self.layer, &self.tree);
         self.unreached.fill(self.caps, |place| {
             let here = layer[place.index()];
@@ -33,16 +34,19 @@ impl Solver<'_> {
                     break;
                 }
                 self.tree.excess[node.index()] -= 1;
+                is_any_taken = true;
             }
         }
         let mut short = std::mem::take(&mut self.short);
         for (base, lacking) in &mut short {
             while *lacking > 0 && self.follow_from_base(*base) {
                 *lacking -= 1;
+                is_any_taken = true;
             }
         }
         short.retain(|(_, lacking)| *lacking > 0);
         self.short = short;
+        is_any_taken
     }
 
     fn follow_from_base(&mut self, base: u32) -> bool {
@@ -179,7 +183,8 @@ impl Solver<'_> {
         if !self.look_at(asked, layer) {
             return None;
         }
-        let to = self.next_offer(asked, layer, asked.base)?;
+        let start = self.random.below(1 << 16);
+        let to = self.next_offer(asked, layer, start)?;
         let base = u32::try_from(asked.base).expect("at most 65,536 bases");
         self.replace(base, asked.leaving, to);
         Some((to.into(), Hop::Swap { base, from: asked.leaving }))

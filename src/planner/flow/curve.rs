@@ -49,7 +49,7 @@
 use super::bounds::Bounds;
 use super::gate::Gate;
 use super::repairs::Replicas;
-use super::solve::Solver;
+use super::solve::{Keeping, Mixing, Solver};
 
 /// The maximum number of groups of bases to repair, by the number of replicas that they lack.
 const MOST_GROUPS: usize = 8;
@@ -75,6 +75,8 @@ impl Solver<'_> {
         replicas: &dyn Replicas,
         mut show: impl FnMut(Milestone, &[i64]),
     ) {
+        // Only numbers of moves are asked for, which don't depend on the spread.
+        (self.even, self.floors) = (None, &[]);
         self.gate = Some(Box::new(Gate::new(loads, usize::MAX, &self.tree)));
         let mut now = self.repair_all(replicas, &mut show);
         self.gate = None;
@@ -125,11 +127,9 @@ impl Solver<'_> {
     fn follow_paths(&mut self, is_after_first_raise: bool) -> usize {
         let before = self.tree.beyond();
         if is_after_first_raise {
-            self.move_directly();
+            self.move_directly(Mixing::None);
         }
-        while self.has_source() && self.find_layers() {
-            self.take_paths();
-        }
+        self.take_all_paths(&[Keeping::Rules]);
         before - self.tree.beyond()
     }
 }

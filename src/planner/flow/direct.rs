@@ -2,9 +2,25 @@
 //!
 //! After the first raise, services with too many replicas and those with too few are often one
 //! change of a base apart. So are bases that lack a replica and services with too few. This file
-//! makes such changes in passes over the table, and doesn't need the bases by service. The number
-//! of passes is about the average number of moves per base. The search does the rest.
-//! A limited plan also uses these moves, to [repair](super::repair) many bases at once.
+//! makes such changes in passes over the table, and doesn't need the bases by service. The search
+//! does the rest. A limited plan also uses these moves, to [repair](super::repair) many bases at
+//! once.
+//!
+//! All these changes keep the even caps, and most keep the [floors](crate::planner::floors). Replicas in crowded domains move first. Other bases and all
+//! new services are drawn at random.
+//!
+//! # The number of passes
+//!
+//! A pass moves at most one replica of each base. One pass makes one wave, but mixes badly: new
+//! services have no bases in common, so each has too many in common with each old service. If a part
+//! `f` of all replicas moves in `k` independent passes, such a pair has
+//!
+//! ```text
+//! (1 - f * R * (k - 1) / (k * (R - 1))) / (1 - f)
+//! ```
+//!
+//! times the common bases of a random placement, for `R` replicas. We take the fewest passes for
+//! which this is at most 8/7. That is one pass if up to an eighth of the replicas move.
 //!
 //! # Why it is exact
 //!
@@ -21,86 +37,91 @@
 //! - *The new service:* If it were an own service, the base could take it back at cost 0 or less.
 //!   This arc would have a negative reduced cost, and there is no such arc.
 //!
-//! A base that waives rules can still make each change that all rules allow. Only such changes are
-//! made here.
+//! A base that waives rules can still make each change that all rules allow. The even caps allow
+//! no others.
 //!
 //! Fixed replicas never leave. A service that has fixed replicas in bases that take part has no
 //! movable ones. So it has no excess.
 
+use std::ops::Range;
+
 use super::changed::Changed;
-use super::solve::Solver;
+use super::random::Random;
+use super::solve::{Mixing, Solver};
 use crate::mapping::by_width;
-use crate::planner::caps::Tier;
+use crate::planner::caps::{Around, Caps};
+use crate::planner::floors::Floors;
 use crate::util::Place;
 
-/// The maximum number of services that are tried for one replica. The search does the rest.
-const RING_TRIES: usize = 16;
+/// The maximum number of services that are tried for a replica that a base lacks.
+const TRIES_TO_FILL: usize = 24;
 
-/// Services with too few replicas, in an order that mixes domains.
+/// The same for a base that can as well stay as it is.
+const TRIES_TO_MOVE: usize = 4;
+
+/// The services with too few replicas, each once for each replica that it lacks.
 #[derive(Debug)]
-struct Ring {
+struct Deck {
     places: Vec<Place>,
-    at: usize,
-    /// The maximum number of services to try for one replica.
-    tries: usize,
+    /// Whether all are in one exclusive domain. A base can then have any of them, or none.
+    is_one_domain: bool,
+    random: Random,
 }
 
-impl Ring {
-    /// Returns the next service for which `lets` is true. `at` is then its index.
+impl Deck {
+    /// Draws services until `accept` returns something for one. Removes this one, and returns both.
     #[inline]
-    fn next(&mut self, lets: impl Fn(Place) -> bool) -> Option<Place> {
-        for _ in 0..self.tries.min(self.places.len()) {
-            self.at = if self.at + 1 < self.places.len() { self.at + 1 } else { 0 };
-            let place = self.places[self.at];
-            if lets(place) {
-                return Some(place);
+    fn draw<T>(&mut self, tries: usize, accept: impl Fn(Place) -> Option<T>) -> Option<(Place, T)> {
+        for _ in 0..if self.is_one_domain { 1 } else { tries } {
+            let at = self.random.below(self.places.len());
+            if let Some(found) = accept(*self.places.get(at)?) {
+                return Some((self.places.swap_remove(at), found));
             }
         }
         None
     }
+}
 
-    /// Counts a replica that the service at `at` receives.
-    #[inline]
-    fn count(&mut self, excess: &mut i64) {
-        *excess += 1;
-        if *excess == 0 {
-            self.places.swap_remove(self.at);
-        }
-    }
+/// Makes direct moves in rows of a constant width. 0 stands for any other width.
+struct Mover<'s, const WIDTH: usize> {
+    rows: &'s mut [Place],
+    width: usize,
+    changed: &'s mut [Changed],
+    excess: &'s mut [i64],
+    even: &'s Caps,
+    floors: &'s [Floors],
+    /// One for each level with floors.
+    nets: Vec<Net<'s>>,
+    /// Whether a base may move again while others have not moved.
+    is_mixing: bool,
+    deck: Deck,
+    /// The number of replicas that services have too many.
+    left: usize,
 }
 
 impl Solver<'_> {
-    pub(super) fn move_directly(&mut self) {
-        let lacking = self.lacking_services().filter(|&place| self.potential(place) == 1);
-        let ring = self.ring(lacking.collect(), 0);
-        self.move_to(ring, true);
+    /// Makes direct moves. Returns the number of passes that mixing asks for.
+    pub(super) fn move_directly(&mut self, mixing: Mixing) -> usize {
+        let deck = self.deck(usize::MAX, |solver, place| solver.potential(place) == 1);
+        let excess = self.tree.excess[..self.caps.places()].iter();
+        let left = usize::try_from(excess.map(|&excess| excess.max(0)).sum::<i64>()).unwrap_or(0);
+        let crowded = (left > 0).then(|| self.crowded_bases());
+        self.crowding.at_first = crowded.as_ref().map(Vec::len);
+        let passes = match mixing {
+            Mixing::Free => passes(left, self.bases.width, self.bases.changed.len()),
+            Mixing::FewMovesPerBase | Mixing::None => 1,
+        };
+        let work = Work { left, crowded: crowded.unwrap_or_default(), mixing, passes };
+        self.move_to(deck, work);
+        passes
     }
 
     /// Gives bases the replicas that they lack, and moves no others. Potentials are ignored, since each of
-    /// these replicas costs one move anywhere. `start` selects the first service.
-    pub(super) fn fill_directly(&mut self, start: usize) {
-        let ring = self.ring(self.lacking_services().collect(), start);
-        self.move_to(ring, false);
-    }
-
-    fn ring(&self, mut places: Vec<Place>, start: usize) -> Ring {
-        let mixed = |index: usize| (index as u64).wrapping_mul(0x9E37_79B1) & u64::from(u32::MAX);
-        places.sort_by_key(|place| mixed(place.index()));
-        // A base can have any service of an exclusive domain, or none of them. So one try is enough
-        // if all services are in the same one.
-        let domain = |place: &Place| self.caps.exclusive().domain(*place);
-        let is_one_domain = places.iter().all(|place| domain(place) == domain(&places[0]));
-        let tries = if is_one_domain { 1 } else { RING_TRIES };
-        Ring { at: start.checked_rem(places.len()).unwrap_or(0), places, tries }
-    }
-
-    fn move_to(&mut self, mut ring: Ring, moves_excess: bool) {
-        self.outdate_holders();
-        let width = self.bases.width;
-        by_width!(width, WIDTH => self.move_in_rows::<WIDTH>(&mut ring, moves_excess), else {
-            self.move_in_rows::<0>(&mut ring, moves_excess);
-        });
-        self.short.retain(|&(_, lacking)| lacking > 0);
+    /// these replicas costs one move anywhere.
+    pub(super) fn fill_directly(&mut self) {
+        let needed = self.short.iter().map(|&(_, lacking)| usize::from(lacking)).sum();
+        let deck = self.deck(needed, |_, _| true);
+        self.move_to(deck, Work { left: 0, crowded: Vec::new(), mixing: Mixing::Free, passes: 0 });
     }
 
     /// The services that lack replicas, ascending.
@@ -108,94 +129,271 @@ impl Solver<'_> {
         self.caps.open().filter(|place| self.tree.excess[place.index()] < 0)
     }
 
-    /// Makes all direct moves in rows of a constant width. 0 stands for any other width.
+    /// If services lack more than the `needed` number of replicas, each gets its part of these.
+    fn deck(&mut self, needed: usize, may_receive: impl Fn(&Self, Place) -> bool) -> Deck {
+        let all = self.tree.lacking();
+        let mut places = Vec::with_capacity(all);
+        for place in self.lacking_services().filter(|&place| may_receive(self, place)) {
+            let lacking = usize::try_from(-self.tree.excess[place.index()]).unwrap_or_default();
+            let part = (lacking as u64 * needed.min(all) as u64).div_ceil(all as u64);
+            places.resize(places.len() + usize::try_from(part).unwrap_or(lacking), place);
+        }
+        let domain = |place: Option<&Place>| self.even_caps().exclusive().domain(*place?);
+        let is_one_domain = domain(places.first()) == domain(places.last());
+        Deck { places, is_one_domain, random: self.random.split() }
+    }
+
+    fn move_to(&mut self, deck: Deck, work: Work) {
+        self.outdate_holders();
+        by_width!(self.bases.width, WIDTH => self.move_in_rows::<WIDTH>(deck, work), else {
+            self.move_in_rows::<0>(deck, work);
+        });
+        self.short.retain(|&(_, lacking)| lacking > 0);
+    }
+
     #[inline(never)]
-    fn move_in_rows<const WIDTH: usize>(&mut self, ring: &mut Ring, moves_excess: bool) {
-        let width = if WIDTH == 0 { self.bases.width } else { WIDTH };
-        let (exclusive, wider) = (self.caps.exclusive(), self.caps.wider());
-        let has_wider = !wider.is_empty();
-        let fits = |row: &[Place], cell: usize, to: Place| {
-            is_apart(row, cell, to, exclusive) && (!has_wider || keeps_caps(row, cell, to, wider))
-        };
-        let excess = &mut self.tree.excess[..];
-        let mut left: i64 = excess[..self.caps.places()].iter().map(|&excess| excess.max(0)).sum();
+    fn move_in_rows<const WIDTH: usize>(&mut self, deck: Deck, work: Work) {
+        let Work { left, mut crowded, mixing, passes } = work;
+        let (even, width) = (self.even_caps(), self.bases.width);
         let (rows, changed) = self.bases.rows_and_changes();
-        for (base, lacking) in &mut self.short {
-            let base = *base as usize;
-            let row = &mut rows[base * width..][..width];
-            for cell in 0..width {
-                if *lacking > 0
-                    && row[cell].is_none()
-                    && let Some(to) = ring.next(|to| fits(row, cell, to))
-                {
-                    row[cell] = to;
-                    changed[base].add(cell);
-                    ring.count(&mut excess[to.index()]);
-                    *lacking -= 1;
-                }
+        let excess = &mut self.tree.excess[..];
+        let (floors, is_mixing) = (self.floors, passes > 1);
+        let nets = floors.iter().map(|it| Net::new(it, &excess[..even.places()])).collect();
+        let mut mover = Mover::<WIDTH> {
+            rows,
+            width,
+            changed,
+            excess,
+            even,
+            floors,
+            nets,
+            is_mixing,
+            deck,
+            left,
+        };
+        mover.fill_all(&mut self.short);
+        while !crowded.is_empty() {
+            let is_free = mixing == Mixing::Free;
+            crowded.retain(|&base| mover.left > 0 && mover.move_crowded(base as usize) && is_free);
+        }
+        for level in (0..floors.len()).filter(|_| left > 0) {
+            for &domain in &floors[level].large {
+                mover.move_beyond_floor(level, domain, self.random.order(mover.changed.len()));
             }
         }
-        if !moves_excess {
-            return;
+        mover.move_in_passes(passes, &mut self.random);
+    }
+}
+
+/// The direct moves of replicas that may as well stay.
+struct Work {
+    /// Their maximum number.
+    left: usize,
+    crowded: Vec<u32>,
+    mixing: Mixing,
+    passes: usize,
+}
+
+impl<const WIDTH: usize> Mover<'_, WIDTH> {
+    #[inline]
+    const fn cells(&self, base: usize) -> Range<usize> {
+        let width = if WIDTH == 0 { self.width } else { WIDTH };
+        base * width..base * width + width
+    }
+
+    /// Gives a base a replica that it lacks, in a domain. Returns whether it could.
+    #[inline]
+    fn fill(&mut self, base: usize, domain: Around) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let Some(cell) = row.iter().position(|place| place.is_none()) else { return false };
+        let fits =
+            |to| (domain.has(to) && self.even.lets_replace(row, Place::NONE, to)).then_some(cell);
+        self.deck.draw(TRIES_TO_FILL, fits).map(|(to, cell)| self.set(base, cell, to)).is_some()
+    }
+
+    /// Gives bases the replicas that they lack: first those that they need for the floors.
+    fn fill_all(&mut self, short: &mut [(u32, u16)]) {
+        let has_floors = !self.floors.is_empty();
+        for (base, lacking) in short.iter_mut().take_while(|_| has_floors) {
+            while *lacking > 0
+                && let Some(domain) =
+                    Floors::lacking(self.floors, &self.rows[self.cells(*base as usize)])
+                && self.fill(*base as usize, domain)
+            {
+                *lacking -= 1;
+            }
         }
+        for (base, lacking) in short {
+            while *lacking > 0 && self.fill(*base as usize, Around::ALL) {
+                *lacking -= 1;
+            }
+        }
+    }
+
+    /// Makes at least this number of passes over the bases, which share the moves equally.
+    fn move_in_passes(&mut self, passes: usize, random: &mut Random) {
+        let count = self.changed.len();
         for pass in 0.. {
-            let before = left;
-            for (row, changed) in rows.chunks_exact_mut(width).zip(&mut *changed) {
-                if left == 0 || ring.places.is_empty() {
-                    return;
+            let before = self.left;
+            let goal = before - before / passes.saturating_sub(pass).max(1);
+            let takes_changed = self.is_mixing || pass > 0;
+            for base in random.order(count) {
+                if self.left == goal || self.deck.places.is_empty() {
+                    break;
                 }
-                if (pass > 0 || *changed == Changed::Nowhere)
-                    && let Some(cell) = fullest(row, excess)
-                    && let Some(to) = ring.next(|to| fits(row, cell, to))
-                {
-                    excess[row[cell].index()] -= 1;
-                    left -= 1;
-                    row[cell] = to;
-                    changed.add(cell);
-                    ring.count(&mut excess[to.index()]);
+                if takes_changed || self.changed[base] == Changed::Nowhere {
+                    self.move_any(base);
                 }
             }
-            if !is_more(before, left, changed.len()) {
+            let is_useful =
+                if self.is_mixing { self.left < before } else { is_more(before, self.left, count) };
+            if pass + 1 >= passes && !is_useful {
                 return;
             }
         }
     }
+
+    /// Moves a replica out of a crowded domain. Returns whether it could.
+    fn move_crowded(&mut self, base: usize) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let is_crowded = |place| self.even.is_crowded(row, place);
+        let Some(cell) = fullest(row, self.excess, is_crowded) else { return false };
+        let fits = |to| self.even.lets_replace(row, row[cell], to).then_some(cell);
+        let found = self.deck.draw(TRIES_TO_FILL / 2, fits);
+        found.map(|(to, cell)| self.set(base, cell, to)).is_some()
+    }
+
+    /// If a domain with a floor has too many replicas, moves those that are beyond the floor to other
+    /// domains. `level` is the index of its [`Net`].
+    fn move_beyond_floor(
+        &mut self,
+        level: usize,
+        domain: Around,
+        bases: impl Iterator<Item = usize>,
+    ) {
+        for base in bases {
+            if self.nets[level].excess[domain.first.index()] <= 0 {
+                return;
+            }
+            let row = &self.rows[self.cells(base)];
+            if domain.count_in(row) <= domain.cap.into()
+                || !self.is_mixing && self.changed[base] != Changed::Nowhere
+            {
+                continue;
+            }
+            let Some(cell) = fullest(row, self.excess, |place| domain.has(place)) else { continue };
+            let (from, goal) =
+                (row[cell], Floors::lacking(self.floors, row).unwrap_or(Around::ALL));
+            let fits = |to| {
+                let fits = goal.has(to) && !domain.has(to) && self.even.lets_replace(row, from, to);
+                (fits && self.nets.iter().all(|net| net.lets(from, to))).then_some(())
+            };
+            if let Some((to, ())) = self.deck.draw(TRIES_TO_FILL / 2, fits) {
+                self.set(base, cell, to);
+            }
+        }
+    }
+
+    /// Draws a new service for a base. Of the replicas that can make room for it, that of the
+    /// service with the most excess moves.
+    #[inline]
+    fn move_any(&mut self, base: usize) {
+        let row = &self.rows[self.cells(base)];
+        if !row.iter().any(|place| self.excess.get(place.index()).is_some_and(|&it| it > 0)) {
+            return;
+        }
+        let leaving = |to| {
+            let domain = self.even.to_leave(row, to)?;
+            if self.nets.is_empty() {
+                return fullest(row, self.excess, |from| domain.has(from));
+            }
+            let may_leave =
+                |from| domain.has(from) && self.nets.iter().all(|net| net.lets(from, to));
+            fullest(row, self.excess, may_leave)
+        };
+        if let Some((to, cell)) = self.deck.draw(TRIES_TO_MOVE, leaving) {
+            self.set(base, cell, to);
+        }
+    }
+
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "a call costs as much as the work")]
+    fn set(&mut self, base: usize, cell: usize, to: Place) {
+        let at = self.cells(base).start + cell;
+        let from = std::mem::replace(&mut self.rows[at], to);
+        self.changed[base].add(cell);
+        self.excess[to.index()] += 1;
+        if from.is_some() {
+            self.excess[from.index()] -= 1;
+            self.left -= 1;
+        }
+        for net in &mut self.nets {
+            net.add(from, -1);
+            net.add(to, 1);
+        }
+    }
 }
 
-/// Whether another pass is useful. A pass moves at most one replica of each base, so that few bases
-/// move twice. If most bases moved in the last pass, or if the replicas that are left are about as
-/// many as the bases, most bases have to move again.
-fn is_more(before: i64, left: i64, bases: usize) -> bool {
-    let is_most = |moves: i64| usize::try_from(moves).is_ok_and(|moves| moves >= bases - bases / 8);
+/// The domains of a level with floors, and the total excess of each.
+struct Net<'s> {
+    floors: &'s Floors,
+    /// By the first place of the domain.
+    excess: Vec<i64>,
+}
+
+impl<'s> Net<'s> {
+    fn new(floors: &'s Floors, excess: &[i64]) -> Self {
+        let mut net = Self { floors, excess: vec![0; excess.len()] };
+        Place::all(excess.len()).zip(excess).for_each(|(place, &excess)| net.add(place, excess));
+        net
+    }
+
+    #[inline]
+    fn add(&mut self, place: Place, replicas: i64) {
+        if let Some(domain) = self.floors.domains.domain(place) {
+            self.excess[domain.index()] += replicas;
+        }
+    }
+
+    /// Whether a move stays in its domain, or the loads of both domains need it. Any other one would
+    /// take a base below its floor, and few bases could make the opposite move.
+    #[inline]
+    fn lets(&self, from: Place, to: Place) -> bool {
+        let [old, new] = [from, to].map(|place| self.floors.domains.interval(place).0.index());
+        old == new || self.excess[old] > 0 && self.excess[new] < 0
+    }
+}
+
+/// The fewest passes that mix the services well enough.
+fn passes(moves: usize, replicas: usize, bases: usize) -> usize {
+    let [moves, width, bases] = [moves, replicas, bases].map(|number| number as u128);
+    let (all, partners) = (width * bases, width.saturating_sub(1));
+    let is_enough = |&passes: &usize| {
+        let passes = passes as u128;
+        8 * passes * partners * moves <= passes * partners * all + 7 * moves * width * (passes - 1)
+    };
+    (1..replicas).find(is_enough).unwrap_or(replicas)
+}
+
+/// Whether a plan with few moves per base needs another pass. If most bases moved in the last pass,
+/// or if the replicas that are left are about as many as the bases, most bases have to move again.
+fn is_more(before: usize, left: usize, bases: usize) -> bool {
+    let is_most = |moves: usize| moves >= bases - bases / 8;
     left < before && (is_most(before - left) || is_most(left))
 }
 
-/// Whether a service is in another exclusive domain than all services of a row, except for one
-/// cell.
+/// The cell of a row whose service has the most excess, among those that pass a test. `None` if none
+/// has any.
 #[inline]
-fn is_apart(row: &[Place], cell: usize, to: Place, exclusive: &Tier) -> bool {
-    let domain = exclusive.domain(to);
-    // The answer is usually yes, so there is no branch per cell.
-    row.iter()
-        .enumerate()
-        .filter(|&(at, _)| at != cell)
-        .fold(true, |is_apart, (_, held)| is_apart & (exclusive.domain(*held) != domain))
-}
-
-/// Whether a service keeps the wider caps beside all services of a row, except for one cell.
-#[inline]
-fn keeps_caps(row: &[Place], cell: usize, to: Place, wider: &[Tier]) -> bool {
-    let others = || row.iter().enumerate().filter(|&(at, _)| at != cell).map(|(_, held)| *held);
-    wider.iter().all(|tier| tier.count(others(), to) < tier.cap)
-}
-
-/// The cell of a row whose service has the most excess; `None` if none has any.
-#[inline]
-pub(super) fn fullest(row: &[Place], excess: &[i64]) -> Option<usize> {
+pub(super) fn fullest(
+    row: &[Place],
+    excess: &[i64],
+    test: impl Fn(Place) -> bool,
+) -> Option<usize> {
     let (mut found, mut most) = (None, 0);
-    for (cell, place) in row.iter().enumerate() {
+    for (cell, &place) in row.iter().enumerate() {
         let here = excess.get(place.index()).copied().unwrap_or(0);
-        if here > most {
+        if here > most && test(place) {
             (found, most) = (Some(cell), here);
         }
     }

@@ -1,24 +1,26 @@
 //! The bases that hold each service.
 
+use std::cell::OnceCell;
+
 use super::bases::Bases;
-use crate::util::Place;
+use super::random::Random;
+use crate::util::{Lists, Place};
 
 /// The bases by service.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Holders {
-    /// The bases of `s` at that time are `list[start[s]..start[s + 1]]`. Those that have left are
-    /// skipped.
-    pub(super) start: Vec<u32>,
-    pub(super) list: Vec<u32>,
+    /// All bases, in a random order, as they were when this was first needed. The paths of a drain
+    /// rarely need it.
+    all: OnceCell<Lists<u32>>,
+    random: Random,
     /// The changed bases that hold each service. Some may have left.
     pub(super) changed: Vec<Vec<u32>>,
 }
 
 impl Holders {
     /// Finds the bases by service. `services` is the number of services.
-    pub(super) fn new(bases: &Bases<'_>, services: usize) -> Self {
-        let (start, list) = bases.by_service(services);
-        Self { start, list, changed: vec![Vec::new(); services] }.updated(bases)
+    pub(super) fn new(bases: &Bases<'_>, services: usize, random: Random) -> Self {
+        Self { all: OnceCell::new(), random, changed: vec![Vec::new(); services] }.updated(bases)
     }
 
     /// Finds the changed bases again. All others still have their services.
@@ -37,9 +39,19 @@ impl Holders {
         self.changed[place.index()].push(base);
     }
 
+    /// The unchanged bases that hold a service, and some changed ones.
+    #[inline]
+    pub(super) fn unchanged(&self, place: Place, bases: &Bases<'_>) -> &[u32] {
+        let order = || self.random.clone().order(bases.changed.len());
+        self.all.get_or_init(|| bases.by_service(self.changed.len(), order())).get(place.index())
+    }
+
     /// All bases that may hold a service. Some may be repeated.
-    pub(super) fn of(&self, place: Place) -> impl Iterator<Item = u32> {
-        let [start, end] = [0, 1].map(|next| self.start[place.index() + next] as usize);
-        self.list[start..end].iter().chain(&self.changed[place.index()]).copied()
+    pub(super) fn of<'h>(
+        &'h self,
+        place: Place,
+        bases: &Bases<'_>,
+    ) -> impl Iterator<Item = u32> + use<'h> {
+        self.unchanged(place, bases).iter().chain(&self.changed[place.index()]).copied()
     }
 }

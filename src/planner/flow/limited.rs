@@ -37,7 +37,7 @@ use super::gate::{Gate, take_back};
 use super::load_tree::LoadTree;
 use super::move_limits::MoveLimits;
 use super::repairs::Replicas;
-use super::solve::Solver;
+use super::solve::{Keeping, Solver};
 
 /// The state in which a flow stopped.
 #[derive(Debug)]
@@ -129,22 +129,27 @@ impl<'a> Solver<'a> {
         }
     }
 
-    /// Takes at most `most` paths of tight arcs. Those that make nothing worse come first.
+    /// Takes at most `most` paths of tight arcs. Those that make no load worse come first, and
+    /// among them those that keep the even caps.
     ///
     /// Returns whether the last search reached no deficit. Only then may potentials be raised. A
     /// search can also find a path that can't be taken: one that moves a base twice, although the
     /// base has only one move left.
     fn follow_paths_within(&mut self, most: usize) -> bool {
         self.gate_mut().paths_left = most;
-        for is_strict in [true, false] {
-            self.gate_mut().is_strict = is_strict;
+        let even = self.even.map(|_| (true, Keeping::EvenCaps));
+        for (is_strict, keeping) in
+            even.into_iter().chain([true, false].map(|it| (it, Keeping::Rules)))
+        {
+            (self.gate_mut().is_strict, self.keeping) = (is_strict, keeping);
             let mut beyond = usize::MAX;
             while self.tree.beyond() < beyond && self.has_source() && self.is_free() {
                 beyond = self.tree.beyond();
-                if !self.find_layers() {
+                if self.find_layers() {
+                    self.take_paths();
+                } else if keeping == Keeping::Rules {
                     return true;
                 }
-                self.take_paths();
             }
         }
         false

@@ -41,7 +41,10 @@
 //!    from a reached to an unreached node ([`raise`]). Continue with 2. When no source is left, the
 //!    flow is optimal. After the first raise, most paths that are a single change of one base are
 //!    taken in passes over the table, without a search ([`direct`]).
-//! 5. If a base has two moves, a base without a move takes one over ([`second_moves`]).
+//! 5. Among the flows of minimum cost, one with few crowded bases is chosen ([`spread`]). Other ties
+//!    are broken by [`random`] numbers.
+//! 6. If a base of a small plan has two moves, a base without a move takes one over
+//!    ([`second_moves`]).
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
 //! cost `new(t) - new(s)`. [`offers`] finds these arcs without looking at each `t`, so a search looks
@@ -148,18 +151,19 @@ mod holders;
 mod layer;
 mod limited;
 mod load_tree;
-mod mixed;
 mod move_limits;
 mod nearby;
 mod newcomers;
 mod offers;
 mod path;
 mod raise;
+mod random;
 mod repair;
 mod repairs;
 mod search;
 mod second_moves;
 mod solve;
+mod spread;
 mod unreached;
 
 pub(crate) use bases::Bases;
@@ -170,7 +174,8 @@ pub(crate) use curve::Milestone;
 pub(crate) use limited::Limited;
 pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use move_limits::MoveLimits;
+pub(crate) use random::Random;
 pub(crate) use repairs::{Repair, Replicas};
-pub(crate) use solve::Solver;
+pub(crate) use solve::{Mixing, Solver, Ties};
 
 pub(crate) use crate::util::Node;

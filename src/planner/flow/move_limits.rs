@@ -11,7 +11,7 @@ impl MoveLimits {
     pub(crate) const NONE: Self = Self { all: usize::MAX, per_base: usize::MAX };
 
     /// The maximum number of moves that both limits allow this many bases.
-    pub(super) fn of(self, bases: usize) -> usize {
+    pub(crate) fn of(self, bases: usize) -> usize {
         self.all.min(self.per_base.saturating_mul(bases))
     }
 }

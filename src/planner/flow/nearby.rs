@@ -1,7 +1,8 @@
 //! Single moves of a limited plan, to services near those that they leave.
 //!
 //! They are the paths of one change at cost 1. A move within a domain doesn't change the load of
-//! this domain or of those around it. So it is the least likely to make a load worse.
+//! this domain or of those around it. So it is the least likely to make a load worse. The
+//! moves keep the even caps, and crowded bases come first.
 
 use std::ops::Range;
 
@@ -11,9 +12,6 @@ use crate::util::Place;
 
 /// The maximum number of services that are tried in a domain for one replica.
 const TRIES: usize = 4;
-
-/// A prime below 2^15, so that a product with the number of a base is below 2^31.
-const MIXING: usize = 20_011;
 
 /// The services that lack replicas.
 #[derive(Debug)]
@@ -52,36 +50,49 @@ impl Solver<'_> {
         let mut lacking = Lacking::new(self.lacking_services().collect(), self.caps.places());
         self.outdate_holders();
         let mut moves = 0;
+        if lacking.places.is_empty() || self.tree.beyond() == 0 {
+            return moves;
+        }
+        for base in self.crowded_bases().into_iter().map(|base| base as usize) {
+            if moves == most || lacking.places.is_empty() {
+                return moves;
+            }
+            let row = self.bases.row(base);
+            let cell = fullest(row, &self.tree.excess, |it| self.even_caps().is_crowded(row, it));
+            moves += usize::from(cell.is_some_and(|cell| self.move_one(base, cell, &mut lacking)));
+        }
         for pass in 0.. {
             let before = moves;
-            for base in 0..self.bases.changed.len() {
+            for base in self.random.order(self.bases.changed.len()) {
                 if moves == most || lacking.places.is_empty() {
                     return moves;
                 }
                 // The first pass skips bases that already have a move.
-                if pass > 0 || !self.bases.is_changed(base) {
-                    moves += usize::from(self.move_one(base, &mut lacking));
+                if (pass > 0 || !self.bases.is_changed(base))
+                    && let Some(cell) = fullest(self.bases.row(base), &self.tree.excess, |_| true)
+                {
+                    moves += usize::from(self.move_one(base, cell, &mut lacking));
                 }
             }
-            if pass > 0 && moves == before {
+            // The search is faster for a rest that few bases can move.
+            if pass > 0 && moves - before <= self.tree.beyond().min(most - moves) / 8 {
                 break;
             }
         }
         moves
     }
 
-    /// Moves a replica of a base from its service with the most excess to one that lacks replicas.
+    /// Moves the replica in a cell to a service that lacks replicas.
     #[inline]
-    fn move_one(&mut self, base: usize, lacking: &mut Lacking) -> bool {
-        let row = self.bases.row(base);
-        let Some(cell) = fullest(row, &self.tree.excess) else { return false };
-        let from = row[cell];
+    fn move_one(&mut self, base: usize, cell: usize, lacking: &mut Lacking) -> bool {
+        let from = self.bases.row(base)[cell];
         if self.bases.is_changed(base) && self.bases.before.is_new(base, cell, from)
             || !self.may_move(base, from)
         {
             return false;
         }
-        let Some(to) = self.find_near(base, from, lacking) else { return false };
+        let start = self.random.below(1 << 16);
+        let Some(to) = self.find_near(base, from, lacking, start) else { return false };
         let number = u32::try_from(base).expect("at most 65,536 bases");
         self.gate_mut().count(&[(number, from, to)]);
         self.bases.set(base, cell, to);
@@ -94,16 +105,27 @@ impl Solver<'_> {
     }
 
     /// Finds a service that lacks replicas, and that the base can hold in place of `from` without
-    /// making anything worse. Finer domains around `from` come first.
+    /// making anything worse. Finer domains around `from` come first. `start` selects the first
+    /// service to try in each.
     #[inline]
-    fn find_near(&self, base: usize, from: Place, lacking: &Lacking) -> Option<Place> {
+    fn find_near(
+        &self,
+        base: usize,
+        from: Place,
+        lacking: &Lacking,
+        start: usize,
+    ) -> Option<Place> {
         let bounds = &self.gate().bounds;
-        let fits =
-            |&to: &Place| bounds.lets(from, to) && self.bases.lets(base, from, to, self.caps);
-        bounds.around(from).find_map(|places| {
+        let fits = |&to: &Place| bounds.lets(from, to) && self.keeps_even_caps(base, from, to);
+        // A replica has to leave a crowded domain, so the finer ones are of no use.
+        let finer = if self.keeps_even_caps(base, from, from) {
+            0
+        } else {
+            bounds.around(from).count().saturating_sub(1)
+        };
+        bounds.around(from).skip(finer).find_map(|places| {
             let near = lacking.within(places);
-            // Consecutive bases start at services that are far apart.
-            let (last, first) = near.split_at((base * MIXING).checked_rem(near.len())?);
+            let (last, first) = near.split_at(start.checked_rem(near.len())?);
             first.iter().chain(last).copied().take(TRIES).find(fits)
         })
     }

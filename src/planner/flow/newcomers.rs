@@ -2,7 +2,7 @@
 
 use super::layer::Layer;
 use super::repairs::{Choices, Repair, Repairs, Wanted};
-use super::solve::Solver;
+use super::solve::{Keeping, Solver};
 use super::unreached::{Key, SortedServices};
 use crate::nouns::RuleSet;
 use crate::planner::waiver::Waiver;
@@ -62,7 +62,7 @@ impl Solver<'_> {
         self.gate_mut().bounds.set(&loads);
         self.aim_at_bands();
         let before = self.tree.excess.clone();
-        self.fill_directly(self.held());
+        self.fill_directly();
         for ((load, before), now) in loads.iter_mut().zip(before).zip(&self.tree.excess) {
             *load += now - before;
         }
@@ -231,18 +231,22 @@ impl Solver<'_> {
     }
 
     /// Finds a newcomer for a base. Services whose load may rise come first, and among them those
-    /// that lack replicas.
+    /// that lack replicas. Among equal ones, those that keep the even caps come first.
     fn find_room(&mut self, base: usize, choices: &mut Choices) -> Option<Place> {
-        self.bases.find_full_domains(base, Place::NONE, self.caps, &mut self.blocked);
-        let picks = &mut choices.picks;
-        for choice in &mut choices.roomy {
-            while let Some(place) = choice.pick_evenly(ANY, &self.blocked, picks) {
-                if self.gate().bounds.has_room(place) {
-                    return Some(place);
+        let Choices { roomy, any, picks } = choices;
+        let roomy = roomy.iter_mut().map(|choice| (choice, true));
+        for (choice, needs_room) in roomy.chain(any.iter_mut().map(|choice| (choice, false))) {
+            for keeping in self.even.map(|_| Keeping::EvenCaps).into_iter().chain([Keeping::Rules])
+            {
+                self.find_blocked(base, Place::NONE, keeping);
+                while let Some(place) = choice.pick_evenly(ANY, &self.blocked, picks) {
+                    if !needs_room || self.gate().bounds.has_room(place) {
+                        return Some(place);
+                    }
+                    choice.remove(place);
                 }
-                choice.remove(place);
             }
         }
-        choices.any.iter_mut().find_map(|all| all.pick_evenly(ANY, &self.blocked, picks))
+        None
     }
 }

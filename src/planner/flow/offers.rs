@@ -26,7 +26,8 @@ impl Solver<'_> {
     pub(super) fn find_holders(&mut self) {
         if self.holders.is_none() {
             let updated = self.outdated.take().map(|holders| holders.updated(&self.bases));
-            self.holders = updated.or_else(|| Some(Holders::new(&self.bases, self.caps.places())));
+            let new = || Holders::new(&self.bases, self.caps.places(), self.random.split());
+            self.holders = Some(updated.unwrap_or_else(new));
         }
     }
 
@@ -53,12 +54,13 @@ impl Solver<'_> {
         let holders = self.holders.as_ref().expect("a path that leaves a service finds them first");
         let price = self.tree.potential[place.index()] + 1;
         if cursor.stage == Stage::Tree {
-            *cursor = Cursor { stage: Stage::Unchanged, index: holders.start[place.index()] };
+            *cursor = Cursor { stage: Stage::Unchanged, index: 0 };
         }
         if cursor.stage == Stage::Unchanged {
-            let end = holders.start[place.index() + 1];
-            while cursor.index < end && self.unreached.has((layer, price)) {
-                let base = holders.list[cursor.index as usize] as usize;
+            let has_service = self.unreached.has((layer, price));
+            let bases = if has_service { holders.unchanged(place, &self.bases) } else { &[] };
+            while let Some(&base) = bases.get(cursor.index as usize) {
+                let base = base as usize;
                 if !self.bases.is_changed(base) && self.bases.holds(base, place) {
                     return Some(Asked { base, leaving: place, price });
                 }
@@ -92,7 +94,7 @@ impl Solver<'_> {
         {
             return false;
         }
-        self.bases.find_full_domains(base, leaving, self.caps, &mut self.blocked);
+        self.find_blocked(base, leaving, self.keeping);
         true
     }
 

@@ -54,7 +54,7 @@ impl Solver<'_> {
         let least = (here - 1 - nearest).max(1);
         self.find_holders();
         let holders = self.holders.take().expect("found above");
-        for base in holders.of(place) {
+        for base in holders.of(place, &self.bases) {
             if *step > least && self.bases.holds(base as usize, place) {
                 self.least_from_base(self.asked_to_replace(base, place), step);
             }

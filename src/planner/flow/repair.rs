@@ -26,7 +26,6 @@
 
 use std::collections::VecDeque;
 
-use super::mixed::mixed;
 use super::repairs::{Choices, Repair, Repairs, Replicas, Wanted, in_order};
 use super::solve::Solver;
 use crate::util::Place;
@@ -105,8 +104,8 @@ impl Solver<'_> {
     }
 
     /// The bases that break rules. Adjacent bases may have the same services. If they were repaired in
-    /// order, these would lose all their replicas. So the order is mixed.
-    fn broken_bases(&self, replicas: &dyn Replicas) -> Vec<Repair> {
+    /// order, these would lose all their replicas. So the order is random.
+    fn broken_bases(&mut self, replicas: &dyn Replicas) -> Vec<Repair> {
         if self.short.is_empty() && !self.bases.is_any_changed {
             return Vec::new();
         }
@@ -115,7 +114,7 @@ impl Solver<'_> {
             lacking[base as usize] = count;
         }
         let mut list = Vec::with_capacity(self.short.len());
-        for base in mixed(lacking.len()) {
+        for base in self.random.order(lacking.len()) {
             if lacking[base] > 0 || self.bases.is_changed(base) {
                 list.push(replicas.repair(&self.bases, base, lacking[base]));
             }

@@ -80,7 +80,7 @@ impl Solver<'_> {
         }
     }
 
-    /// Lets a base take over a move away from `from`, if both bases then keep the rules.
+    /// Lets a base take over a move away from `from`, if both bases then keep the even caps.
     ///
     /// The new service must not have held the base before the plan. Otherwise the giver would save
     /// a move and the base would have none, and the flow would cost less than the minimum.
@@ -88,8 +88,8 @@ impl Solver<'_> {
         for cell in 0..self.bases.width {
             let to = self.bases.row(giver)[cell];
             let takes = self.bases.before.is_new(giver, cell, to)
-                && self.bases.lets(base, from, to, self.caps)
-                && self.bases.lets(giver, to, from, self.caps);
+                && self.keeps_even_caps(base, from, to)
+                && self.keeps_even_caps(giver, to, from);
             if takes {
                 self.bases.set(giver, cell, from);
                 self.bases.replace(base, from, to);
@@ -102,11 +102,10 @@ impl Solver<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Bases, Before, LoadTree, Node, NodeSpec};
+    use super::super::{Bases, Before, LoadTree, Node, NodeSpec, Random, Ties};
     use super::*;
     use crate::nouns::Rules;
-    use crate::planner::caps::Caps;
-    use crate::planner::tests::cluster;
+    use crate::planner::tests::{caps_in, cluster};
     use crate::util::Name;
 
     /// The services of each base after the pass. Each base has two services before the plan, and
@@ -114,7 +113,7 @@ mod tests {
     fn spread(hosts: &[&str], bases: &[([usize; 2], [usize; 2])]) -> Vec<[usize; 2]> {
         let topology = cluster(hosts.iter().enumerate().map(|(n, host)| format!("{host}.v{n}")));
         let rules = Rules::new(2).unwrap().min_dist("2".parse().unwrap());
-        let caps = Caps::new(&topology, rules, vec![true; hosts.len()]);
+        let caps = caps_in(&topology, rules);
         let table: Vec<_> = bases.iter().flat_map(|(before, _)| before.map(Name::new)).collect();
         let own: Vec<_> = Place::all(hosts.len()).collect();
         let ids: Vec<_> = own.iter().map(|&place| place.into()).collect();
@@ -128,7 +127,13 @@ mod tests {
         }
         let root = NodeSpec { parent: Node::NONE, low: 0, high: 0, weight: 0 };
         let tree = LoadTree::new(vec![root; hosts.len() + 1], &vec![0; hosts.len()], 0);
-        let mut solver = Solver::new(&caps, held, tree, Vec::new());
+        let mut solver = Solver::new(
+            &caps,
+            Ties { even: None, floors: &[], random: Random::new(0..0) },
+            held,
+            tree,
+            Vec::new(),
+        );
         solver.spread_second_moves();
         let row = |base| <[Place; 2]>::try_from(solver.bases.row(base)).unwrap();
         (0..bases.len()).map(|base| row(base).map(Place::index)).collect()

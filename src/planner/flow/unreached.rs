@@ -196,14 +196,14 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::planner::tests::{capped, cluster};
+    use crate::planner::tests::{capped, caps_in, cluster};
 
     const PLACES: usize = 24;
 
     fn caps() -> Caps {
         let location = |n: usize| format!("s{}.r{}.h{}.v{}", n / 12, n / 6 % 2, n / 2 % 3, n % 2);
         let topology = cluster((0..PLACES).map(location));
-        Caps::new(&topology, capped(5, [5, 2, 1]), vec![true; PLACES])
+        caps_in(&topology, capped(5, [5, 2, 1]))
     }
 
     proptest! {

@@ -50,13 +50,15 @@ mod tests {
 
     use super::*;
     use crate::nouns::RuleSet;
-    use crate::planner::tests::{capped, cluster};
+    use crate::planner::tests::{capped, caps_in, cluster};
 
     const PLACES: usize = 12;
 
     fn caps_of(caps: [u16; 3], open: Vec<bool>) -> Caps {
         let location = |n: usize| format!("s{}.r{}.h{}.v{}", n / 6, n / 3 % 2, n / 2 % 2, n % 2);
-        Caps::new(&cluster((0..PLACES).map(location)), capped(9, caps), open)
+        let mut caps = caps_in(&cluster((0..PLACES).map(location)), capped(9, caps));
+        caps.open_flags = open;
+        caps
     }
 
     /// The maximum number of replicas that can be added, found by trying every set.

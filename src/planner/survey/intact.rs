@@ -277,7 +277,7 @@ fn all_pairs(own: &[OwnName], holds: impl Fn(OwnName, OwnName) -> bool) -> bool 
     all
 }
 
-/// Whether these places keep the caps of all tiers.
+/// Whether these places keep the caps of all wider tiers.
 #[inline]
 fn keep_caps(places: &[Place], tiers: &[Tier]) -> bool {
     let alike = |tier: &Tier, at: usize| {
@@ -285,5 +285,6 @@ fn keep_caps(places: &[Place], tiers: &[Tier]) -> bool {
         let others = places[..at].iter().filter(|&&other| tier.domain(other) == domain);
         if domain.is_some() { others.count() } else { 0 }
     };
-    tiers.iter().all(|tier| (tier.cap..places.len()).all(|at| alike(tier, at) < tier.cap))
+    // These caps are 2 or more.
+    tiers.iter().all(|tier| (2..places.len()).all(|at| alike(tier, at) < tier.cap(places[at])))
 }

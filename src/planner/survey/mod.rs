@@ -127,12 +127,13 @@ impl<'a> Survey<'a> {
         loads
     }
 
-    /// Lets the broken bases keep own services, as far as possible. Services furthest below their
-    /// maximum load `high` come first. Returns the loads that result, and all bases that lack
-    /// replicas, each with the number.
+    /// Lets the broken bases keep own services, as far as possible. Services that keep the `even`
+    /// caps come first, and among them those furthest below their maximum load `high`. Returns the
+    /// loads that result, and all bases that lack replicas, each with the number.
     pub(crate) fn keep(
         &mut self,
         caps: &Caps,
+        even: Option<&Caps>,
         high: impl Fn(Place) -> i64,
     ) -> (Vec<i64>, Vec<(u32, u16)>) {
         let mut loads = self.loads.clone();
@@ -142,7 +143,7 @@ impl<'a> Survey<'a> {
             short.extend(lacking.map(|broken| (broken.base, broken.need)));
             return (loads, short);
         }
-        let mut order: Vec<(i64, Place)> = Vec::new();
+        let (mut order, mut taken) = (Vec::<(i64, Place)>::new(), Vec::new());
         for &Broken { base, need, .. } in &self.broken {
             let (index, need) = (base as usize, usize::from(need));
             order.clear();
@@ -150,6 +151,17 @@ impl<'a> Survey<'a> {
             order.extend(own.map(|place| (loads[place.index()] - high(place), place)));
             order.sort_unstable();
             order.dedup();
+            if let Some(even) = even {
+                taken.clear();
+                taken.extend(self.bases.without(index, Place::NONE));
+                let fixed = taken.len();
+                for at in 0..order.len() {
+                    if even.lets_replace(&taken, Place::NONE, order[at].1) {
+                        taken.push(order[at].1);
+                        order.swap(taken.len() - fixed - 1, at);
+                    }
+                }
+            }
             let order = order.iter().map(|&(_, place)| place);
             let take = |place: Place| loads[place.index()] += 1;
             let lacking = need - self.bases.keep(index, need, caps, order, take);

@@ -6,8 +6,8 @@ use super::numbers::Numbers;
 use super::parts::{NameParts, Parts};
 use super::{CertificateError, DOMAIN_WEIGHT, SERVICE_WEIGHT};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Level, Rules, ServiceIndex, Topology};
-use crate::placement::{Band, Shares};
+use crate::nouns::{Level, ServiceIndex, Topology};
+use crate::placement::{Band, DomainCaps, RuleCaps, Shares};
 use crate::proof::goal::Goal;
 use crate::util::Place;
 
@@ -20,7 +20,7 @@ pub(crate) struct Terms<'a> {
     pub(super) parts: Parts,
     pub(super) names: NameParts,
     pub(super) caps: Caps,
-    pub(super) rules: Rules,
+    pub(super) by_rule: Vec<RuleCaps>,
     pub(super) replicas: usize,
     /// Whether loads may have to be outside their bands.
     pub(super) is_soft: bool,
@@ -36,10 +36,11 @@ impl<'a> Terms<'a> {
         goal: &Goal,
     ) -> Result<Self, CertificateError> {
         let parts = Parts::new(mapping, topology, &places, goal)?;
+        let caps = DomainCaps::new(topology, goal.rules(), Some(shares));
         Ok(Self {
             names: NameParts::new(mapping, topology, places, &parts),
-            caps: Caps::new(topology, goal.rules()),
-            rules: goal.rules(),
+            caps: Caps::new(topology, &caps),
+            by_rule: caps.by_rule,
             replicas: goal.rules().replicas().into(),
             is_soft: goal.may_miss_bands() || topology.put_locked().next().is_some(),
             mapping,

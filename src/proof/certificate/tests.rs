@@ -16,7 +16,8 @@ const PLACES: usize = 9;
 
 fn caps(caps: [u16; 3]) -> Caps {
     let location = |n: usize| format!("s{}.r{}.h{}.v{}", n / 5, n / 3, n / 2, n);
-    Caps::new(&cluster((0..PLACES).map(location)), capped(9, caps))
+    let topology = cluster((0..PLACES).map(location));
+    Caps::new(&topology, &crate::placement::DomainCaps::new(&topology, capped(9, caps), None))
 }
 
 /// A base: its own services, its fixed ones, and the maximum number of replicas that it places.

@@ -30,7 +30,8 @@ use super::caps::domains;
 use super::greed::Priced;
 use super::parts::Split;
 use super::terms::Terms;
-use crate::nouns::{Cap, Level, RuleSet};
+use crate::nouns::{Level, RuleSet};
+use crate::placement::RuleCaps;
 use crate::util::Place;
 
 /// Finds the results for one base after another.
@@ -38,7 +39,7 @@ use crate::util::Place;
 pub(super) struct Waivers<'a> {
     terms: &'a Terms<'a>,
     prices: &'a [i64],
-    caps: Vec<Cap>,
+    caps: &'a [RuleCaps],
     /// By level, the domain of each place.
     domains: [Vec<u16>; 4],
     /// The maximum number of replicas of a base.
@@ -64,7 +65,7 @@ pub(super) struct Settled {
 impl<'a> Waivers<'a> {
     pub(super) fn new(terms: &'a Terms<'a>, prices: &'a [i64]) -> Self {
         Self {
-            caps: terms.rules.caps().collect(),
+            caps: &terms.by_rule,
             domains: Level::ALL.map(|level| domains(terms.topology, level)),
             width: terms.replicas.max(terms.mapping.width()),
             cheapest: BTreeMap::new(),
@@ -131,8 +132,13 @@ impl<'a> Waivers<'a> {
             && self.caps.iter().all(|cap| {
                 let raised =
                     if waived.has(cap.rule) { self.count(had, place, cap.level) } else { 0 };
-                self.count(taken, place, cap.level) < usize::from(cap.most).max(raised)
+                self.count(taken, place, cap.level) < self.most(cap, place).max(raised)
             })
+    }
+
+    /// The cap of the domain around a place.
+    fn most(&self, caps: &RuleCaps, around: Place) -> usize {
+        caps.most[usize::from(self.domains[caps.level.index()][around.index()])].into()
     }
 
     /// The number of these services in the domain around a place.
@@ -143,8 +149,8 @@ impl<'a> Waivers<'a> {
 
     /// The rules that these services break.
     fn broken_by(&self, places: &[Place]) -> RuleSet {
-        let is_over = |cap: &&Cap| {
-            places.iter().any(|&place| self.count(places, place, cap.level) > usize::from(cap.most))
+        let is_over = |cap: &&RuleCaps| {
+            places.iter().any(|&place| self.count(places, place, cap.level) > self.most(cap, place))
         };
         self.caps.iter().filter(is_over).map(|cap| cap.rule).collect()
     }
@@ -192,14 +198,13 @@ impl<'a> Waivers<'a> {
             .map(|place| Priced { cost: 1 - self.prices[place], place: Place::new(place) })
             .collect();
         all.sort_unstable();
-        let is_within = |cap: &&Cap| domain.is_none_or(|(level, _)| cap.level > level);
+        let is_within = |cap: &&RuleCaps| domain.is_none_or(|(level, _)| cap.level > level);
         let mut taken: Vec<Place> = Vec::new();
         all.retain(|offer| {
-            let fits =
-                taken.len() < self.width
-                    && self.caps.iter().filter(is_within).all(|cap| {
-                        self.count(&taken, offer.place, cap.level) < usize::from(cap.most)
-                    });
+            let fits = taken.len() < self.width
+                && self.caps.iter().filter(is_within).all(|cap| {
+                    self.count(&taken, offer.place, cap.level) < self.most(cap, offer.place)
+                });
             taken.extend(fits.then_some(offer.place));
             fits
         });

@@ -143,7 +143,7 @@ fn weigh(
         return (Some(Obstacle::ReplicasHeld), Cost::Never);
     }
     let domain_at = |level| ground.topology.domain_at(level, service);
-    let caps = ground.caps.iter().copied();
+    let caps = ground.caps(service);
     let full = caps.filter(|&(level, cap)| counts[level.index()][domain_at(level)] >= cap);
     let full = full.min_by_key(|&(_, cap)| cap).map(|(level, cap)| {
         let name = ground.topology.domains(level)[domain_at(level)].name().to_owned();
@@ -193,12 +193,12 @@ fn fits(
         let domain = ground.domain_load(level, service);
         domain.band().is_none_or(|band| may(domain.load(), band))
     };
-    let is_full = |&(level, cap): &(Level, u16)| {
+    let is_full = |(level, cap): (Level, u16)| {
         let domain = ground.topology.domain_at(level, to);
         let leaves = from.is_some_and(|from| ground.topology.domain_at(level, from) == domain);
         counts[level.index()][domain] - u16::from(leaves) >= cap
     };
-    !ground.caps.iter().any(is_full)
+    !ground.caps(to).any(is_full)
         && may(to, may_gain)
         && counted.is_none_or(|from| may(from, may_lose))
         && Level::ALL.into_iter().all(|level| {

@@ -6,7 +6,7 @@ use super::state::ServiceState;
 use crate::check::{CheckOptions, CheckReport, DomainLoad};
 use crate::mapping::PrefixMapping;
 use crate::nouns::{Base, Level, Rules, ServiceIndex, Topology};
-use crate::placement::{Band, Shares};
+use crate::placement::{Band, DomainCaps, Shares};
 use crate::planner::{RebalanceError, Task};
 use crate::proof::{Goal, RebalanceOptions};
 
@@ -17,8 +17,7 @@ pub(super) struct Ground<'a> {
     /// The topology, in which the services to drain are drained.
     pub(super) topology: Cow<'a, Topology>,
     pub(super) rules: Rules,
-    /// The caps of the rules that have an effect.
-    pub(super) caps: Vec<(Level, u16)>,
+    caps: DomainCaps,
     pub(super) shares: Shares,
     pub(super) report: CheckReport,
     /// The load of every service of the topology.
@@ -49,7 +48,7 @@ impl<'a> Ground<'a> {
         }
         let states = states(topology, &named);
         let RebalanceOptions { rules, hold: held, hold_bases: held_bases, .. } = named;
-        let caps = rules.binding_caps();
+        let caps = DomainCaps::new(&rest, rules, Some(&shares));
         Ok(Self {
             mapping,
             topology: rest,
@@ -61,6 +60,13 @@ impl<'a> Ground<'a> {
             states,
             held,
             held_bases,
+        })
+    }
+
+    /// The caps that bind around a service, coarsest level first.
+    pub(super) fn caps(&self, service: ServiceIndex) -> impl Iterator<Item = (Level, u16)> {
+        Level::ALL.into_iter().filter_map(move |level| {
+            Some((level, self.caps.binding(level, self.topology.domain_at(level, service))?))
         })
     }
 

@@ -48,6 +48,9 @@ impl Portion {
         if ground.shares.services()[service.index()] == Ratio::ZERO {
             return Vec::new();
         }
+        if ground.rules.is_cluster_level() {
+            return vec![Self::in_unit(ground, service)];
+        }
         let portions = [Self::of_unit(ground, service), Self::in_unit(ground, service)];
         portions.into_iter().filter(|it| it.level.is_some() || it.among > 1).collect()
     }
@@ -63,9 +66,11 @@ impl Portion {
         let own = |service: &ServiceIndex| ground.shares.services()[service.index()];
         services.retain(|service| own(service) > Ratio::ZERO);
         // A finer domain is a part of one unit, and has the shares of its services in it.
-        let mut parts = if domain.level() > level { services.clone() } else { Vec::new() };
+        let is_part = domain.level() > level || ground.rules.is_cluster_level();
+        let mut parts = if is_part { services.clone() } else { Vec::new() };
         parts.sort_by_key(own);
         parts.dedup_by_key(|service| own(service));
+        services.retain(|_| !ground.rules.is_cluster_level());
         services.sort_by_key(|&service| share(service));
         services.dedup_by_key(|service| share(*service));
         let of_units = services.into_iter().map(|service| Self::of_unit(ground, service));
@@ -83,11 +88,10 @@ impl Portion {
             members.map(|&member| shares[topology.domain_at(level, member)]).max()
         };
         let levels = Level::ALL.into_iter().filter(|&it| it <= level);
-        let total = ground.mapping.num_bases() as u64 * u64::from(ground.rules.replicas());
         let water = shares.iter().copied().max().unwrap_or(Ratio::ZERO);
         let full = (share < water).then(|| stopped_by(ground, service, levels, share, most_in));
         Self {
-            replicas: Ratio::whole(total),
+            replicas: Ratio::whole(all_replicas(ground)),
             level: Some(level),
             among: shares.iter().filter(|&&share| share > Ratio::ZERO).count(),
             weight: None,
@@ -107,16 +111,21 @@ impl Portion {
         let height = |it: ServiceIndex| shares[it.index()].over(weight(it).get().into());
         let most_in =
             |domain: &Domain| topology.members(domain).iter().map(|&member| height(member)).max();
-        let levels = Level::ALL.into_iter().filter(|&it| it > level);
-        let members = topology.members(&topology.domains(level)[unit]).iter().copied();
-        let available = members.filter(|&it| topology.at(it).is_available());
+        let is_cluster = ground.rules.is_cluster_level();
+        let levels = Level::ALL.into_iter().filter(|&it| is_cluster || it > level);
+        let (members, replicas) = if is_cluster {
+            (topology.by_location(), Ratio::whole(all_replicas(ground)))
+        } else {
+            (topology.members(&topology.domains(level)[unit]), ground.shares.domains(level)[unit])
+        };
+        let available = members.iter().copied().filter(|&it| topology.at(it).is_available());
         let is_weighted = available.clone().any(|it| weight(it) != weight(service));
         let weights = available.clone().map(|it| u64::from(weight(it).get())).sum();
         let (own, water) =
-            (height(service), most_in(&topology.domains(level)[unit]).unwrap_or(Ratio::ZERO));
+            (height(service), available.clone().map(height).max().unwrap_or(Ratio::ZERO));
         let full = (own < water).then(|| stopped_by(ground, service, levels, own, most_in));
         Self {
-            replicas: ground.shares.domains(level)[unit],
+            replicas,
             level: None,
             among: available.count(),
             weight: is_weighted.then(|| weight(service)),
@@ -179,6 +188,10 @@ impl Portion {
     }
 }
 
+fn all_replicas(ground: &Ground<'_>) -> u64 {
+    ground.mapping.num_bases() as u64 * u64::from(ground.rules.replicas())
+}
+
 /// The domain that limits the share of a service: the coarsest one around it, of these levels, that
 /// is full and in which no share is higher. `most_in` returns the highest share in a domain. For
 /// services, `share` and `most_in` are by weight.
@@ -197,8 +210,8 @@ fn stopped_by(
         let is_full = ground.shares.domains(level)[place]
             == Ratio::whole(ground.mapping.num_bases() as u64 * room);
         // If a domain has less room than its cap, one of its parts is the limit.
-        let is_why =
-            level == ground.rules.get_level() || room == u64::from(ground.rules.cap(level));
+        let is_unit = level == ground.rules.get_level() && !ground.rules.is_cluster_level();
+        let is_why = is_unit || room == u64::from(ground.rules.cap(level));
         let cap = u16::try_from(room).ok()?;
         let stops = is_full && is_why && most_in(domain) == Some(share);
         stops.then(|| FullDomain { level, name: domain.name().to_owned(), cap })

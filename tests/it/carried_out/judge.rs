@@ -100,8 +100,13 @@ impl Watch {
         let Some(owed) = owed.or(subject.old.has(service).then_some(subject.surviving)) else {
             return Ok(());
         };
-        let is_excused = subject.may_lose_writes() || subject.is_damaged_by_rollback(namespace);
-        let owed = if is_excused { 0 } else { owed };
+        let is_excused = subject.may_lose_writes() || subject.is_damaged_by_openio(namespace);
+        let owed = match subject.kind {
+            _ if is_excused => 0,
+            // Its survivor can lack later writes, which only the kept copies have.
+            Kind::Restored => owed & subject.written,
+            _ => owed,
+        };
         for peer in row.iter() {
             match self.looks.get(&(base, peer)) {
                 None => return fail("a file is removed while a peer is not seen", details()),
@@ -151,11 +156,12 @@ impl Subject {
         matches!(self.kind, Kind::WithoutQuorum | Kind::Dead)
     }
 
-    /// Whether a rollback of OpenIO has damaged the base. With four replicas or more, that can happen
-    /// without a plan. With three, it can happen during a move: the manual names this limit.
-    fn is_damaged_by_rollback(&self, namespace: &Namespace) -> bool {
-        namespace.has_leftover_change(self.base)
-            && (namespace.has_twins(self.base) || self.old.len().max(self.new.len()) > 3)
+    /// Whether a rollback or a late copy has damaged the base: the manual names both limits. With four
+    /// replicas or more, a rollback can do that without a plan.
+    fn is_damaged_by_openio(&self, namespace: &Namespace) -> bool {
+        namespace.is_overwritten_late(self.base)
+            || namespace.has_leftover_change(self.base)
+                && (namespace.has_twins(self.base) || self.old.len().max(self.new.len()) > 3)
     }
 
     /// Whether a run can't know that the copies outside the row have no writes of their own.
@@ -208,7 +214,7 @@ pub(super) fn stuck(
     let is_justified = match reason {
         Hindrance::Kept { .. } => subject.may_keep_copies() && !way.removes_kept,
         Hindrance::LastReplica => kind == Kind::Missing && !namespace.row(base).is_empty(),
-        Hindrance::Failed { .. } => subject.is_damaged_by_rollback(namespace),
+        Hindrance::Failed { .. } => subject.is_damaged_by_openio(namespace),
         Hindrance::Returned => kind == Kind::Dead && survivors > 0,
         Hindrance::NoOldCopy => kind == Kind::Dead && subject.written == 0,
         // One copy more makes no majority, or the plan drops the survivors.
@@ -223,7 +229,9 @@ pub(super) fn stuck(
         return fail("a base is stuck in an undisturbed run", format!("{reason:?}; {state}"));
     }
     let written = if kind == Kind::WithoutQuorum { subject.surviving } else { subject.written };
-    if written & !on_disks(namespace, base, namespace.holders(base)) != 0 {
+    if written & !on_disks(namespace, base, namespace.holders(base)) != 0
+        && !namespace.is_overwritten_late(base)
+    {
         return fail("a stuck base has lost acknowledged writes", state);
     }
     Ok(())
@@ -237,7 +245,7 @@ pub(super) fn finished(namespace: &mut Namespace, subject: &Subject, way: Way) -
     if namespace.row(base) != planned {
         return fail("meta0 doesn't have the planned row", state);
     }
-    if planned.is_empty() || subject.is_damaged_by_rollback(namespace) {
+    if planned.is_empty() || subject.is_damaged_by_openio(namespace) {
         return Ok(());
     }
     let (up, required) = (planned & namespace.up(), subject.required(namespace, way));

@@ -24,6 +24,8 @@ pub(super) struct Player {
     pub(super) writes: u8,
     /// The number of services that incidents may keep down at once.
     pub(super) most_down: usize,
+    /// Whether the clients of dead bases are stopped, as the manual demands for the way back.
+    pub(super) spares_dead_bases: bool,
     /// A proxy that answers nothing.
     pub(super) silent_proxy: Option<usize>,
     /// The method, the path and the body of each request after the checks, if a test sets this
@@ -66,6 +68,7 @@ impl Player {
             stage,
             writes: 0,
             most_down: 0,
+            spares_dead_bases: false,
             silent_proxy: None,
             sent: None,
             down: VecDeque::new(),
@@ -239,6 +242,9 @@ impl Player {
         if self.dice.chance(self.writes) {
             let Stage { namespace, subjects, .. } = &mut self.stage;
             let Some(subject) = subjects.get(self.dice.below(subjects.len())) else { return };
+            if self.spares_dead_bases && subject.kind == Kind::Dead {
+                return;
+            }
             let proxy = self.dice.below(PROXIES);
             if self.dice.chance(20) {
                 namespace.read(proxy, subject.base).ok();

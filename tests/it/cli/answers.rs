@@ -29,10 +29,10 @@ fn a_change_of_rules_costs_what_its_rebalance_does() {
     }
 }
 
-/// With 5 replicas on three sites, one site can have a majority.
+/// With 5 replicas on three sites, of which one has most hosts, this site has a majority.
 #[test]
 fn a_comparison_says_what_the_mapping_survives_only_now() {
-    let hosts = (0..12).map(|at| format!("{at}:1=s{}.r.h{at}.v", at / 4)).collect::<Vec<_>>();
+    let hosts = (0..12).map(|at| format!("{at}:1=s{}.r.h{at}.v", at.min(2))).collect::<Vec<_>>();
     let cluster = topology(&hosts.join(" "));
     let apart = BootstrapOptions::new(Rules::new(3).unwrap().min_dist("4".parse().unwrap()));
     let mapping = PrefixMapping::bootstrap(&cluster, digits(1), &apart).unwrap();
@@ -45,7 +45,7 @@ fn a_comparison_says_what_the_mapping_survives_only_now() {
         report.lines().find(|line| line.starts_with("survives")).unwrap().to_owned()
     };
     assert_eq!(survives("--replicas 5"), "survives  no loss of a site (now: 1)");
-    assert_eq!(survives(""), "survives  the same losses as with the old rules");
+    assert_eq!(survives("--level site"), "survives  the same losses as with the old rules");
 }
 
 #[test]

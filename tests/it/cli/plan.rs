@@ -121,7 +121,10 @@ fn a_plan_is_verified() {
     );
     complaint(verify("plan.json", "services.json").args(["--add", "r3.h.d"]), 2);
     let text = complaint(&mut verify("plan.json", "three.json"), 1);
-    assert!(text.starts_with("error: not verified: base 0000 moves to d:1, "), "{text}");
+    assert!(
+        text.starts_with("error: not verified: base ") && text.contains(" moves to d:1, "),
+        "{text}"
+    );
     write(&folder, "other.json", "{}");
     let other = "verify plan.json --services services.json --mapping other.json";
     complaint(&mut plan(&folder, other), 1);

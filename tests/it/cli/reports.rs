@@ -57,7 +57,10 @@ fn the_json_of_a_small_check() {
             r#"{"name":"r2.h1","load":1,"unavailable":0,"floor":16,"ceil":16}],"#,
             r#""volume":[{"name":"r1.h1.d1","load":2,"unavailable":0,"floor":8,"ceil":8},"#,
             r#"{"name":"r1.h1.d2","load":1,"unavailable":0,"floor":8,"ceil":8},"#,
-            r#"{"name":"r2.h1.d1","load":1,"unavailable":0,"floor":16,"ceil":16}]}},"after":null}"#,
+            r#"{"name":"r2.h1.d1","load":1,"unavailable":0,"floor":16,"ceil":16}]}},"after":null,"#,
+            r#""spread_before":{"crowded":1,"confined":{"site":2,"rack":1,"host":1,"volume":0}},"#,
+            r#""notes":[{"about":"unequal","text":"c:1 gets 2 times the load of a:1: "#,
+            r#"host r1.h1 can hold only 1 replica of each base"}]}"#,
             "\n"
         )
     );
@@ -96,7 +99,8 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["bases"] = json!(256);
     wanted["before"] = serde_json::to_value(mapping.check(&topology, &judge)).unwrap();
     wanted["after"] = Value::Null;
-    wanted["notes"] = json!(["down"]);
+    wanted["spread_before"] = json!(mapping.spread(&topology, rules));
+    wanted["notes"] = json!(["down", "unequal"]);
     let meant = "--missing place --unknown evacuate";
     assert_eq!(report_of(&format!("check {options} {meant}"), 1), wanted);
 }
@@ -122,6 +126,8 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     };
     wanted["before"] = check(&mapping, &topology);
     wanted["after"] = check(&mapping.apply(&plan).unwrap(), &drained);
+    wanted["spread_before"] = json!(mapping.spread(&topology, rules));
+    wanted["spread_after"] = json!(mapping.apply(&plan).unwrap().spread(&drained, rules));
     wanted["moves"] = json!(plan.moves());
     wanted["removals"] = json!(plan.removals());
     wanted["moved_bases"] = json!(plan.moved_bases());
@@ -129,7 +135,7 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     wanted["lower_bound"] = json!(plan.lower_bound());
     wanted["minimal"] = json!(plan.is_minimal());
     wanted["waves"] = json!(plan.waves().len());
-    wanted["notes"] = json!(["down", "last_copies", "load"]);
+    wanted["notes"] = json!(["down", "unequal", "last_copies", "load"]);
     let answers = "--missing place --unknown evacuate";
     let command = format!("rebalance {answers} --drain 10.0.3.1:6111 --hold-base 03");
     assert_eq!(report_of(&command, 0), wanted);

@@ -90,7 +90,10 @@ fn the_json_of_a_plan_key_by_key() {
             "{{\"command\":\"decommission\",\"ok\":true,\"verdict\":\"ok\",\"digits\":0,\
              \"replicas\":2,\"min_dist\":1,\
              \"level\":\"volume\",\"degradation\":0,\"at_most\":{{}},\"bases\":1,\"before\":{before},\
-             \"after\":{after},\"moves\":1,\"removals\":0,\"moved_bases\":1,\"multi_move_bases\":0,\
+             \"after\":{after},\
+             \"spread_before\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":1,\"host\":1,\"volume\":0}}}},\
+             \"spread_after\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":0,\"host\":0,\"volume\":0}}}},\
+             \"moves\":1,\"removals\":0,\"moved_bases\":1,\"multi_move_bases\":0,\
              \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"notes\":[{{\"about\":\"drain\",\"text\":\
              \"the next rebalance fills b:1 again\",\"hint\":\"--drain b:1 prevents this\"}}]}}\n",
         )
@@ -311,26 +314,22 @@ fn a_tolerance_saves_moves() {
 #[test]
 fn a_wave_bears_on_no_service_more_than_it_may() {
     let folder = tempfile::tempdir().unwrap();
-    let arguments = format!("{DAMAGED} --max-per-service 3 --plan p.json");
-    answer(meta0(&arguments).current_dir(&folder), 0);
+    let arguments = format!("{DAMAGED} --max-per-service 3 --plan p.json --steps");
+    meta0(&arguments).current_dir(&folder).assert().success();
     let plan = fs::read_to_string(folder.path().join("p.json")).unwrap();
     let plan: Value = serde_json::from_str(&plan).unwrap();
-    for wave in plan["waves"].as_array().unwrap() {
-        let mut loads = BTreeMap::<_, usize>::new();
-        for change in wave.as_array().unwrap() {
-            for key in ["from", "to"] {
-                if let Some(service) = change[key].as_str() {
-                    *loads.entry((key, service)).or_default() += 1;
-                }
-            }
+    let mut loads = BTreeMap::<_, usize>::new();
+    let copies = plan["steps"].as_array().unwrap().iter().filter(|step| step["kind"] == "copy");
+    for step in copies {
+        let body: Value = serde_json::from_str(step["body"].as_str().unwrap()).unwrap();
+        let is_it = |it: &Value| it["base"] == step["base"] && it["to"] == body["to"];
+        let mut waves = plan["waves"].as_array().unwrap().iter();
+        let wave = waves.position(|wave| wave.as_array().unwrap().iter().any(is_it));
+        for key in ["from", "to"] {
+            *loads.entry((wave, key, body[key].to_string())).or_default() += 1;
         }
-        // Nothing is copied from a service that is down.
-        let is_down = |key: &str, name: &str| {
-            key == "from" && (name.starts_with("10.0.9.") || name == "10.0.2.1:6111")
-        };
-        loads.retain(|(key, name), _| !is_down(key, name));
-        assert!(loads.values().all(|&load| load <= 3), "{loads:?}");
     }
+    assert_eq!(loads.values().max(), Some(&3), "{loads:?}");
 }
 
 #[test]

@@ -96,7 +96,7 @@ fn a_file_of_rules_keeps_weights() {
     assert_eq!(loads(&folder, "--rules r.json"), [160, 32, 32, 32]);
     assert_eq!(loads(&folder, "--rules r.json --weight a:1=1"), [64; 4]);
     for (wrong, wanted) in [
-        (r#"{"weight": {"a:1": 0}}"#, "a:1 has weight 0: expected 1 to 65535"),
+        (r#"{"weight": {"a:1": 0}}"#, "a:1 has weight 0: expected a number above 0"),
         (r#"{"weight": 5}"#, "expected an object"),
     ] {
         fs::write(folder.path().join("r.json"), wrong).unwrap();
@@ -121,8 +121,8 @@ fn a_list_has_weights_in_any_unit() {
 fn what_is_no_weight_is_refused() {
     let folder = folder();
     for (options, wanted) in [
-        ("--weight a:1=0", "1 to 65535"),
-        ("--weight a:1", "1 to 65535"),
+        ("--weight a:1=0", "above 0"),
+        ("--weight a:1", "above 0"),
         ("--weight a:1=65536", "1 to 65535"),
         ("--weight x=2", "--weight: no service or location is named \"x\""),
         (
@@ -134,7 +134,10 @@ fn what_is_no_weight_is_refused() {
             "--weight c:1=4: this is less than a thousandth of every value in the list",
         ),
         ("--weight-from bytes", "hint: the list has these numbers: tag.bytes"),
-        ("--weight-from tag.loc", "service a:1 has the value \"r1.h1.d\": expected a whole number"),
+        (
+            "--weight-from tag.loc",
+            "service a:1 has the value \"r1.h1.d\": expected a number above 0",
+        ),
     ] {
         let command = format!("bootstrap {GIVEN} {options}");
         let error = complaint(meta0(&command).current_dir(&folder), 2);
@@ -193,7 +196,10 @@ fn weights_without_effect_are_noted() {
     assert!(!text.contains("no effect"), "{text}");
     let text =
         answer(meta0(&format!("{command} --replicas 4 --level site")).current_dir(&folder), 0);
-    assert!(text.contains("weights have no effect: the rules leave no choice"), "{text}");
+    assert!(
+        text.contains("weights have no effect: volume r1.h1.d can hold only 1 replica"),
+        "{text}"
+    );
 }
 
 #[test]

@@ -81,6 +81,7 @@ pub(super) struct Database {
     pub(super) used: Writes,
     pub(super) has_leftover_change: bool,
     pub(super) has_twins: bool,
+    pub(super) is_overwritten_late: bool,
 }
 
 impl Database {
@@ -96,6 +97,7 @@ impl Database {
             used: 0,
             has_leftover_change: false,
             has_twins: false,
+            is_overwritten_late: false,
         }
     }
 

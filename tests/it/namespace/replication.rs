@@ -54,6 +54,8 @@ pub(super) struct Transfer {
     from: Id,
     to: Id,
     file: Option<File>,
+    /// Whether the receiver was the master when it began.
+    was_master: bool,
 }
 
 /// The peers of a master, by their answer to a change.
@@ -163,7 +165,8 @@ impl Namespace {
             return Reply::error(404, 431, "sqlite3_open error");
         }
         self.events.push(Event::Copy { base, to, at: self.now });
-        let work = Work::Transfer(Transfer { base, from, to, file });
+        let was_master = self.databases[base].queue.first() == Some(&to);
+        let work = Work::Transfer(Transfer { base, from, to, file, was_master });
         let (faults, timeout) = (self.settings.faults, self.settings.copy_timeout);
         if !self.dice.chance(faults.slow_copies) {
             let takes = self.dice.time_up_to(self.settings.copy_time);
@@ -190,7 +193,7 @@ impl Namespace {
     }
 
     pub(super) fn end_transfer(&mut self, transfer: Transfer) -> Result<(), Reply> {
-        let Transfer { base, from, to, file } = transfer;
+        let Transfer { base, from, to, file, was_master } = transfer;
         let file = file.ok_or_else(|| self.network_error(3, "Connection reset by peer"))?;
         let queue = &self.databases[base].queue;
         // Older releases overwrite even the file of a master.
@@ -201,6 +204,8 @@ impl Namespace {
                 return Err(Reply::error(500, 472, "only accepted from the master"));
             }
         }
+        let is_master = queue.first() == Some(&to);
+        self.databases[base].is_overwritten_late |= is_master && !was_master;
         self.databases[base].replica(to).file = Some(file);
         note!(self, "copy arrives at {}: {}", self.address(to), self.describe(self.base(base)));
         self.settle(base);

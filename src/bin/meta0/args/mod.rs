@@ -21,4 +21,4 @@ pub(crate) use self::output::{
     DEFAULT_NAMESPACE, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
 pub(crate) use self::rules::{Kept, RuleArgs, file, refuse_both};
-pub(crate) use self::values::{at_least, at_most, level, name, weight};
+pub(crate) use self::values::{LoadLevel, at_least, at_most, level, load_level, name, weight};

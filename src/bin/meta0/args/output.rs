@@ -72,7 +72,8 @@ pub(crate) struct PlanArgs {
     #[arg(long, requires = "output", help_heading = "Output")]
     pub(crate) partial: bool,
 
-    /// Add rules with which the cluster survives the same losses as before
+    /// Add rules with which the cluster survives the same losses as before, and keeps a replica of
+    /// every base in the same losses
     #[arg(long, help_heading = "Rules")]
     pub(crate) keep_tolerance: bool,
 

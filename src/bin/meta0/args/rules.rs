@@ -2,17 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::num::NonZeroU64;
 
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 use meta0::{
-    Base, Degradation, Digits, Level, MinDist, PrefixMapping, RebalanceOptions, Rules, RulesError,
-    RulesFile, Service, ServiceIndex, Tolerance, Topology,
+    Base, DecimalWeight, Degradation, Digits, Level, MinDist, PrefixMapping, RebalanceOptions,
+    Rules, RulesError, RulesFile, Service, ServiceIndex, Tolerance, Topology,
 };
 use serde::Serialize;
 
-use crate::args::{at_most, level, name, weight};
+use crate::args::{LoadLevel, at_most, load_level, name, weight};
 use crate::failure::Failure;
 use crate::input::{Input, Kind, Naming, Placement, bases};
 use crate::output::Named;
@@ -47,9 +46,10 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "N", allow_negative_numbers = true)]
     pub(crate) min_dist: Option<MinDist>,
 
-    /// Give all domains of this level equal loads [default: level of --min-dist]
-    #[arg(long, visible_alias = "balanced-level", value_name = "LEVEL", value_parser = level())]
-    pub(crate) level: Option<Level>,
+    /// Give all domains of this level equal loads. With `cluster`, each service gets a load by its
+    /// weight, wherever it is [default: level of --min-dist]
+    #[arg(long, visible_alias = "balanced-level", value_name = "LEVEL", value_parser = load_level())]
+    pub(crate) level: Option<LoadLevel>,
 
     /// Keep the quorum of every base if any N domains of --level fail. `auto` is the maximum: 1
     /// with 3 replicas, 2 with 5 [default: 0]
@@ -61,6 +61,12 @@ pub(crate) struct RuleArgs {
     /// volume
     #[arg(long, value_name = "CAPS", value_parser = at_most, allow_hyphen_values = true)]
     pub(crate) at_most: Option<BTreeMap<Level, u16>>,
+
+    /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and hosts
+    /// as a bootstrap does. Without it, plans do this only where it costs no move
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", hide_possible_values = true)]
+    pub(crate) spread: Option<bool>,
 
     /// How far a load may be outside its fair share: 0.05, 5% or 1/20 [default: 0]
     #[arg(long, value_name = "RATIO", allow_negative_numbers = true)]
@@ -79,10 +85,10 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "BASE", value_delimiter = ',', value_parser = name())]
     pub(crate) hold_base: Vec<String>,
 
-    /// Weight of a service, 1 to 65535. One of weight 2 gets twice the bases of one of weight 1 in
-    /// the same domain of --level. Address, ID or location; can be repeated [default: 1]
+    /// Weight of a service, such as 2 or 3.64. One of weight 2 gets twice the bases of one of weight 1
+    /// in the same domain of --level. Address, ID or location; can be repeated [default: 1]
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
-    pub(crate) weight: Vec<(String, NonZeroU64)>,
+    pub(crate) weight: Vec<(String, DecimalWeight)>,
 
     /// Take the weights from a number in the list of services, such as tag.capacity. --weight
     /// overrides it
@@ -238,11 +244,15 @@ impl RuleArgs {
     /// are added to those of the file.
     fn add(&mut self, file: &Input) -> Result<(), Failure> {
         let kept: RulesFile = file.read_object(Kind::RULES)?;
+        let whole = kept.weight.into_iter().map(|(name, weight)| (name, weight.into()));
+        let weights: BTreeMap<_, _> = whole.chain(kept.decimal_weight).collect();
+        let level =
+            kept.level.map(LoadLevel::Domains).or(kept.cluster_level.then_some(LoadLevel::Cluster));
         let sources = [
             ("--drain", "drained", kept.drained.len(), self.drain.len()),
             ("--hold", "held", kept.held.len(), self.hold.len()),
             ("--hold-base", "held_bases", kept.held_bases.len(), self.hold_base.len()),
-            ("--weight", "weight", kept.weight.len(), self.weight.len()),
+            ("--weight", "weight", weights.len(), self.weight.len()),
         ];
         let sources = sources.into_iter().filter(|&(_, _, kept, _)| kept > 0);
         let sources = sources.map(|(option, key, _, typed)| match typed {
@@ -254,15 +264,16 @@ impl RuleArgs {
             fill("replicas", &mut self.replicas, kept.replicas),
             fill("digits", &mut self.digits, kept.digits),
             fill("min_dist", &mut self.min_dist, kept.min_dist),
-            fill("level", &mut self.level, kept.level),
+            fill("level", &mut self.level, level),
             fill("degradation", &mut self.degradation, kept.degradation),
             fill("at_most", &mut self.at_most, kept.at_most),
+            fill("spread", &mut self.spread, kept.spread),
             fill("tolerance", &mut self.tolerance, kept.tolerance),
             fill("weight_from", &mut self.weight_from, kept.weight_from),
         ];
         let overridden = overridden.into_iter().flatten().collect();
         // If a name has several weights, the last one counts.
-        self.weight.splice(..0, kept.weight);
+        self.weight.splice(..0, weights);
         self.drain.extend(kept.drained);
         self.hold.extend(kept.held);
         self.hold_base.extend(kept.held_bases);
@@ -272,7 +283,7 @@ impl RuleArgs {
 
     /// Adds the rules of the file of `--rules`.
     pub(crate) fn read_file(&mut self) -> Result<(), Failure> {
-        self.typed_level = self.level;
+        self.typed_level = self.level.and_then(LoadLevel::domains);
         self.file.clone().map_or(Ok(()), |file| self.add(&file))
     }
 
@@ -281,13 +292,19 @@ impl RuleArgs {
         #[rustfmt::skip]
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
-            drain, hold, hold_base, file: _, kept: _, typed_level: _, replaced: _,
+            spread, drain, hold, hold_base, file: _, kept: _, typed_level: _, replaced: _,
         } = self.clone();
         let mut file = RulesFile::default();
-        (file.replicas, file.digits, file.min_dist, file.level) =
-            (replicas, digits, min_dist, level);
+        (file.replicas, file.digits, file.min_dist, file.spread) =
+            (replicas, digits, min_dist, spread);
+        (file.level, file.cluster_level) =
+            (level.and_then(LoadLevel::domains), level == Some(LoadLevel::Cluster));
         (file.degradation, file.at_most, file.tolerance) = (degradation, at_most, tolerance);
-        (file.weight, file.weight_from) = (weight.into_iter().collect(), weight_from);
+        file.decimal_weight = weight.into_iter().collect();
+        let whole =
+            file.decimal_weight.iter().filter_map(|(name, it)| Some((name.clone(), it.whole()?)));
+        (file.weight, file.weight_from) = (whole.collect(), weight_from);
+        file.decimal_weight.retain(|_, weight| weight.whole().is_none());
         (file.drained, file.held, file.held_bases) = (drain, hold, hold_base);
         file
     }

@@ -1,10 +1,9 @@
 //! Parsers for the values of arguments.
 
 use std::collections::BTreeMap;
-use std::num::NonZeroU64;
 
 use clap::builder::{PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser};
-use meta0::Level;
+use meta0::{DecimalWeight, Level};
 
 /// Parses a name, without white space around it.
 pub(crate) fn name() -> impl TypedValueParser<Value = String> {
@@ -13,9 +12,36 @@ pub(crate) fn name() -> impl TypedValueParser<Value = String> {
 
 /// Parses a level in singular or plural: `site`, `sites`.
 pub(crate) fn level() -> impl TypedValueParser<Value = Level> {
+    PossibleValuesParser::new(levels()).try_map(|text| text.trim_end_matches('s').parse::<Level>())
+}
+
+fn levels() -> [PossibleValue; 4] {
     let names = [("site", "sites"), ("rack", "racks"), ("host", "hosts"), ("volume", "volumes")];
-    PossibleValuesParser::new(names.map(|(one, several)| PossibleValue::new(one).alias(several)))
-        .try_map(|text| text.trim_end_matches('s').parse::<Level>())
+    names.map(|(one, several)| PossibleValue::new(one).alias(several))
+}
+
+/// The value of `--level`: the domains that get equal loads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LoadLevel {
+    /// None: weights count in the whole cluster.
+    Cluster,
+    Domains(Level),
+}
+
+impl LoadLevel {
+    pub(crate) const fn domains(self) -> Option<Level> {
+        match self {
+            Self::Cluster => None,
+            Self::Domains(level) => Some(level),
+        }
+    }
+}
+
+/// Parses a level or `cluster`.
+pub(crate) fn load_level() -> impl TypedValueParser<Value = LoadLevel> {
+    PossibleValuesParser::new([PossibleValue::new("cluster")].into_iter().chain(levels())).map(
+        |text| text.trim_end_matches('s').parse().map_or(LoadLevel::Cluster, LoadLevel::Domains),
+    )
 }
 
 /// Parses a whole number, at least `least`.
@@ -31,14 +57,11 @@ pub(crate) fn at_least(
 
 /// Parses the name of services and their weight. With --weight-from, the weight is in the unit of
 /// the list, and can be larger than the maximum.
-pub(crate) fn weight(text: &str) -> Result<(String, NonZeroU64), String> {
+pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), String> {
     let parts = text.rsplit_once('=').map(|(name, number)| (name.trim(), number.trim()));
     match parts.map(|(name, number)| (name, number.parse())) {
         Some((name, Ok(number))) if !name.is_empty() => Ok((name.to_owned(), number)),
-        _ => Err(format!(
-            "expected a service or location and its weight, 1 to {}, like 10.0.0.1:6001=2",
-            u16::MAX
-        )),
+        _ => Err("expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or host1=3.64".to_owned()),
     }
 }
 

@@ -4,17 +4,12 @@ use std::cmp::Reverse;
 use std::num::{NonZeroU16, NonZeroU64};
 use std::slice;
 
-use meta0::{PrefixMapping, Service, ServiceIndex, Topology};
+use meta0::{DecimalWeight, PrefixMapping, Service, ServiceIndex, Topology};
 
 use crate::args::RuleArgs;
 use crate::failure::Failure;
 use crate::input::{Cluster, Naming, Numbers, numbers};
 use crate::words::{first_names, grouped, plural};
-
-const MAX: u64 = u16::MAX as u64;
-
-/// The weight of the largest service if numbers of the list have to be rounded.
-const ROUNDED: u64 = 1000;
 
 impl RuleArgs {
     /// The services of a cluster with their weights. `mapping` has further services that can be
@@ -34,7 +29,9 @@ impl RuleArgs {
         let number = |service: &Service| match tag {
             Some(_) => listed.get(service.address())?.as_ref().ok().copied(),
             None if service.is_imagined() => None,
-            None => Some(service.weight().into()).filter(|&it| it > NonZeroU64::MIN),
+            None => Some(service.weight().into())
+                .filter(|&it| it > NonZeroU64::MIN)
+                .map(NonZeroU64::into),
         };
         // `None` for services without a number, or with the default weight.
         let mut numbers: Vec<_> = topology.services().iter().map(number).collect();
@@ -49,7 +46,7 @@ impl RuleArgs {
                 })
             })?;
         }
-        let mut weights = self.scale(&numbers)?;
+        let mut weights = self.scale(topology.services(), &numbers)?;
         self.set_defaults(naming, &numbers, &mut weights);
         Ok(with_weights(topology, &weights))
     }
@@ -59,13 +56,13 @@ impl RuleArgs {
     fn set_named(
         &self,
         naming: Naming<'_>,
-        numbers: &mut [Option<NonZeroU64>],
+        numbers: &mut [Option<DecimalWeight>],
     ) -> Result<(), Failure> {
         let listed = numbers.iter().flatten().min().filter(|_| self.weight_from.is_some());
-        let least = listed.map_or(0, |least| least.get() / ROUNDED);
+        let least = listed.copied();
         let mut named = Vec::new();
         for (name, number) in &self.weight {
-            if number.get() < least {
+            if least.is_some_and(|least| number.is_negligible_beside(least)) {
                 return Err(Failure::new(format!(
                     "--weight {name}={number}: this is less than a thousandth of every value in the list"
                 ))
@@ -84,28 +81,29 @@ impl RuleArgs {
         Ok(())
     }
 
-    /// Turns numbers into weights. If one is too large, all are divided by their greatest common
-    /// divisor. If that isn't enough, they are rounded so that the largest becomes [`ROUNDED`].
-    fn scale(&self, numbers: &[Option<NonZeroU64>]) -> Result<Vec<NonZeroU16>, Failure> {
-        let numbers = || numbers.iter().map(|number| number.map_or(0, NonZeroU64::get));
-        let largest = numbers().max().unwrap_or(0);
-        if largest > MAX && self.weight_from.is_none() {
+    /// Turns numbers into weights. Without `--weight-from`, a listed service without a number has
+    /// the number 1.
+    fn scale(
+        &self,
+        services: &[Service],
+        numbers: &[Option<DecimalWeight>],
+    ) -> Result<Vec<NonZeroU16>, Failure> {
+        let largest = numbers.iter().flatten().max().filter(|_| self.weight_from.is_none());
+        if let Some(largest) = largest.filter(|&&it| it > NonZeroU64::from(NonZeroU16::MAX).into())
+        {
             return Err(Failure::new(format!(
-                "--weight: {largest} is too large: expected 1 to {MAX}"
+                "--weight: {largest} is too large: expected 1 to {}",
+                u16::MAX
             ))
             .hint("only proportions count: divide all weights by the same number"));
         }
-        let divisor = numbers().fold(0, greatest_common_divisor).max(1);
-        let scaled = |number: u64| match largest {
-            _ if largest <= MAX => number,
-            _ if largest / divisor <= MAX => number / divisor,
-            _ => {
-                let part = u128::from(number) * u128::from(ROUNDED) + u128::from(largest) / 2;
-                u64::try_from(part / u128::from(largest)).unwrap_or(ROUNDED)
-            }
-        };
-        let weight = |number| u16::try_from(scaled(number)).ok().and_then(NonZeroU16::new);
-        Ok(numbers().map(|number| weight(number).unwrap_or(NonZeroU16::MIN)).collect())
+        // A planned service gets its weight later. Until then, it has one that changes no other.
+        let any = numbers.iter().flatten().next().copied().unwrap_or(NonZeroU64::MIN.into());
+        let default =
+            |service: &Service| if service.is_imagined() { any } else { NonZeroU64::MIN.into() };
+        let numbers =
+            services.iter().zip(numbers).map(|(it, number)| number.unwrap_or(default(it)));
+        Ok(DecimalWeight::scale(&numbers.collect::<Vec<_>>()))
     }
 
     /// Sets the weights of new services without a number: a planned service gets the most common
@@ -114,7 +112,7 @@ impl RuleArgs {
     fn set_defaults(
         &self,
         naming: Naming<'_>,
-        numbers: &[Option<NonZeroU64>],
+        numbers: &[Option<DecimalWeight>],
         weights: &mut [NonZeroU16],
     ) {
         let services = naming.cluster.by_location().iter().copied();
@@ -151,7 +149,7 @@ fn with_weights(topology: &Topology, weights: &[NonZeroU16]) -> Topology {
 fn refuse_missing(
     tag: &str,
     cluster: &Topology,
-    numbers: &[Option<NonZeroU64>],
+    numbers: &[Option<DecimalWeight>],
     listed: &Numbers,
 ) -> Result<(), Failure> {
     let services = cluster.services().iter().zip(numbers);
@@ -161,7 +159,7 @@ fn refuse_missing(
         missing.iter().find_map(|&address| Some((address, listed.get(address)?.as_ref().err()?)));
     let problem = match invalid {
         Some((address, text)) => {
-            format!("service {address} has the value {text}: expected a whole number above 0")
+            format!("service {address} has the value {text}: expected a number above 0")
         }
         None if missing.is_empty() => return Ok(()),
         None => format!(
@@ -172,8 +170,4 @@ fn refuse_missing(
         ),
     };
     Err(Failure::new(format!("--weight-from {tag}: {problem}")))
-}
-
-const fn greatest_common_divisor(a: u64, b: u64) -> u64 {
-    if b == 0 { a } else { greatest_common_divisor(b, a % b) }
 }

@@ -4,6 +4,7 @@ use clap::{Args, ValueHint};
 use meta0::{BootstrapOptions, CheckOptions, CheckReport, PrefixMapping, Rules};
 
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
+use crate::crowding::Spreads;
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
 use crate::likely_mistakes::unlock_for_room;
@@ -94,7 +95,8 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     }
     let judged = Judged { topology, before: None, state: &after };
     let report = Report::new("bootstrap", verdict, judged, &args.rules, rules);
-    let mut report = Report { notes, ..report };
+    let spreads = Spreads::of_mapping(&mapping, &target, rules);
+    let mut report = Report { spreads: Some(&spreads), notes, ..report };
     args.page.stage(&mut files, || Page::of_report(&report, None, &mapping))?;
     report.outcome = files.describe("no file written: --output FILE writes the mapping");
     report.print(&args.report, files.use_stdout())?;

@@ -8,6 +8,7 @@ use meta0::{Breach, BreachKind, CheckOptions, CheckReport, Level, Topology};
 use serde::Serialize;
 
 use crate::args::{GivenArgs, PageArgs, ReportArgs, Unknown, hide, order};
+use crate::crowding::Spreads;
 use crate::failure::Failure;
 use crate::input::Naming;
 use crate::note::Note;
@@ -147,7 +148,9 @@ pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
         || doubts.notes.iter().any(|note| note.about == "unknown");
     let naming = Naming { cluster: topology, mapping: Some(&mapping) };
     let unknown = notes::of_unknown(&state, &naming.all("", &asked.drain)?).filter(|_| !is_asked);
+    let spreads = Spreads::of_mapping(&mapping, topology, rules);
     let mut report = Report {
+        spreads: Some(&spreads),
         running: Running::of((&mapping, topology), rules.replicas(), &state),
         doubts: &doubts.notes,
         notes: notes::of_cluster(&cluster, rules).into_iter().chain(unknown).collect(),

@@ -8,7 +8,7 @@ use crate::output::print;
 use crate::report::Verdict;
 
 const EVERYDAY: &str =
-    "digits replicas min-dist level degradation at-most tolerance drain hold hold-base";
+    "digits replicas min-dist level degradation at-most spread tolerance drain hold hold-base";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:

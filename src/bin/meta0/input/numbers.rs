@@ -1,13 +1,14 @@
 //! Reads a number of each service from a list, such as a capacity, which the library doesn't read.
 
 use std::collections::BTreeMap;
-use std::num::NonZeroU64;
 
+use meta0::DecimalWeight;
+use serde::Deserialize;
 use serde_json::{Map, Value};
 
 /// The numbers by the address of the service. A value that isn't a number above 0 is an error with
 /// its JSON.
-pub(crate) type Numbers = BTreeMap<String, Result<NonZeroU64, String>>;
+pub(crate) type Numbers = BTreeMap<String, Result<DecimalWeight, String>>;
 
 /// Reads the numbers of all services for a tag, such as `tag.capacity`. If there are none, also
 /// returns the names of the numbers that the first service has.
@@ -21,8 +22,8 @@ pub(crate) fn numbers(list: &str, name: &str) -> (Numbers, Vec<String>) {
     let number = |entry: &Map<String, Value>| {
         let keys = ["addr", "Addr", "Id", "address"];
         let address = keys.iter().find_map(|key| entry.get(*key))?.as_str()?.trim().to_owned();
-        let (text, value) = find(entry, name)?;
-        Some((address, text.parse().map_err(|_| value)))
+        let value = find(entry, name)?;
+        Some((address, DecimalWeight::deserialize(&value).map_err(|_| value.to_string())))
     };
     let numbers: Numbers = entries.iter().filter_map(number).collect();
     let first = entries.first().filter(|_| numbers.is_empty());
@@ -34,8 +35,9 @@ fn names(entry: &Map<String, Value>) -> Vec<String> {
     let tags = entry.get("tags").and_then(Value::as_object).into_iter().flat_map(Map::keys);
     let listed = parts(entry).map(|(name, _)| name);
     let names = tags.chain(entry.keys()).map(String::as_str).chain(listed);
-    let is_number =
-        |name: &&str| find(entry, name).is_some_and(|(text, _)| text.parse::<NonZeroU64>().is_ok());
+    let is_number = |name: &&str| {
+        find(entry, name).is_some_and(|value| DecimalWeight::deserialize(value).is_ok())
+    };
     let names = names.filter(|name| !name.eq_ignore_ascii_case("score"));
     names.filter(is_number).map(str::to_owned).collect()
 }
@@ -46,8 +48,8 @@ fn parts(entry: &Map<String, Value>) -> impl Iterator<Item = (&str, &str)> {
     columns.flat_map(str::split_ascii_whitespace).filter_map(|part| part.split_once('='))
 }
 
-/// The value of an entry for a tag, as text and as JSON.
-fn find(entry: &Map<String, Value>, name: &str) -> Option<(String, String)> {
+/// The value of an entry for a tag.
+fn find(entry: &Map<String, Value>, name: &str) -> Option<Value> {
     let tags = entry.get("tags").and_then(Value::as_object);
     let value = tags.and_then(|tags| tags.get(name)).or_else(|| entry.get(name));
     let listed = || {
@@ -56,7 +58,7 @@ fn find(entry: &Map<String, Value>, name: &str) -> Option<(String, String)> {
     };
     let value = value.cloned().or_else(listed)?;
     let text = value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_owned());
-    (!["", "n/a", "null"].contains(&&*text)).then(|| (text, value.to_string()))
+    (!["", "n/a", "null"].contains(&&*text)).then_some(value)
 }
 
 #[cfg(test)]
@@ -74,9 +76,9 @@ mod tests {
         for list in [conscience, listed] {
             let (found, _) = numbers(list, "tag.size");
             let number = |address: &str| found.get(address).map(|it| it.clone().ok());
-            assert_eq!(number("a:1"), Some(NonZeroU64::new(4)));
-            assert_eq!(number("b:1"), Some(NonZeroU64::new(8)));
-            assert_eq!((number("c:1"), number("d:1")), (None, Some(None)));
+            assert_eq!(number("a:1"), Some("4".parse().ok()));
+            assert_eq!(number("b:1"), Some("8".parse().ok()));
+            assert_eq!((number("c:1"), number("d:1")), (None, Some("1.5".parse().ok())));
         }
     }
 }

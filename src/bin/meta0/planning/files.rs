@@ -102,7 +102,7 @@ impl<'a> Files<'a> {
         (before, cluster): Placement<'_>,
     ) -> Result<(), Failure> {
         let (args, output) = (self.waves, self.waves.plan.as_ref());
-        let namespace = args.namespace.as_deref();
+        let namespace = args.namespace.as_deref().or(plan.namespace());
         if args.steps {
             staged.notes.extend(without_steps(plan, (before, cluster))?);
             let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE));

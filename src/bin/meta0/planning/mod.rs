@@ -19,9 +19,10 @@ pub(crate) use self::files::{
 pub(crate) use self::journal::{Journal, of_interrupted};
 pub(crate) use self::remarks::{of_fixed, of_limit, of_refill, of_weight};
 use crate::args::{GivenArgs, PlanArgs, Unknown};
+use crate::crowding::{Crowding, Spreads};
 use crate::failure::Failure;
 use crate::input::{Cluster, Naming, Placement};
-use crate::losses::{Losses, Planning, check_undamaged, keep};
+use crate::losses::{Losses, Planning, check_undamaged, keep, keep_data, spread_undamaged};
 use crate::note::Note;
 use crate::notes;
 use crate::output::Output;
@@ -149,7 +150,14 @@ impl<'a> Start<'a> {
         let planning = Planning { rules, plan: &plan, before, after: after_it, checks, replan };
         let is_sound = is.is_clean() || is_restricted;
         let stage = || is_sound.then(|| files.stage(&plan, before, &after)).transpose();
-        let (losses, staged) = both(|| Losses::of(&planning), stage);
+        let compare = || {
+            let before = Some(mapping.spread(topology, rules));
+            let now = if plan.is_empty() && drained.is_empty() { before.clone() } else { None };
+            let spreads =
+                Spreads { now: now.unwrap_or_else(|| after.spread(&target, rules)), before };
+            (Losses::of(&planning), Crowding::of(&planning, &spreads), spreads)
+        };
+        let ((losses, crowding, spreads), staged) = both(compare, stage);
         let mut staged = staged?.unwrap_or_default();
         if self.given.answers.unknown == Unknown::Refuse {
             let expected = [&self.leavers[..], options.get_drain()].concat();
@@ -165,7 +173,7 @@ impl<'a> Start<'a> {
         let verdict = if is_restricted && !leavers.iter().all(is_emptied) {
             Verdict::PARTLY
         } else {
-            Verdict::of_plan(&plan, &is, losses.is_some(), is_restricted)
+            Verdict::of_plan(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted)
         };
         let verdict = if self.args.strict { verdict.strict() } else { verdict };
         let judged = Judged { topology, before: Some(&was), state: &is };
@@ -174,6 +182,8 @@ impl<'a> Start<'a> {
             running: Running::of((&after, topology), rules.replicas(), &is),
             plan: Some(&plan),
             losses: losses.as_ref(),
+            crowding: crowding.as_ref(),
+            spreads: Some(&spreads),
             repair: (!is.is_clean()
                 && plan.shortfall().is_none()
                 && is_repairable(after_it, &is, (options, &checked)))
@@ -255,16 +265,19 @@ fn is_repairable(
 
 impl PlanArgs {
     /// The rules. With `--keep-tolerance`, they have caps with which the cluster survives as much as
-    /// before.
+    /// before, and keeps its data in the same losses.
     pub(crate) fn keep(&self, rules: Rules, before: Placement<'_>) -> Result<Rules, Failure> {
         if !self.keep_tolerance {
             return Ok(rules);
         }
         let was = check_undamaged(before, rules, None);
-        keep(rules, |level| was.tolerated(level), Level::ALL.into_iter()).map_err(|obstacle| {
-            Failure::new(format!("--keep-tolerance: {obstacle}"))
-                .hint("leave it out: the report then says which losses --at-most can prevent")
-        })
+        let kept = keep(rules, |level| was.tolerated(level), Level::ALL.into_iter());
+        kept.map(|rules| keep_data(rules, &spread_undamaged(before, rules, None))).map_err(
+            |obstacle| {
+                Failure::new(format!("--keep-tolerance: {obstacle}"))
+                    .hint("leave it out: the report then says which losses --at-most can prevent")
+            },
+        )
     }
 
     /// Adds to a failure that the caps of `--keep-tolerance` may be its reason.

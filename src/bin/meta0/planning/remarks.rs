@@ -201,7 +201,7 @@ pub(crate) fn of_refill(
 /// that.
 pub(crate) fn of_weight(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<Note>, Failure> {
     let Some([_, new]) = &rules.replaced else { return Ok(None) };
-    if rules.get()?.get_level() == Level::Volume {
+    if rules.get().map(|it| it.get_level() == Level::Volume && !it.is_cluster_level())? {
         // Weights have no effect.
         return Ok(None);
     }
@@ -275,7 +275,10 @@ fn crowd(planning: &Planning<'_>, load: &ServiceLoad) -> Option<(String, Option<
     let (service, level) = (load.service()?, rules.get_level());
     let by_service = rules.level(Level::Volume);
     // With another level, a rule can protect less.
-    if level == Level::Volume || by_service.cap(level) > rules.cap(level) {
+    if level == Level::Volume
+        || rules.is_cluster_level()
+        || by_service.cap(level) > rules.cap(level)
+    {
         return None;
     }
     let shares = Shares::new(target, plan.digits(), by_service).ok()?;

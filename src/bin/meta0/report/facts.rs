@@ -3,7 +3,7 @@
 
 use std::{fmt, iter};
 
-use meta0::{BreachKind, CheckReport, Level, Service, Tolerance, Topology};
+use meta0::{BreachKind, CheckReport, Level, Service, Spread, Tolerance, Topology};
 
 use crate::report::{Judged, Report, named_levels};
 use crate::shown::Shown;
@@ -60,6 +60,9 @@ impl Report<'_> {
     pub(crate) fn facts(&self) -> Vec<Fact> {
         let (asked, Judged { topology, before, state }) = (self.asked, self.judged);
         let survived = |state| survived_losses(state, topology);
+        let data = self.spreads.map(|it| kept_data(&it.now, state, topology));
+        let data_before =
+            self.spreads.and_then(|it| Some(kept_data(it.before.as_ref()?, before?, topology)));
         let facts = [
             ("cluster", self.cluster()),
             ("mapping", self.mapping()),
@@ -70,6 +73,9 @@ impl Report<'_> {
             ("weights", self.weights().unwrap_or_default()),
             ("survives", survived(state)),
             ("  before", before.map(survived).unwrap_or_default()),
+            ("data", data.clone().unwrap_or_default()),
+            ("  before", data_before.filter(|it| Some(it) != data.as_ref()).unwrap_or_default()),
+            ("spread", self.crowded().unwrap_or_default()),
         ];
         let facts = facts.into_iter().filter(|(_, text)| !text.is_empty());
         let facts = facts.map(|(title, text)| Fact::new(title, text));
@@ -106,7 +112,12 @@ impl Report<'_> {
             1 => "1 replica".to_owned(),
             replicas => format!("{replicas} replicas on different {apart}s"),
         };
-        let mut rules = vec![replicas, format!("equal loads on all {level}s")];
+        let loads = if self.rules.is_cluster_level() {
+            "loads by weight in the whole cluster".to_owned()
+        } else {
+            format!("equal loads on all {level}s")
+        };
+        let mut rules = vec![replicas, loads];
         match self.rules.get_degradation() {
             0 => {}
             lost => {
@@ -120,6 +131,7 @@ impl Report<'_> {
             0 => format!("at most {} of a base in a {level}", plural(cap, "replica")),
             _ => format!("{cap} in a {level}"),
         }));
+        rules.extend(self.rules.is_spread().then(|| "no crowded bases".to_owned()));
         if self.asked.tolerance() != Tolerance::ZERO {
             rules.push(format!(
                 "loads up to {} outside the fair share",
@@ -127,6 +139,23 @@ impl Report<'_> {
             ));
         }
         rules.join(", ")
+    }
+
+    /// The number of crowded bases. `None` if there are no even caps.
+    fn crowded(&self) -> Option<String> {
+        let spreads = self.spreads.filter(|_| self.judged.state.unsatisfiable().is_none())?;
+        let now = spreads.now.crowded().len();
+        let mut text = match now {
+            0 => "no base is crowded".to_owned(),
+            bases => agree(bases, "base is crowded", "bases are crowded"),
+        };
+        let has_caps = self.judged.before.is_some_and(|it| it.unsatisfiable().is_none());
+        let before = spreads.before.as_ref().filter(|_| has_caps).map(|it| it.crowded().len());
+        text.extend(before.filter(|&it| it != now).map(|it| format!(", {} before", grouped(it))));
+        if now > 0 && !self.rules.is_spread() {
+            text += "; a rebalance with the rule spread repairs this";
+        }
+        Some(text)
     }
 
     /// The smallest and the largest weight, if they differ.
@@ -190,4 +219,31 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
             format!("loss of any {}, but not of a {}", either(survived), either(fatal))
         }
     }
+}
+
+/// The losses that leave a replica to every base, and the bases that the others can destroy.
+fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> String {
+    let (safe, fatal): (Vec<_>, Vec<_>) =
+        named_levels(topology).partition(|&it| spread.confined(it) == 0);
+    let all_up = if state.loads().iter().all(|it| it.is_up() || it.load() == 0) {
+        ""
+    } else {
+        " that are up"
+    };
+    let fatal =
+        fatal.iter().enumerate().map(|(place, &level)| match (place, spread.confined(level)) {
+            (0, bases) => format!(
+                "{} all replicas{all_up} in one {level}",
+                agree(bases, "base has", "bases have")
+            ),
+            (_, bases) => format!("{} in one {level}", grouped(bases)),
+        });
+    let which = match state.dead() + state.count(BreachKind::Missing) {
+        0 => "every base keeps a replica",
+        _ => "every base with a replica up keeps one",
+    };
+    let safe: Vec<_> = safe.iter().map(Level::to_string).collect();
+    let safe = (!safe.is_empty()).then(|| format!("{which} after the loss of a {}", either(&safe)));
+    let fatal = Some(fatal.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty());
+    fatal.into_iter().chain(safe).collect::<Vec<_>>().join("; ")
 }

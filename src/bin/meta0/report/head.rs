@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use meta0::{Band, BreachKind, CheckReport, Level, Plan, Service, ServiceLoad};
 
+use crate::crowding::Crowding;
 use crate::input::Placement;
 use crate::losses::Losses;
 use crate::report::Report;
@@ -12,7 +13,7 @@ use crate::words::{agree, plural};
 impl Report<'_> {
     /// The first lines of the report.
     pub(crate) fn head(&self) -> Vec<String> {
-        let Self { verdict, plan, losses, .. } = *self;
+        let Self { verdict, plan, .. } = *self;
         let state = self.judged.state;
         let mut lines = if state.is_clean() {
             vec!["every base is valid, every load is in its band".to_owned()]
@@ -31,16 +32,13 @@ impl Report<'_> {
             Some(_) => "no change is needed: ".to_owned(),
         };
         lines[0].insert_str(0, &prefix);
-        match losses {
-            Some(losses) if state.is_clean() => {
-                let mut first = losses.lines();
-                first[0].insert_str(0, &format!("{verdict} "));
-                lines.splice(0..0, first);
-            }
-            _ => {
-                lines[0].insert_str(0, &format!("{verdict}: "));
-                lines.extend(losses.iter().flat_map(|losses| losses.lines()));
-            }
+        let mut drawbacks = self.drawbacks();
+        if state.is_clean() && !drawbacks.is_empty() {
+            drawbacks[0].insert_str(0, &format!("{verdict} "));
+            lines.splice(0..0, drawbacks);
+        } else {
+            lines[0].insert_str(0, &format!("{verdict}: "));
+            lines.extend(drawbacks);
         }
         lines.extend(self.notes.iter().filter(|note| note.is_urgent()).map(|note| {
             let hint = note.hint.iter().map(|hint| format!(": {hint}"));
@@ -50,9 +48,16 @@ impl Report<'_> {
         lines
     }
 
+    /// A line for each way in which the cluster is less safe after the plan.
+    pub(crate) fn drawbacks(&self) -> Vec<String> {
+        let losses = self.losses.into_iter().flat_map(Losses::lines);
+        losses.chain(self.crowding.into_iter().flat_map(Crowding::lines)).collect()
+    }
+
     /// Commands and options that would help. A web page doesn't show them.
     pub(crate) fn hints(&self) -> Vec<String> {
         let mut hints = self.losses.map(Losses::hints).unwrap_or_default();
+        hints.extend(self.crowding.map(|crowding| crowding.hint().to_owned()));
         hints.extend(self.repair.iter().map(|command| format!("`{command}` repairs more")));
         hints
     }

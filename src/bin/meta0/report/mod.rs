@@ -24,6 +24,7 @@ pub(crate) use self::table::{Cell, Table, bar};
 pub(crate) use self::text::Object;
 pub(crate) use self::verdict::Verdict;
 use crate::args::RuleArgs;
+use crate::crowding::{Crowding, Spreads};
 use crate::losses::Losses;
 use crate::note::Note;
 
@@ -48,6 +49,9 @@ pub(crate) struct Report<'a> {
     pub(crate) plan: Option<&'a Plan>,
     /// The losses that the cluster survives before the plan, but not after it.
     pub(crate) losses: Option<&'a Losses>,
+    /// How the plan makes the spread of bases worse.
+    pub(crate) crowding: Option<&'a Crowding>,
+    pub(crate) spreads: Option<&'a Spreads>,
     /// The command that repairs some of the problems that the plan leaves.
     pub(crate) repair: Option<String>,
     /// What looks like a mistake in the input.
@@ -94,6 +98,8 @@ impl<'a> Report<'a> {
             running: Running::default(),
             plan: None,
             losses: None,
+            crowding: None,
+            spreads: None,
             repair: None,
             doubts: &[],
             notes: Vec::new(),

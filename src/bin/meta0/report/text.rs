@@ -1,9 +1,10 @@
 //! The report as text and as JSON.
 
-use meta0::{Base, BreachKind, CheckReport, Digits, Level, Rules, Tolerance};
+use meta0::{Base, BreachKind, CheckReport, Digits, Level, Rules, Spread, Tolerance};
 use serde::Serialize;
 
 use crate::args::{Kept, ReportArgs};
+use crate::crowding::Crowding;
 use crate::failure::Failure;
 use crate::losses::Losses;
 use crate::report::{
@@ -14,8 +15,8 @@ use crate::words::grouped;
 
 impl Report<'_> {
     pub(crate) fn print(&self, args: &ReportArgs, to_stderr: bool) -> Result<Verdict, Failure> {
-        if let Some(losses) = self.losses {
-            print_if_quiet(&format!("{BAD}note:{BAD:#} {}\n", losses.lines().join("\n")))?;
+        for line in self.drawbacks() {
+            print_if_quiet(&format!("{BAD}note:{BAD:#} {line}\n"))?;
         }
         let found = Object::of(self);
         let answer = Answer::new(self.command, self.verdict, &found).doubts(self.doubts);
@@ -91,10 +92,16 @@ pub(crate) struct Object<'a> {
     before: Option<&'a CheckReport>,
     /// The check on the cluster after the plan: drained services have score 0.
     after: Option<&'a CheckReport>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spread_before: Option<&'a Spread>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spread_after: Option<&'a Spread>,
     #[serde(flatten)]
     plan: Option<PlanCounts>,
     #[serde(skip_serializing_if = "Option::is_none")]
     losses: Option<&'a Losses>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    crowding: Option<&'a Crowding>,
 }
 
 impl<'a> Object<'a> {
@@ -113,8 +120,13 @@ impl<'a> Object<'a> {
             bases: asked.digits().count(),
             before: if is_new { before } else { Some(state) },
             after: is_new.then_some(state),
+            spread_before: report
+                .spreads
+                .and_then(|it| if is_new { it.before.as_ref() } else { Some(&it.now) }),
+            spread_after: report.spreads.filter(|_| is_new).map(|it| &it.now),
             plan: report.plan.map(PlanCounts::of),
             losses: report.losses,
+            crowding: report.crowding,
         }
     }
 }

@@ -11,8 +11,8 @@ use crate::report::Verdict;
 
 const HELP: &str = "\
 Example: write the mapping after 2 waves, whole or only the changed bases:
-  meta0 plan apply plan.json --mapping mapping.json --waves 2 -o after.json
-  meta0 plan apply plan.json --mapping mapping.json --waves 2 -o part.json --partial";
+  meta0 plan apply plan.json --mapping mapping.json --waves 1 -o after.json
+  meta0 plan apply plan.json --mapping mapping.json --waves 1 -o part.json --partial";
 
 /// Write the mapping after a plan, or after its first waves.
 #[derive(Debug, Args)]

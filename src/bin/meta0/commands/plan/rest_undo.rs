@@ -118,6 +118,7 @@ pub(super) fn run(args: &RestUndoArgs, is_undo: bool) -> Result<Verdict, Failure
         plan.without_bases(&now, &harmed).map_err(|error| misfit(&error))?
     };
     let after = now.apply(&plan).map_err(|error| misfit(&error))?;
+    let plan = plan.with_namespace(old.namespace().unwrap_or_default());
     let plan = files.waves.arrange(plan, (&now, &up));
     let mut staged = files.stage(&plan, (&now, &up), &after)?;
     staged.notes.extend(notes);

@@ -120,7 +120,8 @@ impl Subject<'_> {
                 LAST_COPIES,
                 &preview.returning,
                 ["base returns to its old copies", "bases return to their old copies"],
-                ". Clients will not see what was written since the empty start",
+                ". Clients will not see what was written since the empty start. Stop them first, or \
+                 save the old files: a request during the link can overwrite these",
             ),
             of_bases(
                 "blocked",

@@ -1,0 +1,200 @@
+//! How evenly the replicas of each base are spread over the domains.
+//!
+//! In the order of their locations, the replicas of a base in one domain are neighbours. So one look
+//! at each replica and the one before it counts them at all levels.
+
+use std::collections::BTreeMap;
+
+use serde::{Serialize, Serializer};
+
+use super::path::Path;
+use crate::mapping::PrefixMapping;
+use crate::nouns::{Base, Level, Rules, Topology};
+use crate::placement::Shares;
+use crate::util::{Name, Place, serialize_object};
+
+/// The bases of a mapping whose replicas are closer together than those of a bootstrap.
+///
+/// - A base is *crowded* if it has more replicas in a domain than the [even cap](Rules::spread). The
+///   loss of this domain can stop it, although it would stop no base of a bootstrap.
+/// - A base is *confined* at a level if all its replicas that are up are in one domain. The loss of
+///   this domain is more than an outage: it leaves no copy of the base.
+///
+/// Serializes as an object with the number `crowded`, and the numbers `confined` by level.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+///
+/// let service = |name: &str| Service::new(name, format!("{}.r.{name}.d", &name[..1]).parse().unwrap());
+/// let sites = Topology::new(["a1", "a2", "b1", "b2"].map(service))?;
+/// // The loads are even, but each base is in one site.
+/// let digits = Digits::try_from(1)?;
+/// let rows = digits.bases().zip([["a1", "a2"], ["b1", "b2"]].into_iter().cycle());
+/// let (mapping, rules) = (PrefixMapping::from_rows(digits, rows)?, Rules::new(2)?);
+/// let spread = mapping.spread(&sites, rules);
+/// assert_eq!((spread.crowded().len(), spread.confined(Level::Site)), (16, 16));
+///
+/// // Only the rule `spread` spends moves on this.
+/// assert!(mapping.rebalance(&sites, &RebalanceOptions::new(rules))?.is_empty());
+/// let plan = mapping.rebalance(&sites, &RebalanceOptions::new(rules.spread(true)))?;
+/// let after = mapping.apply(&plan)?;
+/// assert_eq!((plan.moves(), after.spread(&sites, rules).confined(Level::Site)), (16, 0));
+/// assert_eq!(mapping.bases_more_crowded_than(&after, &sites, rules).len(), 16);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Spread {
+    pub(super) crowded: Vec<Base>,
+    confined: [u64; 4],
+}
+
+impl Spread {
+    /// The crowded bases, ascending. There are none if the topology can't satisfy the rules, since
+    /// there are no even caps then.
+    #[must_use]
+    pub fn crowded(&self) -> &[Base] {
+        &self.crowded
+    }
+
+    /// The number of bases that are confined to one domain of a level. If it is 0, the loss of any
+    /// such domain leaves a replica to every base that has one up.
+    #[must_use]
+    pub const fn confined(&self, level: Level) -> u64 {
+        self.confined[level.index()]
+    }
+}
+
+impl Serialize for Spread {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let confined = Level::ALL.map(|level| (level, self.confined(level)));
+        serialize_object!(serializer, {
+            crowded: self.crowded.len(),
+            confined: BTreeMap::from(confined),
+        })
+    }
+}
+
+impl PrefixMapping {
+    /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
+    ///
+    /// Takes `O(bases * replicas * log(replicas))`. [`Spread`] has an example.
+    #[must_use]
+    pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
+        let shares = Shares::new(topology, self.digits(), rules).ok();
+        Seats::new(topology, rules, shares.as_ref()).spread(self)
+    }
+
+    /// The bases that have more replicas in a domain than its even cap, and than they have in
+    /// another mapping; ascending. With the mapping before a plan, these are the bases that the plan
+    /// crowds.
+    ///
+    /// Takes as long as [`PrefixMapping::spread`], and `O(replicas^2)` for each crowded base. If the
+    /// other mapping has other digits, all its bases count as missing. [`Spread`] has an example.
+    #[must_use]
+    pub fn bases_more_crowded_than(
+        &self,
+        other: &Self,
+        topology: &Topology,
+        rules: Rules,
+    ) -> Vec<Base> {
+        let shares = Shares::new(topology, self.digits(), rules).ok();
+        let seats = Seats::new(topology, rules, shares.as_ref());
+        let mut crowded = seats.spread(self).crowded;
+        if other.digits() != self.digits() {
+            return crowded;
+        }
+        let places = [self, other].map(|mapping| topology.locate(mapping.boxed_names()));
+        let (mut is, mut was) = (Vec::new(), Vec::new());
+        crowded.retain(|base| {
+            locate(self.row(base.index()), &places[0], &mut is);
+            locate(other.row(base.index()), &places[1], &mut was);
+            is.iter().any(|&place| {
+                let Seat { path, caps, .. } = seats.at(place);
+                (0..caps.len()).any(|level| {
+                    let is_near = |other: &&Place| seats.at(**other).path.depth(path) > level;
+                    let count = |places: &[Place]| places.iter().filter(is_near).count();
+                    count(&is) > count(&was).max(caps[level].into())
+                })
+            })
+        });
+        crowded
+    }
+}
+
+/// What matters about a service.
+#[derive(Debug, Clone, Copy)]
+struct Seat {
+    path: Path,
+    /// The even caps of its domains, by level.
+    caps: [u16; 4],
+    is_up: bool,
+}
+
+/// The services of a topology, by place.
+pub(super) struct Seats<'a> {
+    topology: &'a Topology,
+    seats: Vec<Seat>,
+}
+
+impl<'a> Seats<'a> {
+    pub(super) fn new(topology: &'a Topology, rules: Rules, shares: Option<&Shares>) -> Self {
+        let caps = shares.map(|shares| Level::ALL.map(|level| shares.even_caps(level, rules)));
+        let seat = |&service| Seat {
+            path: Path::of(topology, service),
+            caps: Level::ALL.map(|level| {
+                let domain = topology.domain_at(level, service);
+                caps.as_ref().map_or(u16::MAX, |caps| caps[level.index()][domain])
+            }),
+            is_up: topology.at(service).is_up(),
+        };
+        Self { topology, seats: topology.by_location().iter().map(seat).collect() }
+    }
+
+    fn at(&self, place: Place) -> Seat {
+        self.seats[place.index()]
+    }
+
+    pub(super) fn spread(&self, mapping: &PrefixMapping) -> Spread {
+        let of_names = self.topology.locate(mapping.boxed_names());
+        let (mut crowded, mut places) = (Vec::new(), Vec::new());
+        // The bases by the number of levels at which they are confined.
+        let mut by_depth = [0; 5];
+        for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
+            locate(row, &of_names, &mut places);
+            if self.is_crowded(&places) {
+                crowded.push(base);
+            }
+            let mut up = places.iter().map(|&place| self.at(place)).filter(|seat| seat.is_up);
+            if let Some(first) = up.next() {
+                by_depth[up.next_back().unwrap_or(first).path.depth(first.path)] += 1;
+            }
+        }
+        let confined = Level::ALL.map(|level| by_depth[level.index() + 1..].iter().sum());
+        Spread { crowded, confined }
+    }
+
+    /// Whether ascending places exceed an even cap.
+    fn is_crowded(&self, places: &[Place]) -> bool {
+        // By level, the replicas before the current one in its domain.
+        let mut before = [0; 4];
+        places.windows(2).any(|pair| {
+            let Seat { path, caps, .. } = self.at(pair[1]);
+            let depth = path.depth(self.at(pair[0]).path);
+            before = std::array::from_fn(|level| if level < depth { before[level] + 1 } else { 0 });
+            (0..depth).any(|level| before[level] >= caps[level])
+        })
+    }
+}
+
+/// Stores the places of the known services of a row, ascending and without repeats.
+#[inline]
+fn locate(row: &[Name], of_names: &[Place], places: &mut Vec<Place>) {
+    places.clear();
+    places.extend(row.iter().map(|name| of_names[name.index()]).filter(|place| place.is_some()));
+    if !places.is_sorted_by(|a, b| a < b) {
+        places.sort_unstable();
+        places.dedup();
+    }
+}
