@@ -21,6 +21,7 @@
 //! |---|---|
 //! | create a mapping, empty a service | [`BootstrapOptions`], [`DecommissionOptions`] |
 //! | carry out a plan | [`Run`], [`RunOptions`], [`Request`], [`Progress`] |
+//! | send other requests to a proxy | [`AdminRequest`], [`DirectoryRequest`], [`Meta0Request`], [`Answer`] |
 //! | see the effects of a loss or a change | [`LossOptions`], [`WorstOptions`], [`Scenario`], [`Comparison`] |
 //! | see the reasons for a placement or a load | [`ExplainedBase`], [`ExplainedLoad`], [`Shares`] |
 //! | share files with the command line | [`RulesFile`], [`ScenarioFile`] |
@@ -183,7 +184,10 @@ pub use planner::{Candidate, Freed, RebalanceError};
 pub use proof::{
     Budget, Certificate, CertificateError, DecommissionOptions, Goal, RebalanceOptions, Strategy,
 };
-pub use proxy::{Answer, Otherwise, PeerAnswer, Request, Step, StepKind};
+pub use proxy::{
+    AdminRequest, Answer, CacheStatus, Database, DirectoryRequest, LinkedService, Meta0Request,
+    Otherwise, PeerAnswer, Reference, Request, Step, StepKind,
+};
 pub use questions::{
     Alternative, Comparison, Cost, Curve, CurvePoint, DomainsLost, ExpectedNumber, ExpectedOutcome,
     ExplainedBase, ExplainedLoad, FilePart, Harm, Loss, LossOptions, Obstacle, Outcome, Outlook,

@@ -4,16 +4,18 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::Deserialize;
-use serde_json::value::RawValue;
+use serde_json::Value;
 
-use super::request::Request;
+use super::directory::LinkedService;
 use crate::mapping::PrefixMapping;
+use crate::nouns::ServiceList;
 use crate::util::Shown;
 
 /// The maximum number of characters of a message.
 const MESSAGE: usize = 300;
 
-/// The answer to a [`Request`], which has an example. Prints as the reason of a failure.
+/// The answer to a [`Request`](crate::Request), which has an example. Prints as the reason of a
+/// failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Answer {
@@ -21,8 +23,8 @@ pub enum Answer {
     Done,
     /// The answer of each service to which the proxy forwarded the request.
     Peers(BTreeMap<String, PeerAnswer>),
-    /// The settings of a proxy, or the system properties of a copy. A service without the base has
-    /// none.
+    /// The settings of a proxy or a service, or the system properties of a copy. A service without
+    /// the base has none.
     Properties(BTreeMap<String, String>),
     /// The mapping of meta0.
     Mapping(PrefixMapping),
@@ -50,9 +52,86 @@ pub enum Answer {
         /// The reason.
         reason: String,
     },
+    /// The meta1 services of the conscience.
+    Services(ServiceList),
+    /// The result of an election.
+    Roles {
+        /// The peers that answered as the master, ascending. Without replication, all do.
+        masters: Vec<String>,
+        /// The peers that answered as a slave, ascending.
+        slaves: Vec<String>,
+        /// The answer of each peer, also of those that failed.
+        peers: BTreeMap<String, PeerAnswer>,
+    },
+    /// The answer of each peer, with the data that it sent.
+    Details {
+        /// The answer of each peer.
+        peers: BTreeMap<String, PeerAnswer>,
+        /// The data of those peers that sent some. It differs between versions of OpenIO.
+        bodies: BTreeMap<String, Value>,
+    },
+    /// The properties of one copy of a database. A service without the database has none.
+    DatabaseProperties {
+        /// The user properties, without `user.`.
+        user: BTreeMap<String, String>,
+        /// All others, such as `sys.peers`.
+        system: BTreeMap<String, String>,
+    },
+    /// The caches of a proxy.
+    Caches {
+        /// The cache for the conscience and for meta0.
+        high: CacheStatus,
+        /// The cache for meta1.
+        low: CacheStatus,
+    },
+    /// For each setting, whether its new value was accepted. Old versions of OpenIO answer
+    /// [`Answer::Done`] instead.
+    Accepted(BTreeMap<String, bool>),
+    /// All that a service reports about itself, such as `elections`, `cache` and `version`.
+    Facts(BTreeMap<String, Value>),
+    /// The number of elections that a master has left.
+    Released(u64),
+    /// Whether the reference is new. If not, it existed before.
+    Created(bool),
+    /// Whether the reference exists.
+    Exists(bool),
+    /// The services of a reference.
+    Reference {
+        /// Its container ID, if the proxy sends it.
+        cid: Option<String>,
+        /// Its account, if the proxy sends it.
+        account: Option<String>,
+        /// Its name, if the proxy sends it.
+        name: Option<String>,
+        /// The meta0 services, and the meta1 services of its base.
+        directory: Vec<LinkedService>,
+        /// The services that are linked to it.
+        linked: Vec<LinkedService>,
+    },
+    /// The properties of a reference.
+    ReferenceProperties {
+        /// Its container ID, if the proxy sends it.
+        cid: Option<String>,
+        /// The properties.
+        properties: BTreeMap<String, String>,
+    },
+    /// The services that meta1 has linked to a reference.
+    Linked(Vec<LinkedService>),
 }
 
-/// The answer of one service to a forwarded request. [`Request`] has an example.
+/// The size of one cache of a proxy. [`AdminRequest`](crate::AdminRequest) has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct CacheStatus {
+    /// The number of entries.
+    pub count: u64,
+    /// The maximum number of entries.
+    pub max: u64,
+    /// The time to live of an entry, as the proxy reports it. 0 means no limit.
+    pub ttl: u64,
+}
+
+/// The answer of one service to a forwarded request. [`Request`](crate::Request) has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PeerAnswer {
@@ -61,7 +140,8 @@ pub struct PeerAnswer {
     pub status: u16,
     /// The reason of an error, or the master of a slave.
     pub message: String,
-    /// For [`Request::Election`]: the other peers of the service, if it is in the election.
+    /// For [`Request::Election`](crate::Request::Election): the other peers of the service, if it
+    /// is in the election.
     pub election: Option<Vec<String>>,
 }
 
@@ -92,104 +172,6 @@ impl fmt::Display for Answer {
     }
 }
 
-impl Request {
-    /// Reads the answer to this request from its HTTP status and its body.
-    #[must_use]
-    pub fn answer(&self, http_status: u16, body: &[u8]) -> Answer {
-        if !(200..300).contains(&http_status) {
-            return match serde_json::from_slice(body) {
-                Ok(Status { status, message }) => {
-                    Answer::Error { status, message: shortened(&message) }
-                }
-                Err(_) => Answer::Error { status: http_status, message: text(body) },
-            };
-        }
-        self.read(body)
-            .unwrap_or_else(|error| Answer::Unreadable { reason: shortened(&error.to_string()) })
-    }
-
-    fn read(&self, body: &[u8]) -> Result<Answer, Box<dyn std::error::Error>> {
-        Ok(match self {
-            Self::Config => Answer::Properties(serde_json::from_slice(body)?),
-            Self::Info { .. } => {
-                let Info { replication, version } = serde_json::from_slice(body)?;
-                Answer::Info { replication, version }
-            }
-            Self::Version { .. } => Answer::Info { replication: None, version: Some(text(body)) },
-            Self::List { digits } => Answer::Mapping(PrefixMapping::from_json(body, *digits)?),
-            Self::Properties { .. } => {
-                Answer::Properties(serde_json::from_slice::<Properties>(body)?.system)
-            }
-            Self::Has { .. }
-            | Self::Status { .. }
-            | Self::Election { .. }
-            | Self::Leave { .. }
-            | Self::Remove { .. } => {
-                let peers: BTreeMap<String, Peer<'_>> = serde_json::from_slice(body)?;
-                Answer::Peers(peers.into_iter().map(|(name, peer)| (name, peer.read())).collect())
-            }
-            Self::Link { .. }
-            | Self::Flush
-            | Self::Load { .. }
-            | Self::SetPeers { .. }
-            | Self::Copy { .. } => Answer::Done,
-        })
-    }
-}
-
-#[derive(Deserialize)]
-struct Status {
-    status: u16,
-    #[serde(default)]
-    message: String,
-}
-
-#[derive(Deserialize)]
-struct Info {
-    replication: Option<String>,
-    version: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct Properties {
-    system: BTreeMap<String, String>,
-}
-
-#[derive(Deserialize)]
-struct Peer<'a> {
-    status: Status,
-    #[serde(borrow)]
-    body: Option<&'a RawValue>,
-}
-
-#[derive(Deserialize)]
-struct Election {
-    local: Member,
-    peers: Option<Vec<String>>,
-}
-
-#[derive(Deserialize)]
-struct Member {
-    state: String,
-}
-
-impl Peer<'_> {
-    fn read(self) -> PeerAnswer {
-        let election = self.body.and_then(|body| serde_json::from_str::<Election>(body.get()).ok());
-        // In these states, a service reads the peers again before it uses them.
-        let election = election.filter(|it| !["NONE", "FAILED"].contains(&&*it.local.state));
-        PeerAnswer {
-            status: self.status.status,
-            message: shortened(&self.status.message),
-            election: election.and_then(|election| election.peers),
-        }
-    }
-}
-
-fn text(body: &[u8]) -> String {
-    shortened(String::from_utf8_lossy(body).trim())
-}
-
-fn shortened(text: &str) -> String {
+pub(super) fn shortened(text: &str) -> String {
     text.chars().take(MESSAGE).collect()
 }

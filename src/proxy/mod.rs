@@ -1,13 +1,29 @@
 //! The requests to a proxy of a namespace, and their answers, as data.
 
+mod admin;
 mod answer;
+mod directory;
+mod meta0;
+mod read;
 mod request;
+mod route;
 mod step;
+mod target;
 
-pub use answer::{Answer, PeerAnswer};
+pub use admin::AdminRequest;
+pub use answer::{Answer, CacheStatus, PeerAnswer};
+pub use directory::{DirectoryRequest, LinkedService};
+pub use meta0::Meta0Request;
 pub use request::Request;
-pub(crate) use request::{KEPT_KEY, PEERS_KEY, percent_encode};
+pub(crate) use route::percent_encode;
 pub use step::{Otherwise, Step, StepKind};
+pub use target::{Database, Reference};
+
+/// The property in which each copy of a base stores the services of the base.
+pub(crate) const PEERS_KEY: &str = "sys.peers";
+
+/// The property of a base that names services whose old copies may have data that the base lacks.
+pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 
 /// Statuses of OpenIO. They are inside an answer, and differ from those of HTTP.
 pub(crate) mod status {

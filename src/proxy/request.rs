@@ -1,19 +1,19 @@
 //! A request to a proxy, and its form in HTTP.
 
-use std::fmt::Write;
-
 use serde_json::json;
 
+use super::admin::AdminRequest;
+use super::directory::DirectoryRequest;
+use super::meta0::Meta0Request;
+use super::route::{Form, Route, path_of, percent_encode};
+use super::{KEPT_KEY, PEERS_KEY};
 use crate::mapping::PrefixMapping;
 use crate::nouns::{Base, Digits};
 
-/// The property in which each copy of a base stores the services of the base.
-pub(crate) const PEERS_KEY: &str = "sys.peers";
-
-/// The property of a base that names services whose old copies may have data that the base lacks.
-pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
-
 /// A request to a proxy of a namespace. Services are named by their address.
+///
+/// Most variants are the requests of a [`Run`](crate::Run). Every [`AdminRequest`],
+/// [`DirectoryRequest`] and [`Meta0Request`] converts to a request too.
 ///
 /// # Examples
 ///
@@ -125,20 +125,19 @@ pub enum Request {
         /// The service.
         service: String,
     },
+    /// Administer a database, a service or a proxy.
+    Admin(AdminRequest),
+    /// Read or change a reference.
+    Directory(DirectoryRequest),
+    /// Read or upload the mapping, or list the meta1 services.
+    Meta0(Meta0Request),
 }
 
 impl Request {
     /// The HTTP method.
     #[must_use]
     pub const fn method(&self) -> &'static str {
-        match self {
-            Self::Config
-            | Self::Info { .. }
-            | Self::Version { .. }
-            | Self::List { .. }
-            | Self::Load { .. } => "GET",
-            _ => "POST",
-        }
+        self.row().method
     }
 
     /// The path and the query, percent-encoded. They follow `http://PROXY`.
@@ -164,42 +163,56 @@ impl Request {
                 }
                 Some(json!({"system": system}).to_string())
             }
+            Self::Admin(request) => request.body().map(|body| body.to_string()),
+            Self::Directory(request) => request.body().map(|body| body.to_string()),
+            Self::Meta0(request) => request.body(),
             _ => None,
         }
     }
 
     /// The end of the route, which names the request in messages.
     pub(crate) const fn action(&self) -> &'static str {
+        self.row().action
+    }
+
+    pub(super) const fn row(&self) -> Route {
         match self {
-            Self::Config => "config",
-            Self::Info { .. } => "forward/info",
-            Self::Version { .. } => "forward/version",
-            Self::Flush => "cache/flush/high",
-            Self::List { .. } => "admin/meta0_list",
-            Self::Link { .. } => "admin/meta0_force",
-            Self::Load { .. } => "reference/show",
-            Self::Has { .. } => "admin/has",
-            Self::Status { .. } => "admin/status",
-            Self::Election { .. } => "admin/debug",
-            Self::Leave { .. } => "admin/leave",
-            Self::Properties { .. } => "admin/get_properties",
-            Self::SetPeers { .. } => "admin/set_properties",
-            Self::Copy { .. } => "admin/copy",
-            Self::Remove { .. } => "admin/remove",
+            Self::Config => Route::get("config", Form::Settings),
+            Self::Info { .. } => Route::get("forward/info", Form::Info),
+            Self::Version { .. } => Route::get("forward/version", Form::Version),
+            Self::Flush => Route::post("cache/flush/high", Form::Done),
+            Self::List { digits } => Route::get("admin/meta0_list", Form::Mapping(*digits)),
+            Self::Link { .. } => Route::post("admin/meta0_force", Form::Done),
+            Self::Load { .. } => Route::get("reference/show", Form::Done),
+            Self::Has { .. } => Route::post("admin/has", Form::Peers),
+            Self::Status { .. } => Route::post("admin/status", Form::Peers),
+            Self::Election { .. } => Route::post("admin/debug", Form::Peers),
+            Self::Leave { .. } => Route::post("admin/leave", Form::Peers),
+            Self::Properties { .. } => Route::post("admin/get_properties", Form::SystemProperties),
+            Self::SetPeers { .. } => Route::post("admin/set_properties", Form::Done),
+            Self::Copy { .. } => Route::post("admin/copy", Form::Done),
+            Self::Remove { .. } => Route::post("admin/remove", Form::Peers),
+            Self::Admin(request) => request.route(),
+            Self::Directory(request) => request.route(),
+            Self::Meta0(request) => request.route(),
         }
     }
 
     /// The path without the query. `namespace` is percent-encoded.
     pub(super) fn route(&self, namespace: &str) -> String {
-        match self {
-            Self::Config | Self::Info { .. } | Self::Version { .. } | Self::Flush => {
-                format!("/v3.0/{}", self.action())
-            }
-            _ => format!("/v3.0/{namespace}/{}", self.action()),
-        }
+        path_of(self.action(), namespace)
     }
 
     pub(super) fn query(&self) -> Option<String> {
+        match self {
+            Self::Admin(request) => request.query().text(),
+            Self::Directory(request) => request.query().text(),
+            Self::Meta0(request) => request.query().text(),
+            _ => self.query_of_run(),
+        }
+    }
+
+    fn query_of_run(&self) -> Option<String> {
         let services: Vec<_> = self.services().iter().map(|name| percent_encode(name)).collect();
         let services = services.join(",");
         let Some(cid) = self.base().map(Base::cid) else {
@@ -251,17 +264,20 @@ impl Request {
     }
 }
 
-/// Encodes all characters that a path segment or a query value can't contain (RFC 3986). The colon
-/// of an address is allowed.
-pub(crate) fn percent_encode(text: &str) -> String {
-    let mut encoded = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte {
-            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' | b':' => {
-                encoded.push(char::from(byte));
-            }
-            _ => write!(encoded, "%{byte:02X}").expect("a string takes whatever is written"),
-        }
+impl From<AdminRequest> for Request {
+    fn from(request: AdminRequest) -> Self {
+        Self::Admin(request)
     }
-    encoded
+}
+
+impl From<DirectoryRequest> for Request {
+    fn from(request: DirectoryRequest) -> Self {
+        Self::Directory(request)
+    }
+}
+
+impl From<Meta0Request> for Request {
+    fn from(request: Meta0Request) -> Self {
+        Self::Meta0(request)
+    }
 }

@@ -66,10 +66,15 @@ impl StepKind {
         Self::GetProperties,
     ];
 
-    /// `None` for the requests that only check a namespace before a run.
+    /// `None` for the requests that only check a namespace, and for those that no run sends.
     const fn of(request: &Request) -> Option<Self> {
         Some(match request {
-            Request::Config | Request::Info { .. } | Request::Version { .. } => return None,
+            Request::Config
+            | Request::Info { .. }
+            | Request::Version { .. }
+            | Request::Admin(_)
+            | Request::Directory(_)
+            | Request::Meta0(_) => return None,
             Request::List { .. } => Self::List,
             Request::Link { .. } => Self::Link,
             Request::Flush => Self::Flush,

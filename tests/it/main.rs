@@ -12,6 +12,7 @@ mod certificate;
 mod check;
 #[cfg(feature = "cli")]
 mod cli;
+mod clients;
 mod comparison;
 mod curve;
 mod decommission;
