@@ -139,6 +139,7 @@ impl PrefixMapping {
     /// Takes `O(bases * replicas)` for bases that keep the rules, and `O(replicas * log(replicas))`
     /// for each other base. Besides the report, it allocates at most 200 bytes for each service and
     /// name, and 4 KiB. [`CheckReport`] has an example.
+    #[doc(alias = "check_replicas")]
     #[must_use]
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {
         let shares = Shares::new(topology, self.digits(), options.rules);

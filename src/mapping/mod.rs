@@ -76,6 +76,8 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 /// assert!(base == first && services.eq(["a", "b"]));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
+#[doc(alias = "Meta0PrefixMapping")]
+#[doc(alias = "MetaMapping")]
 #[doc(alias = "placement")]
 #[derive(Debug, Clone)]
 pub struct PrefixMapping {
@@ -178,6 +180,7 @@ impl PrefixMapping {
     /// `name` is the name of the service in the mapping. The mapping has no index by service, so
     /// visiting all bases takes `O(b + r)` for `b` bases and `r` replicas. For many services, use
     /// [`PrefixMapping::iter`], which visits each base once. [`PrefixMapping`] has an example.
+    #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let wanted = self.name_of(name);
         let holds = move |row: &[Name]| wanted.is_some_and(|wanted| row.contains(&wanted));
@@ -188,6 +191,7 @@ impl PrefixMapping {
     ///
     /// Takes `O(b + r + n)` for `b` bases, `r` replicas and `n` names. [`PrefixMapping`] has an
     /// example.
+    #[doc(alias = "count_pfx_by_svc")]
     pub fn count_bases_by_service(
         &self,
     ) -> impl DoubleEndedIterator<Item = (&str, usize)> + ExactSizeIterator + Clone {

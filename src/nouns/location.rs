@@ -236,6 +236,7 @@ impl Location {
     ///
     /// 0 is the same volume, 1 different volumes, 2 different hosts, 3 different racks, 4 different
     /// sites.
+    #[doc(alias = "dist_between")]
     #[must_use]
     pub fn distance(&self, other: &Self) -> u8 {
         let pairs = self.tokens.iter().zip(&*other.tokens);

@@ -187,12 +187,14 @@ impl Service {
     }
 
     /// The location.
+    #[doc(alias = "get_loc")]
     #[must_use]
     pub const fn location(&self) -> &Location {
         &self.location
     }
 
     /// The score. 0 or less means unavailable.
+    #[doc(alias = "get_score")]
     #[must_use]
     pub const fn score(&self) -> i64 {
         self.score

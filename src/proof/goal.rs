@@ -318,6 +318,7 @@ pub enum Strategy {
     #[default]
     Optimal,
     /// The service with the fewest bases. If several have as few, the first by address.
+    #[doc(alias = "find_services_less_bases")]
     #[serde(rename = "fewest bases")]
     FewestBases,
     /// The service with the most room: the upper end of its band minus its number of bases. If

@@ -29,6 +29,7 @@ mod judge;
 mod mapping;
 mod namespace;
 mod notation;
+mod openio_names;
 mod options;
 mod oracle;
 mod outlive;

@@ -78,6 +78,7 @@ impl PrefixMapping {
     /// assert_eq!((error.offset(), error.key()), (Some(24), Some("0001")));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
+    #[doc(alias = "load_json")]
     pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
         read(text.as_ref())?.into_mapping(digits, None)
     }

@@ -246,6 +246,7 @@ impl Base {
     }
 
     /// The container ID that names the base: its short name padded with `0` to 64 digits.
+    #[doc(alias = "get_cid_and_seq")]
     #[must_use]
     pub fn cid(self) -> String {
         // A padding format would write digit by digit.
