@@ -92,13 +92,13 @@ pub(crate) struct PlanArgs {
 }
 
 impl WaveArgs {
-    /// Divides the plan into waves that keep the limit of --max-per-service. Bases that don't work
-    /// come first.
+    /// Divides the plan into waves that keep the limits of --max-per-service and --max-per-wave.
     pub(crate) fn arrange(&self, plan: Plan, (before, cluster): Placement<'_>) -> Plan {
-        match self.max_per_service {
+        let plan = match self.max_per_service {
             Some(most) => plan.max_per_live_service(most, before, cluster),
             None => plan,
-        }
+        };
+        self.max_per_wave.into_iter().fold(plan, Plan::max_per_wave)
     }
 }
 
@@ -121,4 +121,8 @@ pub(crate) struct WaveArgs {
     /// Maximum number of replicas that a service receives, or sends while it is up, in one wave
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
     pub(crate) max_per_service: Option<usize>,
+
+    /// Maximum number of changes in one wave. Moves and removals count
+    #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
+    pub(crate) max_per_wave: Option<usize>,
 }

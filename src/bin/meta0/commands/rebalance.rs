@@ -56,7 +56,7 @@ pub(crate) struct RebalanceArgs {
     /// Show the best result for each number of moves. No plan is written
     #[arg(long, help_heading = "Output")]
     #[arg(conflicts_with_all = ["max_moves", "max_moves_per_base", "max_per_service"])]
-    #[arg(conflicts_with_all = ["output", "plan", "strict", "all", "svg"])]
+    #[arg(conflicts_with_all = ["max_per_wave", "output", "plan", "strict", "all", "svg"])]
     curve: bool,
 
     #[command(flatten)]
