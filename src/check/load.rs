@@ -18,7 +18,8 @@ use crate::util::{Shown, padded, serialize_object};
 /// Serializes as an object with `addr`, `location`, `score`, `up`, `load`, `floor` and `ceil`. It
 /// also has `weight` if services differ in [weight](Service::with_weight). Without a band, `floor`
 /// and `ceil` are null. For a service that only the mapping names, `location` is null, `score` is
-/// 0, and `up` is false.
+/// 0, and `up` is false. A [drained](crate::Topology::drained) service has the `score` that it had
+/// before, and `"drained": true`.
 ///
 /// [`CheckReport`](crate::CheckReport) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -27,6 +28,8 @@ pub struct ServiceLoad {
     name: Arc<str>,
     location: Option<Location>,
     score: i64,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    drained: bool,
     up: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<NonZeroU16>,
@@ -47,7 +50,8 @@ impl ServiceLoad {
         Self {
             name: service.shared_address(),
             location: Some(service.location().clone()),
-            score: service.score(),
+            score: service.listed_score().unwrap_or(service.score()),
+            drained: service.listed_score().is_some(),
             up: service.is_up(),
             weight: None,
             service: Some(index),
@@ -62,6 +66,7 @@ impl ServiceLoad {
             name: name.into(),
             location: None,
             score: 0,
+            drained: false,
             up: false,
             weight: None,
             service: None,
@@ -86,10 +91,10 @@ impl ServiceLoad {
         self.location.as_ref()
     }
 
-    /// The score of the service. 0 if the topology lacks it.
+    /// The score of the service. 0 if it is drained, or if the topology lacks it.
     #[must_use]
     pub const fn score(&self) -> i64 {
-        self.score
+        if self.drained { 0 } else { self.score }
     }
 
     /// Whether the service is up. False if the topology lacks it.
@@ -101,7 +106,7 @@ impl ServiceLoad {
     /// Whether the service is available: it is up, and its score is above 0.
     #[must_use]
     pub const fn is_available(&self) -> bool {
-        self.up && self.score > 0
+        self.up && self.score() > 0
     }
 
     /// The [weight](Service::with_weight) of the service.

@@ -1,7 +1,8 @@
 //! Services: the meta1 servers that hold the bases.
 
 use std::fmt;
-use std::num::NonZeroU16;
+use std::hash::{Hash, Hasher};
+use std::num::{NonZeroU16, NonZeroU32};
 use std::sync::Arc;
 
 use serde::de::{Deserializer, Error, Unexpected, Visitor};
@@ -64,6 +65,25 @@ pub struct Service {
     #[serde(default = "default_weight", deserialize_with = "weight")]
     #[serde(skip_serializing_if = "is_one")]
     weight: NonZeroU16,
+    #[serde(skip)]
+    listed_score: ListedScore,
+}
+
+/// The score that a service had before it was drained. Only reports show it, so it is no part of
+/// comparisons: a drained service equals one with score 0.
+#[derive(Debug, Clone, Copy, Default)]
+struct ListedScore(Option<NonZeroU32>);
+
+impl PartialEq for ListedScore {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for ListedScore {}
+
+impl Hash for ListedScore {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 const fn default_score() -> i64 {
@@ -126,7 +146,8 @@ impl Service {
     pub fn new(address: impl Into<String>, location: Location) -> Self {
         let address = address.into().into();
         let (score, up, put_locked) = (Self::DEFAULT_SCORE, true, false);
-        Self { address, id: None, location, score, up, put_locked, weight: default_weight() }
+        let (weight, listed_score) = (default_weight(), ListedScore::default());
+        Self { address, id: None, location, score, up, put_locked, weight, listed_score }
     }
 
     /// Sets the service ID.
@@ -139,8 +160,19 @@ impl Service {
     /// Sets the score. A service with a score of 0 or less is unavailable.
     #[must_use]
     pub fn with_score(mut self, score: i64) -> Self {
-        self.score = score;
+        (self.score, self.listed_score) = (score, ListedScore::default());
         self
+    }
+
+    /// The same service with score 0. It remembers a score above 0 for reports.
+    pub(crate) fn drained(self) -> Self {
+        let score = u32::try_from(self.score).ok().and_then(NonZeroU32::new);
+        Self { score: 0, listed_score: ListedScore(self.listed_score.0.or(score)), ..self }
+    }
+
+    /// The score of a drained service before it was drained.
+    pub(crate) fn listed_score(&self) -> Option<i64> {
+        self.listed_score.0.map(|score| score.get().into())
     }
 
     /// Sets whether the service is up.

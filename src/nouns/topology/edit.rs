@@ -32,7 +32,7 @@ impl Topology {
     #[doc(alias = "evacuate")]
     #[must_use]
     pub fn drained(&self, services: &[ServiceIndex]) -> Self {
-        self.with_each(services, |service| service.with_score(0))
+        self.with_each(services, Service::drained)
     }
 
     /// The same topology with some services down.

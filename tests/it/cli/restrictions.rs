@@ -44,8 +44,9 @@ fn the_json_of_a_plan_key_by_key() {
         )
     };
     let service = |name: char, place: &str, score: u8, load: u8, [floor, ceil]: [u8; 2]| {
+        let drained = if ceil == 0 { "\"drained\":true," } else { "" };
         format!(
-            "{{\"addr\":\"{name}:1\",\"location\":\"{place}\",\"score\":{score},\"up\":true,\
+            "{{\"addr\":\"{name}:1\",\"location\":\"{place}\",\"score\":{score},{drained}\"up\":true,\
              \"load\":{load},\"floor\":{floor},\"ceil\":{ceil}}}"
         )
     };
@@ -74,7 +75,7 @@ fn the_json_of_a_plan_key_by_key() {
     let after = state(
         [
             service('a', "r1.h1.d1", 9, 1, [1, 1]),
-            service('b', "r1.h1.d2", 0, 0, [0, 0]),
+            service('b', "r1.h1.d2", 9, 0, [0, 0]),
             service('c', "r2.h1.d1", 9, 1, [1, 1]),
         ],
         [
