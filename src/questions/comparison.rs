@@ -98,17 +98,35 @@ impl PrefixMapping {
         from: &RebalanceOptions,
         to: &RebalanceOptions,
     ) -> Result<Comparison, RebalanceError> {
-        let old = match Outlook::new(self, topology, from) {
+        self.compare_rules_and_weights(topology, from, topology, to)
+    }
+
+    /// Like [`PrefixMapping::compare_rules`], which has an example, but each set of rules has its own
+    /// topology: the same services with other [weights](crate::Service::with_weight).
+    ///
+    /// The current mapping is checked with the old rules and the old weights.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`PrefixMapping::compare_rules`].
+    pub fn compare_rules_and_weights(
+        &self,
+        from_topology: &Topology,
+        from: &RebalanceOptions,
+        to_topology: &Topology,
+        to: &RebalanceOptions,
+    ) -> Result<Comparison, RebalanceError> {
+        let old = match Outlook::new(self, from_topology, from) {
             Ok(old) => Some(old),
             Err(RebalanceError::Unsatisfiable(_)) => None,
             Err(error) => return Err(error),
         };
-        let new = Outlook::new(self, topology, to)?;
+        let new = Outlook::new(self, to_topology, to)?;
         let judge = CheckOptions::new(from.rules).tolerance(from.tolerance);
         Ok(Comparison {
             rules: from.rules,
-            now: self.check(topology, &judge),
-            anew: Outlook::anew(self, &new.plan.target(topology), to.rules),
+            now: self.check(from_topology, &judge),
+            anew: Outlook::anew(self, &new.plan.target(to_topology), to.rules),
             from: old,
             to: new,
         })
