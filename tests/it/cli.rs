@@ -4,12 +4,15 @@ mod answers;
 mod at_most;
 mod bootstrap;
 mod check;
+mod decisions;
 mod decommission;
 mod diff;
 mod expected;
 mod explain;
 mod files;
 mod help;
+#[cfg(unix)]
+mod hints;
 mod ids;
 mod input;
 mod lose;

@@ -65,9 +65,8 @@ function compareStates(rows, report) {
   const state = report.after ?? report.before;
   const load = report.after && report.before ? 'after' : 'load';
   const said = (row) => [row[load], row.band];
-  // The load of a domain has the replicas on unavailable services, too.
-  const meant = ({ load, unavailable = 0, floor, ceil }) =>
-    [`${load + unavailable}`, floor === null ? undefined : [...new Set([floor, ceil])].join('..')];
+  const meant = ({ load, floor, ceil }) =>
+    [`${load}`, floor === null ? undefined : [...new Set([floor, ceil])].join('..')];
   const services = new Map(rows.filter((row) => row.service).map((row) => [row.service, row]));
   assert.ok(services.size >= state.services.length);
   for (const service of state.services) {

@@ -8,6 +8,9 @@ use crate::styles::{BAD, STRONG};
 /// The subject of a note about bases whose newest data may be on services that are down.
 pub(crate) const LAST_COPIES: &str = "last_copies";
 
+/// The subject of a note about the replicas that a plan removes.
+pub(crate) const REMOVALS: &str = "removals";
+
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Note {
     /// The subject, for programs. A note about breaches has the name of their kind.
@@ -33,7 +36,7 @@ impl Note {
 
     /// Whether to decide about this before anything else. The text has it at the start of a report.
     pub(crate) fn is_urgent(&self) -> bool {
-        self.about == LAST_COPIES
+        [LAST_COPIES, REMOVALS].contains(&self.about)
     }
 
     /// The notes of the JSON for lines about a plan and its files.

@@ -8,7 +8,7 @@ use crate::input::{Cluster, take_domains};
 use crate::likely_mistakes::{self, ALL_LOCKED, UNLOCK, UNLOCK_SOME};
 use crate::note::Note;
 use crate::unequal_loads;
-use crate::words::{agree, first_names, plural};
+use crate::words::{agree, first_names, plural, sorted_names};
 
 /// The notes about a list of services.
 pub(crate) fn of_cluster(cluster: &Cluster, rules: Rules) -> Vec<Note> {
@@ -45,7 +45,7 @@ pub(crate) fn of_unknown(state: &CheckReport, expected: &[String]) -> Option<Not
             "{} on {} missing from the list: {}",
             agree(replicas, "replica is", "replicas are"),
             plural(unknown.len(), "service"),
-            first_names(unknown.iter().map(|load| load.name()))
+            first_names(sorted_names(unknown.iter().map(|load| load.name())))
         );
         let hint = "if they have new addresses, `meta0 replace OLD NEW --no-copy` copies nothing";
         Note::with_hint("unknown", text, hint)
@@ -61,7 +61,8 @@ fn of_states(cluster: &Topology) -> Vec<Note> {
         let are = agree(some.len(), "service is", "services are");
         let domains = take_domains(cluster, &mut some, |_| true, 2).into_iter();
         let others = some.iter().filter_map(|&it| Some(cluster.service(it)?.address().to_owned()));
-        let names: Vec<_> = domains.map(|name| format!("all of {name}")).chain(others).collect();
+        let domains = domains.map(|name| format!("all of {name}"));
+        let names = [sorted_names(domains), sorted_names(others)].concat();
         let text = format!("{are} {what}: {}", first_names(&names));
         (!names.is_empty()).then(|| Note::new(about, text))
     };

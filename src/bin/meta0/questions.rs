@@ -12,7 +12,7 @@ use crate::failure::{Failure, name_level};
 use crate::input::{Cluster, Naming};
 use crate::note::Note;
 use crate::report::named_levels;
-use crate::words::{agree, first_bases, first_names, grouped, plural};
+use crate::words::{agree, first_bases, first_names, grouped, plural, sorted_names};
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
@@ -239,7 +239,7 @@ impl Questions<'_> {
                 grouped(lost),
                 plural(all, "replica"),
                 plural(unknown.len(), "service"),
-                first_names(unknown.iter().map(|(name, _)| name)),
+                first_names(sorted_names(unknown.iter().map(|(name, _)| name))),
             ),
             "list the services again. If the missing ones are gone, confirm with --unknown evacuate. If \
              they have new addresses, use `meta0 replace OLD NEW --no-copy`",

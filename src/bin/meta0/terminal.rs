@@ -54,6 +54,9 @@ pub(crate) fn end_progress() {
 /// The maximum column where the text after a title begins, as in `survives  no loss of a site`.
 const TEXT_COLUMN: usize = 11;
 
+/// A space at which no line is wrapped. Reports have no other, since they escape it in names.
+const NO_BREAK: &str = "\u{a0}";
+
 /// Wraps the lines of a report if the stream is a terminal.
 pub(crate) fn wrap(report: String, to_stderr: bool) -> String {
     let size =
@@ -85,7 +88,12 @@ fn fold_line(line: &str, width: usize) -> Cow<'_, str> {
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation)
         .wrap_algorithm(WrapAlgorithm::FirstFit);
-    fill(line, options).into()
+    // A command in backticks stays on one line, so that it can be pasted.
+    let parts = line.split('`').enumerate().map(|(place, part)| match place % 2 {
+        0 => part.to_owned(),
+        _ => part.replace(' ', NO_BREAK),
+    });
+    fill(&parts.collect::<Vec<_>>().join("`"), options).replace(NO_BREAK, " ").into()
 }
 
 #[cfg(test)]
@@ -103,6 +111,7 @@ mod tests {
             ("  base \"0\" is on a", "  base \"0\" is\n    on a"),
             ("service  load  band  off", "service  load  band  off"),
             ("a-name-that-has-no-blanks", "a-name-that-has-no-blanks"),
+            ("run `meta0 plan run a` now", "run\n  `meta0 plan run a`\n  now"),
             ("as it is", "as it is"),
         ] {
             assert_eq!(fold(&format!("{line}\n"), 15), format!("{wanted}\n"));

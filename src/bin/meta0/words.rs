@@ -1,6 +1,8 @@
-//! Numbers and names in sentences.
+//! Numbers and names in sentences and in commands.
 
+use std::ffi::OsStr;
 use std::fmt::Display;
+use std::path::Path;
 
 use meta0::Base;
 
@@ -49,4 +51,72 @@ pub(crate) fn first_of(most: usize, names: impl ExactSizeIterator<Item: Display>
     let name = |name| Shown(&format!("{name}")).to_string();
     let some: Vec<_> = names.take(most).map(name).collect();
     some.join(", ") + &if_any(more, |more| format!(" and {} more", grouped(more)))
+}
+
+/// A key that sorts names as people do: `h9` before `h10`, and the parts of a location in turn.
+pub(crate) fn natural(name: &str) -> Vec<u8> {
+    let mut key = Vec::with_capacity(name.len() + 8);
+    for run in name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
+        match run {
+            [b'.'] => key.push(0),
+            [b'0'..=b'9', ..] => {
+                let number = &run[run.iter().take_while(|&&digit| digit == b'0').count()..];
+                key.extend([b'0', u8::try_from(number.len()).unwrap_or(u8::MAX)]);
+                key.extend(number);
+            }
+            _ => key.extend(run),
+        }
+    }
+    key
+}
+
+/// Names in the order of [`natural`].
+pub(crate) fn sorted_names<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut names = Vec::from_iter(names);
+    names.sort_by_cached_key(|name| natural(name.as_ref()));
+    names
+}
+
+/// A text that a shell reads as one word, unchanged.
+pub(crate) fn quoted(word: impl AsRef<OsStr>) -> String {
+    let word = word.as_ref();
+    let printable = word.to_str().filter(|text| Shown(text).to_string() == *text);
+    if let Some(Ok(quoted)) = printable.map(shlex::try_quote) {
+        return quoted.into_owned();
+    }
+    // Reports escape control characters, and a shell reads escapes only in this kind of quotes.
+    let escaped = word.as_encoded_bytes().escape_ascii();
+    format!("$'{escaped}'")
+}
+
+/// A path for a shell, which no command takes for an option.
+pub(crate) fn quoted_path(path: &Path) -> String {
+    let is_like_option = path.as_os_str().as_encoded_bytes().starts_with(b"-");
+    if is_like_option { quoted(Path::new(".").join(path)) } else { quoted(path) }
+}
+
+/// An option with its value, for a shell: `--drain 'rack 1'`.
+pub(crate) fn quoted_option(option: &str, value: &str) -> String {
+    let separator = if value.starts_with('-') { '=' } else { ' ' };
+    format!("{option}{separator}{}", quoted(value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_in_names_sort_by_value() {
+        let sorted = ["r1.h2", "r1.h09", "r1.h10", "r1.ha", "r1-b.h1", "r2.h1", "r10.h1"];
+        assert!(sorted.is_sorted_by_key(|name| natural(name)));
+    }
+
+    #[test]
+    fn only_words_that_a_shell_would_change_are_quoted() {
+        assert_eq!(quoted("10.0.0.1:6111"), "10.0.0.1:6111");
+        assert_eq!(quoted("a $b"), "'a $b'");
+        assert_eq!(quoted("a\n'b"), r"$'a\n\'b'");
+        assert_eq!(quoted_option("--drain", "-a"), "--drain=-a");
+        assert_eq!(quoted_path(Path::new("-a")), "./-a");
+    }
 }

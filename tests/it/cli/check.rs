@@ -18,7 +18,8 @@ fn cron_hears_of_what_is_wrong_alone() {
     assert_eq!(check("a b c d", "--cron", 0), "");
     assert_eq!(check("a b c d", "--cron --format json", 0), "");
     let summary = check("a!down b!down c d e", "--cron", 1);
-    assert!(summary.starts_with("4 bases ") && summary.contains(", 8 bases "), "{summary}");
+    assert!(summary.starts_with("host ha, host hb are down: 4 bases "), "{summary}");
+    assert!(summary.contains(", 8 bases "), "{summary}");
     assert!(summary.lines().count() < 8, "{summary}");
     let report: Value =
         serde_json::from_str(&check("a!down b c d", "--cron --format json", 1)).unwrap();

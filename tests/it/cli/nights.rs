@@ -258,7 +258,7 @@ fn the_bases_that_stop_are_those_of_one_loss() {
         night("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h1.v d=s2.r.h2.v e=s3.r.h1.v", &mapping);
     let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
     let report = run(&format!("outlive 1 site {cluster} --tolerance 100%"));
-    assert!(report.starts_with("the loss of 1 site can stop 8 bases now\n"), "{report}");
+    assert!(report.starts_with("AT RISK: the loss of 1 site can stop 8 bases now, "), "{report}");
 
     fs::write(folder.path().join("old.json"), filled(1, &["a", "c", "e"], "").to_json()).unwrap();
     run("diff old.json m.json --digits 1 --plan plan.json");
@@ -291,7 +291,8 @@ fn the_replicas_are_forgotten() {
     let (folder, cluster) = night("a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v", &mapping);
     let fewer = format!("rebalance {cluster} --replicas 3");
     let report = answer(meta0(&fewer).current_dir(&folder), 0);
-    assert!(report.starts_with("OK, BUT the loss of 2 hosts can stop 7 bases "), "{report}");
+    assert!(report.starts_with("OK, BUT this plan removes 32 replicas"), "{report}");
+    assert!(report.contains("\nthe loss of 2 hosts can stop 7 bases "), "{report}");
     assert!(report.contains("\nhint: no --at-most prevents this: "), "{report}");
 }
 
@@ -323,9 +324,9 @@ fn a_rack_is_down() {
     let mapping = filled(1, &["a", "c", "e"], "0: b d f | 1: b d f");
     let (folder, cluster) = night(services, &mapping);
     let report = answer(meta0(&format!("check {cluster} --min-dist 2")).current_dir(&folder), 1);
-    assert!(report.starts_with("NOT OK: 16 bases run on 2 of 3 replicas; "), "{report}");
+    assert!(report.starts_with("NOT OK: rack r3 is down: 16 bases run on 2 of 3 "), "{report}");
     assert!(report.contains("\nrack  load  band  off  unavailable\n"), "{report}");
-    assert!(report.contains("\nr3      16     0                16\n"), "{report}");
+    assert!(report.contains("\nr3       0     0                16\n"), "{report}");
 }
 
 /// A list of all types of services, in which one meta1 is put-locked and another has no score.
@@ -419,7 +420,7 @@ fn a_dead_base_is_left_alone() {
     let report = run("rebalance --level host", 0);
     let mut down = report.lines().filter(|line| line.starts_with("h5 "));
     let cells: Vec<_> = down.next().unwrap().split_whitespace().collect();
-    assert_eq!(cells[1..], ["2", "2", "0", "2"], "before, after, band and unavailable: {report}");
+    assert_eq!(cells[1..], ["0", "0", "0", "2", "2"], "loads, band and unavailable: {report}");
 }
 
 /// Two of three sites are gone but for locked services. No plan restores a quorum, so none moves the
@@ -586,7 +587,7 @@ fn a_site_is_gone() {
     };
     let [report, nothing] = run("");
     assert!(
-        report.starts_with("NOT OK: 1 base has no replica up, 1 base has no quorum, "),
+        report.starts_with("NOT OK: site s2 is down: 1 base has no replica up, 1 base has no "),
         "{report}"
     );
     assert!(report.contains("\nthe rules can't be satisfied: "), "{report}");

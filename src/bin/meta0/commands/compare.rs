@@ -1,14 +1,24 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
 use clap::{Args, ValueHint};
-use meta0::{Band, CheckReport, Comparison, Level, Outlook, Plan, Rules, ServiceLoad, Topology};
+use meta0::{
+    Band, CheckReport, Comparison, Level, Outlook, Plan, PrefixMapping, Rules, ServiceLoad,
+    Topology,
+};
+use serde::Serialize;
 
-use crate::args::{FormatArgs, GivenArgs, RuleArgs, file, order};
+use crate::args::{FormatArgs, GivenArgs, PageArgs, RuleArgs, file, order};
 use crate::failure::Failure;
-use crate::input::Input;
+use crate::input::{Input, Placement};
 use crate::note::Note;
-use crate::report::{Answer, Cell, Fact, Table, Verdict, named_levels};
-use crate::words::plural;
+use crate::output::distinct;
+use crate::page::{Page, Rows, Section};
+use crate::planning::misfit;
+use crate::report::{
+    Answer, Cell, Fact, Risk, Table, Verdict, named_levels, rules_text, weights_text,
+};
+use crate::shown::Shown;
+use crate::words::{plural, quoted_path};
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
@@ -19,7 +29,7 @@ Example: what do 2 more replicas cost, and what do they give?
 /// Compare the costs and benefits of other rules.
 ///
 /// The report shows the moves, the losses that the cluster survives, and the loads, for the old
-/// rules and the new ones. No file is written.
+/// rules and the new ones. Each set of rules has its own weights. No plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "from-rules INPUT level degradation at-most")))]
@@ -33,25 +43,17 @@ pub(crate) struct CompareArgs {
     given: GivenArgs,
 
     #[command(flatten)]
+    page: PageArgs,
+
+    #[command(flatten)]
     shape: FormatArgs,
 }
 
 /// Reads the file of the old rules, and that of the new rules if there is one. Either can have the
-/// digits and the weights, since both belong to the namespace: the new rules take over those that
-/// they lack.
+/// digits, since they belong to the namespace.
 fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure> {
     let from = RuleArgs::read(from_file)?;
     to.read_file()?;
-    let weights = |rules: &RuleArgs| (rules.weight.clone(), rules.weight_from.clone());
-    let (old, new, none) = (weights(&from), weights(to), (Vec::new(), None));
-    if new == none {
-        (to.weight, to.weight_from) = old;
-    } else if old != none && old != new {
-        return Err(Failure::new(format!(
-            "{from_file} and the new rules have different weights: a service has one weight under \
-             all rules"
-        )));
-    }
     if let (Some(old), Some(new)) = (from.digits, to.digits)
         && old != new
     {
@@ -66,19 +68,219 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
 
 pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let from = read_rules(&args.from_rules, &mut args.given.rules)?;
-    let to = &args.given.rules;
-    let rules = [from.get()?, to.get()?];
-    let (cluster, mapping, doubts) = args.given.examine(&from.drain)?;
-    let cluster = &cluster.topology;
-    let old = from.options(rules[0], (&mapping, cluster), &doubts.kept)?;
-    let new = to.options(rules[1], (&mapping, cluster), &doubts.kept)?;
-    let comparison = mapping
-        .compare_rules(cluster, &old, &new)
-        .map_err(|error| Failure::refused("no answer", error, cluster, new.get_drain()))?;
-    let mut doubts = doubts.notes;
-    doubts.extend(of_restrictions(&args.from_rules, &from, to));
-    let answer = Answer::new("compare", Verdict::DONE, &comparison).doubts(&doubts);
-    answer.print(args.shape.format, false, || text(&comparison, cluster))
+    let mut inputs = args.given.inputs().to_vec();
+    inputs.push(("--from-rules", Some(&args.from_rules)));
+    distinct(&inputs, &args.page.outputs())?;
+    let rules = [from.get()?, args.given.rules.get()?];
+    // The cluster is read without the new weights, which the old rules must not get.
+    let to = args.given.rules.clone();
+    (args.given.rules.weight, args.given.rules.weight_from) = (Vec::new(), None);
+    let (cluster, mapping, mut doubts) = args.given.examine(&from.drain)?;
+    let (old_cluster, new_cluster) =
+        (&from.weigh(&cluster, Some(&mapping))?, &to.weigh(&cluster, Some(&mapping))?);
+    let old = from.options(rules[0], (&mapping, old_cluster), &doubts.kept)?;
+    let new = to.options(rules[1], (&mapping, new_cluster), &doubts.kept)?;
+    let comparison = &mapping
+        .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
+        .map_err(|error| Failure::refused("no answer", error, new_cluster, new.get_drain()))?;
+    let after = mapping.apply(comparison.to().plan()).map_err(|error| misfit(&error))?;
+    let compared = Compared {
+        comparison,
+        risk: Risks::of((&mapping, old_cluster), (&after, new_cluster)),
+        from: Side { asked: &from, rules: rules[0], cluster: old_cluster },
+        to: Side { asked: &to, rules: rules[1], cluster: new_cluster },
+    };
+    doubts.notes.extend(of_restrictions(&args.from_rules, &from, &to));
+    let notes = &Vec::from_iter(compared.of_omissions(&args.from_rules));
+    let answer = Answer::new("compare", compared.verdict(), &compared).doubts(&doubts.notes);
+    let (page, text) = (|| compared.page(&after, notes), || compared.text(notes));
+    args.page.report(&Answer { notes, ..answer }, args.shape.format, page, text)
+}
+
+/// A set of rules, and the cluster with its weights.
+#[derive(Debug, Clone, Copy)]
+struct Side<'a> {
+    asked: &'a RuleArgs,
+    rules: Rules,
+    cluster: &'a Topology,
+}
+
+impl Side<'_> {
+    /// The rules and the weights in words.
+    fn text(self) -> String {
+        let weights = weights_text(self.cluster, self.asked).map(|it| format!(", weights {it}"));
+        rules_text(self.rules, self.asked.tolerance()) + &weights.unwrap_or_default()
+    }
+
+    /// The name of each rule, whether it is given, and its value.
+    fn values(self) -> [(&'static str, bool, String); 8] {
+        let Self { asked, rules, cluster } = self;
+        let level =
+            if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
+        let cap = |level: Level| Some(format!("{level}={}", rules.get_at_most(level)?));
+        let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
+        let caps = if caps.is_empty() { "none".to_owned() } else { caps.join(",") };
+        let has_weights = !asked.weight.is_empty() || asked.weight_from.is_some();
+        [
+            ("replicas", asked.replicas.is_some(), rules.replicas().to_string()),
+            ("min_dist", asked.min_dist.is_some(), rules.get_min_dist().to_string()),
+            ("level", asked.level.is_some(), level),
+            ("degradation", asked.degradation.is_some(), rules.get_degradation().to_string()),
+            ("at_most", asked.at_most.is_some(), caps),
+            ("spread", asked.spread.is_some(), rules.is_spread().to_string()),
+            ("tolerance", asked.tolerance.is_some(), asked.tolerance().to_string()),
+            ("weight", has_weights, weights_text(cluster, asked).unwrap_or("equal".to_owned())),
+        ]
+    }
+}
+
+/// The worst loss of one domain, now and after the plan for the new rules.
+#[derive(Debug, Clone, Copy, Serialize)]
+struct Risks {
+    now: Risk,
+    to: Risk,
+}
+
+impl Risks {
+    /// Those of the coarsest level that has several domains. If the risk changes only at a finer
+    /// level, those of this level.
+    fn of(now: Placement<'_>, to: Placement<'_>) -> Self {
+        let at = |level| Self { now: Risk::of(now, level, 1), to: Risk::of(to, level, 1) };
+        let levels = named_levels(now.1).filter(|&level| now.1.domains(level).len() > 1);
+        let all: Vec<_> = levels.map(at).collect();
+        let changed = all.iter().find(|risks| risks.now.stopped != risks.to.stopped);
+        changed.or(all.first()).copied().unwrap_or_else(|| at(Level::Volume))
+    }
+
+    fn lines(self) -> [(&'static str, Risk); 2] {
+        [("now, ", self.now), ("with the new rules, ", self.to)]
+    }
+}
+
+/// What the command reports.
+#[derive(Debug, Serialize)]
+struct Compared<'a> {
+    #[serde(flatten)]
+    comparison: &'a Comparison,
+    risk: Risks,
+    #[serde(skip)]
+    from: Side<'a>,
+    #[serde(skip)]
+    to: Side<'a>,
+}
+
+impl Compared<'_> {
+    fn changes(&self) -> Vec<Survival> {
+        survived_losses(self.comparison, self.to.cluster)
+    }
+
+    /// Status 0 with each verdict: the command answers a question.
+    fn verdict(&self) -> Verdict {
+        let is_worse = self.changes().iter().any(|change| change.is_worse);
+        if is_worse || !self.comparison.to().report().is_clean() {
+            Verdict::OK_BUT
+        } else {
+            Verdict::OK
+        }
+    }
+
+    /// The first line of the report.
+    fn head(&self) -> String {
+        let (verdict, new, changes) = (self.verdict(), self.comparison.to(), self.changes());
+        let cost = match new.plan() {
+            plan if plan.is_empty() => "no move".to_owned(),
+            plan if plan.removals() == 0 => plural(plan.moves(), "move"),
+            plan => {
+                format!(
+                    "{} and {}",
+                    plural(plan.moves(), "move"),
+                    plural(plan.removals(), "removal")
+                )
+            }
+        };
+        let needs = format!("the change costs {cost}");
+        match changes.iter().find(|change| change.is_worse).or(changes.first()) {
+            Some(Survival { text, subject, is_worse: true }) => {
+                format!("{verdict} {subject} less: {text}; {needs}")
+            }
+            _ if !new.report().is_clean() => format!("{verdict} problems remain; {needs}"),
+            Some(Survival { text, subject, .. }) => {
+                format!("{verdict}: {subject} more: {text}; {needs}")
+            }
+            None => format!("{verdict}: the cluster survives the same losses; {needs}"),
+        }
+    }
+
+    /// A note about the old rules that fall back to their defaults, since the new ones omit them.
+    fn of_omissions(&self, from_file: &Input) -> Option<Note> {
+        let pairs = self.from.values().into_iter().zip(self.to.values());
+        let omitted = pairs.filter_map(|((name, was_given, old), (_, is_given, new))| {
+            (was_given && !is_given && old != new)
+                .then(|| format!("{name} is {new} instead of {old}"))
+        });
+        let omitted: Vec<_> = omitted.collect();
+        let them = if omitted.len() == 1 { "it" } else { "them" };
+        let text = format!("{}, since the new rules don't repeat {them}", omitted.join(", "));
+        let hint = match (from_file, &self.to.asked.file) {
+            (Input::File(path), None) => {
+                Some(format!("--rules {} starts from the old rules", quoted_path(path)))
+            }
+            _ => None,
+        };
+        (!omitted.is_empty()).then(|| Note { hint, ..Note::new("rules", text) })
+    }
+
+    /// Both sets of rules, the costs, and the losses that the cluster survives.
+    fn facts(&self, notes: &[Note]) -> Vec<Fact> {
+        let mut facts =
+            vec![Fact::new("old rules", self.from.text()), Fact::new("new rules", self.to.text())];
+        facts.extend(
+            notes.iter().map(|note| Fact {
+                hint: note.hint.clone(),
+                ..Fact::new("notes", Shown(&note.text))
+            }),
+        );
+        facts.extend(Fact::list("costs", costs(self.comparison)));
+        let mut survived: Vec<_> = self.changes().into_iter().map(|change| change.text).collect();
+        if survived.is_empty() {
+            survived.push("the same losses as with the old rules".to_owned());
+        }
+        facts.extend(Fact::list("survives", survived));
+        facts
+    }
+
+    fn text(&self, notes: &[Note]) -> String {
+        let risks = self.risk.lines().map(|(when, risk)| format!("{when}{risk}"));
+        let facts = self.facts(notes).into_iter().chain(Fact::list("risk", risks));
+        let reports = [self.comparison.now(), self.comparison.to().report()];
+        let has_stopped = reports.iter().any(|report| report.tolerated(Level::Volume).is_none());
+        let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
+        format!(
+            "{}\n\n{}\n{}\n\
+             0..1         the rules guarantee 0; this mapping survives 1\n{none}\
+             new mapping  a bootstrap with the new rules, which ignores the current mapping\n",
+            self.head(),
+            Fact::lines(facts),
+            table(self.comparison, self.to.cluster)
+        )
+    }
+
+    /// `after` is the mapping after the plan for the new rules.
+    fn page(&self, after: &PrefixMapping, notes: &[Note]) -> Page {
+        let mut page = Page::new("compare", self.verdict(), &self.head());
+        page.risks.extend(self.risk.lines());
+        page.add_facts(self.facts(notes));
+        page.sections.push(Section {
+            title: "Costs and benefits",
+            words: "0..1 means that the rules guarantee 0, and this mapping survives 1. A new \
+                    mapping is a bootstrap with the new rules, which ignores the current mapping.",
+            tables: vec![Rows::new("Results", &table(self.comparison, self.to.cluster))],
+            ..Section::default()
+        });
+        let placement = (after, self.to.cluster);
+        page.add_cluster("with the new rules", self.comparison.to().report(), placement);
+        page
+    }
 }
 
 /// A note if only the old rules drain or hold something.
@@ -93,7 +295,8 @@ fn of_restrictions(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Option<
     })
 }
 
-fn text(comparison: &Comparison, cluster: &Topology) -> String {
+/// The plan for the new rules, and the moves that the old ones need too.
+fn costs(comparison: &Comparison) -> Vec<String> {
     let new = comparison.to().plan();
     let mut costs = vec![new.to_string()];
     if new.is_minimal() && !new.is_empty() {
@@ -106,46 +309,48 @@ fn text(comparison: &Comparison, cluster: &Topology) -> String {
             costs.push(format!("the old rules need {} too", plural(old.moves(), "move")));
         }
     }
-    let survived = survived_losses(comparison, cluster);
-    let facts = Fact::list("costs", costs).chain(Fact::list("survives", survived));
-    let reports = [comparison.now(), comparison.to().report()];
-    let has_stopped = reports.iter().any(|report| report.tolerated(Level::Volume).is_none());
-    let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
-    format!(
-        "{}\n{}\n\
-         0..1         the rules guarantee 0; this mapping survives 1\n{none}\
-         new mapping  a bootstrap with the new rules, which ignores the current mapping\n",
-        Fact::lines(facts),
-        table(comparison, cluster)
-    )
+    costs
+}
+
+/// A level at which the cluster survives other losses with the new rules.
+#[derive(Debug)]
+struct Survival {
+    text: String,
+    /// What changes: the guarantee of the rules, or only the mapping.
+    subject: &'static str,
+    is_worse: bool,
 }
 
 /// The losses that the cluster survives with the new rules, a line for each level where the old
 /// rules differ, or where the current mapping survives more.
-fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<String> {
+fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival> {
+    let (by_rules, by_mapping) = ("the new rules guarantee", "the cluster survives");
     let mut losses = Vec::new();
     for level in named_levels(cluster) {
         let [old, new] = comparison.rules().map(|rules| u32::from(rules.tolerated(level)));
         let Some(then) = comparison.to().report().tolerated(level) else {
-            losses.push("no loss: some bases have no quorum".to_owned());
+            let text = "no loss: some bases have no quorum".to_owned();
+            let is_worse = comparison.now().tolerated(level).is_some();
+            losses.push(Survival { text, subject: by_mapping, is_worse });
             break;
         };
         let now = comparison.now().tolerated(level).unwrap_or(0);
-        let (survived, other) = match comparison.from() {
+        let (survived, subject, source, other) = match comparison.from() {
             // Beside held services, a plan may not reach what the rules guarantee.
-            Some(_) if old != new => (new.min(then), format!("old rules: {old}")),
-            None if then != now => (then, format!("now: {now}")),
-            _ if then < now => (then, format!("now: {now}")),
+            Some(_) if old != new => (new.min(then), by_rules, "old rules", old),
+            None if then != now => (then, by_mapping, "now", now),
+            _ if then < now => (then, by_mapping, "now", now),
             _ => continue,
         };
-        let survived = match survived {
+        let text = match survived {
             0 => format!("no loss of a {level}"),
             _ => format!("loss of any {}", plural(survived, level)),
         };
-        losses.push(format!("{survived} ({other})"));
-    }
-    if losses.is_empty() {
-        losses.push("the same losses as with the old rules".to_owned());
+        losses.push(Survival {
+            text: format!("{text} ({source}: {other})"),
+            subject,
+            is_worse: survived < other,
+        });
     }
     losses
 }

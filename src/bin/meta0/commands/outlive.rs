@@ -1,16 +1,16 @@
 //! `meta0 outlive`: changes with which a cluster survives a loss.
 
 use clap::{Args, value_parser};
-use meta0::{Level, Rules, Way, WorstOptions};
+use meta0::{CheckOptions, Level, Rules, Way};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::args::{FormatArgs, GivenArgs, level, order};
+use crate::args::{FormatArgs, GivenArgs, PageArgs, level, order};
 use crate::failure::Failure;
-use crate::losses::{stopped, worst_loss};
+use crate::output::distinct;
+use crate::page::{Page, Rows, Section};
 use crate::questions::refuse_unnamed;
-use crate::report::{Answer, Cell, Table, Verdict};
-use crate::styles::STRONG;
+use crate::report::{Answer, Cell, Risk, Table, Verdict};
 use crate::words::{if_any, plural};
 
 const HELP: &str = "\
@@ -22,10 +22,10 @@ Example: how can the cluster survive the loss of any site? Of any 2 racks?
 ///
 /// The report lists changes of rules, replicas or services, those without new services first, then
 /// those with the fewest moves.
-/// After each of them, no base loses its quorum, whichever domains fail. No file is written.
+/// After each of them, no base loses its quorum, whichever domains fail. No plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT")))]
+#[command(mut_args(|option| order(option, "INPUT html")))]
 pub(crate) struct OutliveArgs {
     /// Number of domains that fail together
     #[arg(value_name = "N", value_parser = value_parser!(u16).range(1..))]
@@ -39,11 +39,15 @@ pub(crate) struct OutliveArgs {
     given: GivenArgs,
 
     #[command(flatten)]
+    page: PageArgs,
+
+    #[command(flatten)]
     shape: FormatArgs,
 }
 
 pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     args.given.rules.read_file()?;
+    distinct(&args.given.inputs(), &args.page.outputs())?;
     let (asked, level, losses) = (&args.given.rules, args.lost, args.losses);
     let rules = asked.get()?;
     let (cluster, mapping, doubts) = args.given.examine(&[])?;
@@ -53,53 +57,86 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     let ways = mapping
         .ways_to_outlive(cluster, level, losses, &options)
         .map_err(|error| Failure::because("no answer", &error))?;
-    let steps = WorstOptions::default().get_max_steps();
-    let worst = worst_loss((&mapping, cluster), level, losses.into(), steps);
-    let (at_risk, without_quorum) = (stopped(&worst), worst.hurt_already());
-    let found = Found { level, losses, at_risk, without_quorum, ways: &ways };
-    let verdict = if ways.is_empty() { Verdict::NOT_OK } else { Verdict::DONE };
-    let answer = Answer::new("outlive", verdict, &found).doubts(&doubts.notes);
-    answer.print(args.shape.format, false, || text(&found, rules))
+    let found = Found { risk: Risk::of((&mapping, cluster), level, losses), ways: &ways };
+    let page = || {
+        let mut page = found.page(rules);
+        let state = mapping.check(cluster, &CheckOptions::new(rules).tolerance(asked.tolerance()));
+        page.add_cluster("now", &state, (&mapping, cluster));
+        page
+    };
+    let answer = Answer::new("outlive", found.verdict(), &found).doubts(&doubts.notes);
+    args.page.report(&answer, args.shape.format, page, || found.text(rules))
 }
 
 #[derive(Debug, Serialize)]
 struct Found<'a> {
-    level: Level,
-    losses: u16,
-    /// The number of bases that the worst loss stops now.
-    at_risk: u32,
-    /// The number of further bases, which have no quorum already.
-    without_quorum: u32,
+    /// The worst loss now.
+    #[serde(flatten)]
+    risk: Risk,
     ways: &'a [Way],
 }
 
-/// The report as text. `rules` are the current ones.
-fn text(found: &Found<'_>, rules: Rules) -> String {
-    let &Found { level, losses, at_risk, without_quorum, ways } = found;
-    let lost = plural(losses, level);
-    let risk = match at_risk {
-        0 => format!("no loss of {lost} can stop a base now"),
-        bases => format!("the loss of {lost} can stop {} now", plural(bases, "base")),
-    };
-    let stopped =
-        if_any(without_quorum, |bases| format!("; {} already stopped", plural(bases, "base")));
-    let head = format!("{STRONG}{risk}{STRONG:#}{stopped}\n");
-    if ways.is_empty() {
-        return head
-            + "no change was found that prevents this: too many services or bases are held or \
-               put-locked, or even twice the services are too few\n";
+impl Found<'_> {
+    const fn verdict(&self) -> Verdict {
+        match self.risk {
+            _ if self.ways.is_empty() => Verdict::NOT_OK,
+            Risk { stopped: 0, without_quorum: 0, .. } => Verdict::OK,
+            _ => Verdict::AT_RISK,
+        }
     }
-    let effect = if at_risk == 0 { "keeps it so" } else { "prevents this" };
-    let mut table = Table::new([">moves", ">removals", "change"]);
-    for way in ways {
-        let plan = way.outlook().plan();
-        let removals = Cell::of(Some(plan.removals()).filter(|&removals| removals > 0));
-        table.push(vec![Cell::new(plan.moves()), removals, Cell::new(changes(way, rules))]);
+
+    /// The first two lines of the report: the risk, and whether a change prevents it.
+    fn head(&self) -> String {
+        let Risk { level, losses, stopped: at_risk, without_quorum, .. } = self.risk;
+        let lost = plural(losses, level);
+        let risk = match at_risk {
+            0 => format!("no loss of {lost} can stop a base now"),
+            bases => {
+                let (bases, share) = (plural(bases, "base"), self.risk.share());
+                format!("the loss of {lost} can stop {bases} now, with {share}")
+            }
+        };
+        let stopped =
+            if_any(without_quorum, |bases| format!("; {} already stopped", plural(bases, "base")));
+        let ways = match (self.ways, at_risk) {
+            ([], _) => {
+                "no change was found that prevents this: too many services or bases are held or \
+                 put-locked, or even twice the services are too few"
+            }
+            (_, 0) => "each of these changes keeps it so:",
+            _ => "each of these changes prevents this:",
+        };
+        format!("{}: {risk}{stopped}\n{ways}\n", self.verdict())
     }
-    format!(
-        "{head}each of these changes {effect}:\n\n{table}\n\
-         proven: no plan for these changes has fewer moves\n"
-    )
+
+    /// A row for each way. `rules` are the current ones.
+    fn table(&self, rules: Rules) -> Table {
+        let mut table = Table::new([">moves", ">removals", "change"]);
+        for way in self.ways {
+            let plan = way.outlook().plan();
+            let removals = Cell::of(Some(plan.removals()).filter(|&removals| removals > 0));
+            table.push(vec![Cell::new(plan.moves()), removals, Cell::new(changes(way, rules))]);
+        }
+        table
+    }
+
+    fn text(&self, rules: Rules) -> String {
+        let proven = "proven: no plan for these changes has fewer moves";
+        self.head() + &if_any(self.ways.len(), |_| format!("\n{}\n{proven}\n", self.table(rules)))
+    }
+
+    fn page(&self, rules: Rules) -> Page {
+        let mut page = Page::new("outlive", self.verdict(), &self.head());
+        page.risks.push(("", self.risk));
+        page.sections.extend((!self.ways.is_empty()).then(|| Section {
+            title: "Changes",
+            words: "After each of these changes, the loss stops no base. No plan for these changes \
+                    has fewer moves.",
+            tables: vec![Rows::new("Rules and services", &self.table(rules))],
+            ..Section::default()
+        }));
+        page
+    }
 }
 
 /// The new services of a way, and the options that differ from the current rules.

@@ -10,6 +10,7 @@ use std::slice::Iter;
 use meta0::{CheckReport, DomainLoad, Level, ServiceLoad};
 
 use crate::report::distinct_levels;
+use crate::words::natural;
 
 /// The maximum width of an outermost block, which fits on a phone.
 pub(crate) const PANEL: u32 = 344;
@@ -69,11 +70,23 @@ fn nest<'a>(
         _ => false,
     };
     let block = |(members, domain)| Block::new(What::Domain(domain), nest(finer, members));
-    members.chunk_by(is_one_domain).zip(domains).map(block).collect()
+    sorted(members.chunk_by(is_one_domain).zip(domains).map(block).collect())
 }
 
 fn services<'a>(services: &[&'a ServiceLoad]) -> Vec<Block<'a>> {
-    services.iter().map(|load| Block::new(What::Service(load), Vec::new())).collect()
+    sorted(services.iter().map(|load| Block::new(What::Service(load), Vec::new())).collect())
+}
+
+/// The blocks in the order of the tables of a report.
+fn sorted(mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
+    blocks.sort_by_cached_key(|block| match block.what {
+        What::Domain(domain) => natural(domain.name()),
+        What::Service(load) => {
+            load.location().map_or_else(|| natural(load.name()), |it| natural(&it.to_string()))
+        }
+        What::Cluster | What::Unknown => Vec::new(),
+    });
+    blocks
 }
 
 /// The sizes in a picture, which depend on the number of services.

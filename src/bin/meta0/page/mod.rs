@@ -24,7 +24,7 @@ pub(crate) use self::cluster::{Harms, LEGEND, Shape, clipped, colour};
 pub(crate) use self::layout::{Block, Cells, PANEL, Scale, What, blocks, place};
 pub(crate) use self::of_report::loads;
 use crate::note::Note;
-use crate::report::{Cell, Fact, RULES_FILE, Table, Verdict};
+use crate::report::{Cell, Fact, RULES_FILE, Risk, Table, Verdict};
 use crate::shown::Shown;
 use crate::styles::BAD;
 
@@ -35,6 +35,8 @@ pub(crate) struct Page {
     pub(crate) title: Option<String>,
     pub(crate) date: Option<String>,
     pub(crate) namespace: Option<String>,
+    /// The risks that the page begins with, each after the words that say when it holds.
+    pub(crate) risks: Vec<(&'static str, Risk)>,
     verdict: Verdict,
     /// The first lines of the report, without the verdict.
     pub(crate) head: Vec<String>,
@@ -104,6 +106,7 @@ impl Page {
             title: None,
             date: None,
             namespace: None,
+            risks: Vec::new(),
             verdict,
             head: head.map(str::to_owned).collect(),
             facts: Vec::new(),
@@ -142,9 +145,11 @@ impl Page {
         self.title.as_deref().unwrap_or(match self.command {
             "bootstrap" => "New mapping",
             "check" => "State of the databases",
+            "compare" => "Comparison of rules",
             "decommission" => "Plan to empty services",
             "grow" => "Growth of the cluster",
             "lose" => "Effects of a loss",
+            "outlive" => "Ways to survive a loss",
             "rebalance" => "Plan to repair and balance the databases",
             "replace" => "Plan to replace services",
             _ => "Scenario",

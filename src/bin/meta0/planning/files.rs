@@ -11,7 +11,7 @@ use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, distinct};
 use crate::planning::journal::of_replaced;
-use crate::words::{agree, first_bases, plural};
+use crate::words::{agree, first_bases, plural, quoted_path};
 
 /// The text if no output file is requested.
 pub(crate) const NOTHING: &str =
@@ -112,12 +112,13 @@ impl<'a> Files<'a> {
             let named = namespace.map(|name| plan.clone().with_namespace(name));
             staged.add("plan", output, |out| named.as_ref().unwrap_or(plan).write_json(out))?;
         }
-        if let Some(output @ Output::File(_)) = output
+        if let Some(Output::File(path)) = output
             && !plan.is_empty()
         {
             let namespace = if namespace.is_some() { "" } else { " --namespace NS" };
+            let path = quoted_path(path);
             staged.next = Some(format!(
-                "next: `meta0 plan run {output}{namespace} --proxy http://PROXY:6006`, with a --proxy for \
+                "next: `meta0 plan run {path}{namespace} --proxy http://PROXY:6006`, with a --proxy for \
                  each proxy"
             ));
         }

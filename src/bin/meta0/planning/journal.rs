@@ -17,6 +17,7 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::note::Note;
 use crate::output::Output;
+use crate::words::quoted_path;
 
 /// The first word of a journal. Its second line is [`BEGUN`] or [`CLEAN`].
 const FORMAT: &str = "meta0-journal/2";
@@ -146,9 +147,10 @@ fn of_path(path: &Path, first: &str) -> Option<Note> {
     let plan = path.display();
     let text = format!("{plan}: this plan {state}, and some bases may be half changed");
     let hint = format!(
-        "{first}finish them with `meta0 plan run {plan} --settle`, or take them back with --back too. \
+        "{first}finish them with `meta0 plan run {} --settle`, or take them back with --back too. \
          If the bases are all right, remove {}",
-        journal.display()
+        quoted_path(path),
+        quoted_path(&journal)
     );
     Some(Note::with_hint("interrupted", text, hint))
 }

@@ -29,6 +29,7 @@ use crate::output::Output;
 use crate::page::Page;
 use crate::parallel::both;
 use crate::report::{Judged, Report, Running, Verdict};
+use crate::words::quoted_option;
 
 /// The number of examples that a report shows for each kind of breach.
 pub(crate) const EXAMPLES: usize = 3;
@@ -164,6 +165,7 @@ impl<'a> Start<'a> {
             notes.extend(notes::of_unknown(&was, &expected));
         }
         notes.extend(remarks::of_missing(&plan, &after).into_iter().chain(known));
+        notes.extend(remarks::of_removals(&planning, &was, asked));
         notes.extend(remarks::of_plan(&planning, [&was, &is]));
 
         let is_emptied = |service: &ServiceIndex| {
@@ -189,7 +191,7 @@ impl<'a> Start<'a> {
                 && is_repairable(after_it, &is, (options, &checked)))
             .then(|| {
                 let drained = self.leavers.iter().chain(&asked.drain);
-                let drain = drained.map(|name| format!(" --drain {name}"));
+                let drain = drained.map(|name| format!(" {}", quoted_option("--drain", name)));
                 format!("meta0 rebalance{}", drain.collect::<String>())
             }),
             notes,

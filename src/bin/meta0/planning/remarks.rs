@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::{iter, slice};
 
 use meta0::{
-    Base, CheckOptions, CheckReport, Level, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
-    Rules, Service, ServiceIndex, ServiceLoad, Shares,
+    Base, BreachKind, CheckOptions, CheckReport, Level, Plan, PrefixMapping, RebalanceOptions,
+    ReplaceError, Rules, Service, ServiceIndex, ServiceLoad, Shares,
 };
 
 use crate::args::RuleArgs;
 use crate::failure::Failure;
 use crate::input::{Naming, Placement};
 use crate::losses::Planning;
-use crate::note::{LAST_COPIES, Note};
-use crate::words::{agree, first_bases, plural};
+use crate::note::{LAST_COPIES, Note, REMOVALS};
+use crate::words::{agree, first_bases, plural, quoted_option};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;
@@ -27,6 +27,31 @@ pub(crate) fn of_plan(planning: &Planning<'_>, checks: [&CheckReport; 2]) -> Vec
         of_loads(planning, checks),
     ];
     notes.into_iter().flatten().collect()
+}
+
+/// A note if a plan removes replicas. `was` is the check before it. Without `--replicas`, the default
+/// may undo a rise of the replicas that is not finished.
+pub(crate) fn of_removals(
+    planning: &Planning<'_>,
+    was: &CheckReport,
+    asked: &RuleArgs,
+) -> Option<Note> {
+    let removals = Some(planning.plan.removals()).filter(|&removals| removals > 0)?;
+    let text = format!("this plan removes {}", plural(removals, "replica"));
+    let (wanted, excess) = (planning.rules.replicas(), was.count(BreachKind::Excess));
+    if excess == 0 {
+        return Some(Note::new(REMOVALS, text));
+    }
+    let text = format!("{text}: {} more than {wanted}", agree(excess, "base has", "bases have"));
+    if asked.replicas.is_some() {
+        return Some(Note::new(REMOVALS, text));
+    }
+    let most = planning.before.0.iter().map(|(_, services)| services.len()).max()?;
+    Some(Note::with_hint(
+        REMOVALS,
+        text + ", and --replicas is not given",
+        format!("use --replicas {most} to keep them, or --replicas {wanted} to confirm this"),
+    ))
 }
 
 /// The bases without a quorum that are copied from their last replicas. These may have been down
@@ -189,7 +214,7 @@ pub(crate) fn of_refill(
         }
     }
     Ok((!names.is_empty()).then(|| {
-        let options = names.iter().map(|name| format!("--drain {name}")).collect::<Vec<_>>();
+        let options = names.iter().map(|name| quoted_option("--drain", name)).collect::<Vec<_>>();
         let options = options.join(" ");
         let them = if names.len() == 1 { names[0] } else { "these services" };
         let text = format!("the next rebalance fills {them} again");
@@ -219,7 +244,7 @@ pub(crate) fn of_weight(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<N
         let option = |it: &&Service| {
             let location = it.location().to_string();
             let name = if it.is_imagined() { &location } else { it.address() };
-            format!("--weight {name}={}", it.weight())
+            format!("{}={}", quoted_option("--weight", name), it.weight())
         };
         let options = services.iter().map(option).collect::<Vec<_>>().join(" ");
         let text = format!("{new} has the weight of the service that it replaces");

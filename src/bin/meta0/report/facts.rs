@@ -3,8 +3,9 @@
 
 use std::{fmt, iter};
 
-use meta0::{BreachKind, CheckReport, Level, Service, Spread, Tolerance, Topology};
+use meta0::{BreachKind, CheckReport, Level, Rules, Service, Spread, Tolerance, Topology};
 
+use crate::args::RuleArgs;
 use crate::report::{Judged, Report, named_levels};
 use crate::shown::Shown;
 use crate::styles::{BAD, STRONG};
@@ -66,11 +67,11 @@ impl Report<'_> {
         let facts = [
             ("cluster", self.cluster()),
             ("mapping", self.mapping()),
-            ("rules", self.rules()),
+            ("rules", rules_text(self.rules, asked.tolerance())),
             (RULES_FILE, asked.kept.as_ref().map(ToString::to_string).unwrap_or_default()),
             ("drained", first_names(&asked.drain)),
             ("held", self.held()),
-            ("weights", self.weights().unwrap_or_default()),
+            ("weights", weights_text(topology, asked).unwrap_or_default()),
             ("survives", survived(state)),
             ("  before", before.map(survived).unwrap_or_default()),
             ("data", data.clone().unwrap_or_default()),
@@ -106,41 +107,6 @@ impl Report<'_> {
         format!("{bases} ({})", plural(digits.get(), "digit"))
     }
 
-    fn rules(&self) -> String {
-        let (apart, level) = (self.rules.get_min_dist().level(), self.rules.get_level());
-        let replicas = match self.rules.replicas() {
-            1 => "1 replica".to_owned(),
-            replicas => format!("{replicas} replicas on different {apart}s"),
-        };
-        let loads = if self.rules.is_cluster_level() {
-            "loads by weight in the whole cluster".to_owned()
-        } else {
-            format!("equal loads on all {level}s")
-        };
-        let mut rules = vec![replicas, loads];
-        match self.rules.get_degradation() {
-            0 => {}
-            lost => {
-                let lost = plural(lost, level);
-                rules.push(format!("every base survives the loss of {lost}"));
-            }
-        }
-        let caps = Level::ALL.into_iter();
-        let caps = caps.filter_map(|level| Some((level, self.rules.get_at_most(level)?)));
-        rules.extend(caps.enumerate().map(|(place, (level, cap))| match place {
-            0 => format!("at most {} of a base in a {level}", plural(cap, "replica")),
-            _ => format!("{cap} in a {level}"),
-        }));
-        rules.extend(self.rules.is_spread().then(|| "no crowded bases".to_owned()));
-        if self.asked.tolerance() != Tolerance::ZERO {
-            rules.push(format!(
-                "loads up to {} outside the fair share",
-                percentage(self.asked.tolerance())
-            ));
-        }
-        rules.join(", ")
-    }
-
     /// The number of crowded bases. `None` if there are no even caps.
     fn crowded(&self) -> Option<String> {
         let spreads = self.spreads.filter(|_| self.judged.state.unsatisfiable().is_none())?;
@@ -158,17 +124,6 @@ impl Report<'_> {
         Some(text)
     }
 
-    /// The smallest and the largest weight, if they differ.
-    fn weights(&self) -> Option<String> {
-        let weights = || self.judged.topology.services().iter().map(Service::weight);
-        let (least, largest) = (weights().min()?, weights().max()?);
-        let from = match &self.asked.weight_from {
-            Some(tag) => format!(", from {}", Shown(tag)),
-            None => String::new(),
-        };
-        (least < largest).then(|| format!("{least} to {largest}{from}"))
-    }
-
     /// The held services, as the user named them, and the held bases.
     fn held(&self) -> String {
         let bases = if_any(self.held_bases.len(), |count| {
@@ -178,6 +133,50 @@ impl Report<'_> {
         held.retain(|names| !names.is_empty());
         held.join("; ")
     }
+}
+
+/// The rules in words.
+pub(crate) fn rules_text(given: Rules, tolerance: Tolerance) -> String {
+    let (apart, level) = (given.get_min_dist().level(), given.get_level());
+    let replicas = match given.replicas() {
+        1 => "1 replica".to_owned(),
+        replicas => format!("{replicas} replicas on different {apart}s"),
+    };
+    let loads = if given.is_cluster_level() {
+        "loads by weight in the whole cluster".to_owned()
+    } else {
+        format!("equal loads on all {level}s")
+    };
+    let mut rules = vec![replicas, loads];
+    match given.get_degradation() {
+        0 => {}
+        lost => {
+            let lost = plural(lost, level);
+            rules.push(format!("every base survives the loss of {lost}"));
+        }
+    }
+    let caps = Level::ALL.into_iter();
+    let caps = caps.filter_map(|level| Some((level, given.get_at_most(level)?)));
+    rules.extend(caps.enumerate().map(|(place, (level, cap))| match place {
+        0 => format!("at most {} of a base in a {level}", plural(cap, "replica")),
+        _ => format!("{cap} in a {level}"),
+    }));
+    rules.extend(given.is_spread().then(|| "no crowded bases".to_owned()));
+    if tolerance != Tolerance::ZERO {
+        rules.push(format!("loads up to {} outside the fair share", percentage(tolerance)));
+    }
+    rules.join(", ")
+}
+
+/// The smallest and the largest weight, if they differ.
+pub(crate) fn weights_text(topology: &Topology, asked: &RuleArgs) -> Option<String> {
+    let weights = || topology.services().iter().map(Service::weight);
+    let (least, largest) = (weights().min()?, weights().max()?);
+    let from = match &asked.weight_from {
+        Some(tag) => format!(", from {}", Shown(tag)),
+        None => String::new(),
+    };
+    (least < largest).then(|| format!("{least} to {largest}{from}"))
 }
 
 /// The tolerance like `5%`, or as a fraction if that isn't a whole number.

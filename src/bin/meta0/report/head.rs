@@ -7,7 +7,9 @@ use meta0::{Band, BreachKind, CheckReport, Level, Plan, Service, ServiceLoad};
 use crate::crowding::Crowding;
 use crate::input::Placement;
 use crate::losses::Losses;
+use crate::note::{LAST_COPIES, Note, REMOVALS};
 use crate::report::Report;
+use crate::report::outage::Outage;
 use crate::words::{agree, plural};
 
 impl Report<'_> {
@@ -32,20 +34,23 @@ impl Report<'_> {
             Some(_) => "no change is needed: ".to_owned(),
         };
         lines[0].insert_str(0, &prefix);
-        let mut drawbacks = self.drawbacks();
-        if state.is_clean() && !drawbacks.is_empty() {
-            drawbacks[0].insert_str(0, &format!("{verdict} "));
-            lines.splice(0..0, drawbacks);
-        } else {
-            lines[0].insert_str(0, &format!("{verdict}: "));
-            lines.extend(drawbacks);
-        }
-        lines.extend(self.notes.iter().filter(|note| note.is_urgent()).map(|note| {
+        let drawbacks = self.drawbacks();
+        let are_first = state.is_clean() && !drawbacks.is_empty();
+        let place = if are_first { 0 } else { lines.len() };
+        lines.splice(place..place, drawbacks);
+        lines.splice(0..0, self.removals().map(|note| note.text.clone()));
+        lines[0].insert_str(0, &format!("{verdict}{} ", if are_first { "" } else { ":" }));
+        lines.extend(self.notes.iter().filter(|note| note.about == LAST_COPIES).map(|note| {
             let hint = note.hint.iter().map(|hint| format!(": {hint}"));
             note.text.clone() + &hint.collect::<String>()
         }));
         lines.extend(plan.into_iter().flat_map(proof));
         lines
+    }
+
+    /// The note about the replicas that the plan removes.
+    pub(crate) fn removals(&self) -> Option<&Note> {
+        self.notes.iter().find(|note| note.about == REMOVALS)
     }
 
     /// A line for each way in which the cluster is less safe after the plan.
@@ -56,7 +61,9 @@ impl Report<'_> {
 
     /// Commands and options that would help. A web page doesn't show them.
     pub(crate) fn hints(&self) -> Vec<String> {
-        let mut hints = self.losses.map(Losses::hints).unwrap_or_default();
+        let mut hints = Vec::from_iter(self.removals().and_then(|note| note.hint.clone()));
+        hints.extend(self.outage().map(|outage| outage.hint(self.judged.state, self.doubts)));
+        hints.extend(self.losses.into_iter().flat_map(Losses::hints));
         hints.extend(self.crowding.map(|crowding| crowding.hint().to_owned()));
         hints.extend(self.repair.iter().map(|command| format!("`{command}` repairs more")));
         hints
@@ -83,7 +90,15 @@ impl Report<'_> {
             let rest = if state.is_valid() { "is valid" } else { "has a quorum" };
             lines[0] += &["; every base ", rest].concat();
         }
+        if let Some(outage) = self.outage() {
+            lines[0].insert_str(0, &format!("{outage}: "));
+        }
         lines
+    }
+
+    /// The services that a check finds down. Other reports are about a new mapping.
+    fn outage(&self) -> Option<Outage> {
+        (self.command == "check").then(|| Outage::of(self.judged)).flatten()
     }
 
     /// The problems of bases that have enough replicas.

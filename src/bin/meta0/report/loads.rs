@@ -6,17 +6,20 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use meta0::{Band, CheckReport, Level, Location, Ratio, ServiceLoad};
+use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
 
 use crate::report::{Cell, Judged, Table, WIDE, bar};
 use crate::styles::{BAD, GOOD, PLAIN};
-use crate::words::{agree, grouped, plural};
+use crate::words::{agree, grouped, natural, plural};
 
 /// The maximum number of rows that are all shown in a large cluster.
 const SHORT: usize = 8;
 
 /// The number of rows of a longer table. Only rows with problems are shown.
 const WORST: usize = 5;
+
+/// The minimum number of equal rows that the text shows as one.
+const EQUAL: usize = 4;
 
 /// The load of a domain or a service.
 #[derive(Debug)]
@@ -30,8 +33,9 @@ struct Row<'a> {
     load: u64,
     /// `None` if the rules can't be satisfied.
     band: Option<Band>,
-    /// The part of the load that is on unavailable services of a domain. The band is for the rest.
+    /// The replicas on unavailable services of a domain, which are not part of its load.
     unavailable: u64,
+    unavailable_before: u64,
     /// Why a service should be empty, such as `down`. Empty for others.
     note: &'static str,
 }
@@ -51,6 +55,7 @@ impl<'a> Row<'a> {
             load: load(after),
             band: then.band(),
             unavailable: 0,
+            unavailable_before: 0,
             note: match now.service() {
                 None => "unknown",
                 Some(_) if !now.is_up() => "down",
@@ -63,14 +68,29 @@ impl<'a> Row<'a> {
         })
     }
 
-    /// The part of the load that the band is for.
-    const fn available(&self) -> u64 {
-        self.load - self.unavailable
+    /// Whether the rows of two services differ only in name and location.
+    fn equals(&self, other: &Self) -> bool {
+        let values = |row: &Self| (row.weight, row.before, row.load, row.band, row.note);
+        values(self) == values(other)
+    }
+
+    /// Whether the load is in this band, before a plan too, and there is nothing else to show.
+    fn is_settled_in(&self, band: Band) -> bool {
+        self.band == Some(band)
+            && self.misplaced() + self.unavailable_before == 0
+            && self.before.is_none_or(|before| band.distance(before) == 0)
+            && self.note.is_empty()
+            && self.weight.is_none()
+    }
+
+    /// The location, or the name if there is none.
+    fn place(&self) -> String {
+        self.location.map_or_else(|| self.name.to_owned(), Location::to_string)
     }
 
     /// By how many replicas the load is outside its band.
     fn off(&self) -> u64 {
-        self.band.map_or(0, |band| band.distance(self.available()))
+        self.band.map_or(0, |band| band.distance(self.load))
     }
 
     /// The number of replicas that are missing or too many.
@@ -84,7 +104,7 @@ impl<'a> Row<'a> {
         match off {
             0 => Cell::new(self.note),
             _ if !self.note.is_empty() => Cell::styled(self.note, BAD),
-            _ if self.band.is_some_and(|band| self.available() < band.floor) => {
+            _ if self.band.is_some_and(|band| self.load < band.floor) => {
                 Cell::styled(format_args!("-{off}"), BAD)
             }
             _ => Cell::styled(format_args!("+{off}"), BAD),
@@ -92,7 +112,7 @@ impl<'a> Row<'a> {
     }
 
     fn cells(&self) -> Vec<Cell> {
-        let unavailable = match self.unavailable {
+        let unavailable = |load: u64| match load {
             0 => Cell::default(),
             load => Cell::styled(load, BAD),
         };
@@ -108,13 +128,14 @@ impl<'a> Row<'a> {
             })),
             Cell::of(self.band),
             self.difference(),
-            unavailable,
+            unavailable(self.unavailable_before),
+            unavailable(self.unavailable),
         ]
     }
 
     fn bar(&self, longest: u64, length: usize) -> Cell {
         let style = if self.band.is_some() && self.off() == 0 { GOOD } else { PLAIN };
-        let load = self.available();
+        let load = self.load;
         let band = self.band.unwrap_or(Band { floor: 0, ceil: load });
         Cell::styled(bar(load, band, longest, length), style)
     }
@@ -137,13 +158,16 @@ impl<'a> Loads<'a> {
             name: domain.name(),
             location: None,
             weight: None,
-            before: before.get(place).map(|domain| domain.load() + domain.unavailable()),
-            load: domain.load() + domain.unavailable(),
+            before: before.get(place).map(DomainLoad::load),
+            load: domain.load(),
             band: domain.band(),
             unavailable: domain.unavailable(),
+            unavailable_before: before.get(place).map_or(0, DomainLoad::unavailable),
             note: "",
         });
-        Self { judged, noun: level.to_string(), rows: rows.collect() }
+        let mut rows: Vec<_> = rows.collect();
+        rows.sort_by_cached_key(|row| natural(row.name));
+        Self { judged, noun: level.to_string(), rows }
     }
 
     /// All services in the order of their locations, then the unknown ones.
@@ -161,35 +185,39 @@ impl<'a> Loads<'a> {
         }
         let mut rows = Vec::with_capacity(pairs.len());
         rows.extend(pairs.into_values().filter_map(|loads| Row::of_service(judged, loads)));
+        rows.sort_by_cached_key(|row| (row.location.is_none(), natural(&row.place())));
         Self { judged, noun: "service".to_owned(), rows }
     }
 
     /// The location of each row.
     pub(crate) fn places(&self) -> impl Iterator<Item = String> {
-        let place =
-            |row: &Row<'_>| row.location.map_or_else(|| row.name.to_owned(), Location::to_string);
-        self.rows.iter().map(place)
+        self.rows.iter().map(Row::place)
     }
 
     /// The table of all rows, without bars.
     pub(crate) fn table(&self) -> Table {
-        self.table_of(&self.rows.iter().collect::<Vec<_>>())
+        self.table_of(self.rows.iter().map(Row::cells))
     }
 
-    fn table_of(&self, rows: &[&Row<'_>]) -> Table {
+    fn table_of(&self, rows: impl Iterator<Item = Vec<Cell>>) -> Table {
         let load = if self.judged.before.is_some() { ">after" } else { ">load" };
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
-        let judgements = [">band", ">off", ">unavailable"];
+        let judgements = [">band", ">off", ">unavailable before", ">unavailable"];
         let mut table = Table::new(names.into_iter().chain(judgements));
         for row in rows {
-            table.push(row.cells());
+            table.push(row);
         }
         table
     }
 
     /// The table as text with bars. A long table is shortened to its worst rows and a summary,
-    /// unless `all` is set.
+    /// and equal rows to one line, unless `all` is set.
     pub(crate) fn text(&self, all: bool) -> String {
+        let band = self.rows.first().and_then(|row| row.band);
+        let are_settled = band.is_some_and(|it| self.rows.iter().all(|row| row.is_settled_in(it)));
+        if !all && are_settled && self.rows.len() >= EQUAL {
+            return self.summary(0);
+        }
         let most = match self.judged.topology.services().len() {
             _ if all => usize::MAX,
             services if services > WIDE => SHORT,
@@ -202,11 +230,17 @@ impl<'a> Loads<'a> {
             shown.sort_by_key(|row| Reverse(row.misplaced()));
             shown.truncate(WORST);
         }
-        let lengths =
-            shown.iter().map(|row| row.available().max(row.band.map_or(0, |band| band.floor)));
+        let lengths = shown.iter().map(|row| row.load.max(row.band.map_or(0, |band| band.floor)));
         let longest = lengths.max().unwrap_or(0);
-        let mut table = self.table_of(&shown);
-        table.push_bars(|place, length| shown[place].bar(longest, length));
+        let lines = merged(&shown, if all || !is_short { usize::MAX } else { EQUAL });
+        let mut table = self.table_of(lines.iter().map(|&(row, count)| {
+            let mut cells = row.cells();
+            if count > 1 {
+                (cells[0], cells[1]) = (Cell::new(plural(count, &self.noun)), Cell::new("each"));
+            }
+            cells
+        }));
+        table.push_bars(|place, length| lines[place].0.bar(longest, length));
         let table = if shown.is_empty() { String::new() } else { table.to_string() };
         if shown.len() < self.rows.len() { table + &self.summary(shown.len()) } else { table }
     }
@@ -218,14 +252,14 @@ impl<'a> Loads<'a> {
         let all = plural(rows.len(), &self.noun);
         let (filled, emptied): (Vec<_>, Vec<_>) =
             rows.iter().partition(|row| row.band.is_none_or(|band| band.ceil > 0));
-        let each = match range(&filled) {
+        let each = match range(&filled, |row| row.load) {
             Band { ceil: 1, floor: 1 } => "1 replica each".to_owned(),
             loads => format!("{loads} replicas each"),
         };
         let loads = if emptied.is_empty() {
             format!(" with {each}")
         } else {
-            let left = match range(&emptied) {
+            let left = match range(&emptied, |row| row.load + row.unavailable) {
                 Band { ceil: 0, .. } => "empty".to_owned(),
                 left => format!("to empty with {left} each"),
             };
@@ -247,9 +281,26 @@ impl<'a> Loads<'a> {
     }
 }
 
-/// The smallest and the largest load of some rows.
-fn range(rows: &[&Row<'_>]) -> Band {
-    let held = || rows.iter().map(|row| row.load);
+/// The lines for some rows, each with the number of rows that it stands for. At least `least` equal
+/// services are one line, below the others. Services with a note keep their names.
+fn merged<'a, 'b>(rows: &[&'a Row<'b>], least: usize) -> Vec<(&'a Row<'b>, usize)> {
+    let (mut single, mut groups) = (Vec::new(), Vec::<(&Row<'_>, usize)>::new());
+    for &row in rows {
+        let can_merge = rows.len() >= least && row.location.is_some() && row.note.is_empty();
+        let count =
+            if can_merge { rows.iter().filter(|other| row.equals(other)).count() } else { 1 };
+        if count < least {
+            single.push((row, 1));
+        } else if !groups.iter().any(|(other, _)| row.equals(other)) {
+            groups.push((row, count));
+        }
+    }
+    [single, groups].concat()
+}
+
+/// The smallest and the largest value of some rows.
+fn range(rows: &[&Row<'_>], value: impl Fn(&Row<'_>) -> u64) -> Band {
+    let held = || rows.iter().map(|row| value(row));
     Band { floor: held().min().unwrap_or(0), ceil: held().max().unwrap_or(0) }
 }
 

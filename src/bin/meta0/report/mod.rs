@@ -5,6 +5,8 @@ mod facts;
 mod head;
 mod loads;
 pub(crate) mod moves;
+mod outage;
+mod risk;
 mod table;
 mod text;
 mod verdict;
@@ -16,10 +18,11 @@ use meta0::{Base, BreachKind, CheckReport, Level, Plan, Rules, Topology};
 pub(crate) use self::answer::{
     Answer, Format, be_quiet, is_quiet, print_if_quiet, print_text, to_line, to_text,
 };
-pub(crate) use self::facts::{Fact, RULES_FILE, survived_losses};
+pub(crate) use self::facts::{Fact, RULES_FILE, rules_text, survived_losses, weights_text};
 pub(crate) use self::head::{Running, counted, minimum};
 pub(crate) use self::loads::Loads;
 pub(crate) use self::moves::{Moved, PlanCounts};
+pub(crate) use self::risk::Risk;
 pub(crate) use self::table::{Cell, Table, bar};
 pub(crate) use self::text::Object;
 pub(crate) use self::verdict::Verdict;

@@ -6,7 +6,7 @@ use meta0::{Budget, Level, Plan, Shortfall, Topology};
 use serde::Serialize;
 
 use crate::report::{Cell, Table};
-use crate::words::plural;
+use crate::words::{natural, plural};
 
 /// The maximum number of pairs of domains in a report, without --all.
 const PAIRS: usize = 4;
@@ -27,7 +27,7 @@ pub(crate) fn pairs<'a>(plan: &Plan, topology: &'a Topology, level: Level) -> Ve
         .into_iter()
         .map(|(from, to, count)| ((name(from, "(added)"), name(to, "(removed)")), count))
         .collect();
-    pairs.sort_by_key(|&(_, count)| Reverse(count));
+    pairs.sort_by_cached_key(|&((from, to), count)| (Reverse(count), natural(from), natural(to)));
     pairs
 }
 

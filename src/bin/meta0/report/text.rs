@@ -9,12 +9,14 @@ use crate::failure::Failure;
 use crate::losses::Losses;
 use crate::report::{
     Answer, Fact, Judged, Loads, PlanCounts, Report, Verdict, counted, moves, print_if_quiet,
+    to_text,
 };
 use crate::styles::{BAD, STRONG};
 use crate::words::grouped;
 
 impl Report<'_> {
     pub(crate) fn print(&self, args: &ReportArgs, to_stderr: bool) -> Result<Verdict, Failure> {
+        print_if_quiet(&to_text(self.removals().filter(|note| note.hint.is_some())))?;
         for line in self.drawbacks() {
             print_if_quiet(&format!("{BAD}note:{BAD:#} {line}\n"))?;
         }
@@ -90,7 +92,7 @@ pub(crate) struct Object<'a> {
     held_bases: &'a [Base],
     bases: usize,
     before: Option<&'a CheckReport>,
-    /// The check on the cluster after the plan: drained services have score 0.
+    /// The check on the cluster after the plan, in which drained services are unavailable.
     after: Option<&'a CheckReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
     spread_before: Option<&'a Spread>,

@@ -29,6 +29,8 @@ impl Verdict {
     /// The result is valid and balanced, but the cluster survives less than before, or there are
     /// problems that the user excluded.
     pub(crate) const OK_BUT: Self = Self::new(true, "ok_but", "OK, BUT", BAD);
+    /// The question is answered, and a loss can stop bases or has left them short of replicas.
+    pub(crate) const AT_RISK: Self = Self::new(true, "at_risk", "AT RISK", BAD);
     /// The mapping has problems.
     pub(crate) const NOT_OK: Self = Self::new(false, "not_ok", "NOT OK", BAD);
     /// The command did what was asked. The mapping can have problems.

@@ -161,7 +161,10 @@ impl LoseArgs {
         held_bases.extend(&fixed);
         let held_bases = &held_bases.into_iter().collect::<Vec<_>>()[..];
         let hurt = [Harm::WithoutQuorum, Harm::Dead].map(|harm| loss.hurt(harm));
-        let verdict = Verdict::ok_if(hurt == [0, 0]);
+        let verdict = match hurt {
+            [0, 0] if already_down > 0 && !loss.bases().is_empty() => Verdict::AT_RISK,
+            _ => Verdict::ok_if(hurt == [0, 0]),
+        };
         let is_restricted = !held_bases.is_empty() || topology.put_locked().next().is_some();
         let replan = |rules| {
             let options = RebalanceOptions::new(rules)

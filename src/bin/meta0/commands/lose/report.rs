@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::losses::Losses;
 use crate::report::{Cell, Fact, PlanCounts, Report, Table, Verdict, survived_losses};
 use crate::styles::{BAD, STRONG};
-use crate::words::{agree, grouped, if_any, plural};
+use crate::words::{agree, grouped, if_any, natural, plural, sorted_names};
 
 /// The number of domains that are shown for each round, without --all.
 const SHOWN: usize = 4;
@@ -53,7 +53,10 @@ impl Lost<'_> {
     pub(crate) fn head(&self) -> String {
         let restart = self.restart.map(restart_head);
         let head = restart.or_else(|| self.loss.map(effect)).unwrap_or_default();
-        format!("{}: {head}\n", self.verdict)
+        let already = if_any(self.already_down, |count| {
+            format!("{} down already; ", agree(count, "service is", "services are"))
+        });
+        format!("{}: {already}{head}\n", self.verdict)
     }
 
     /// The losses that the cluster survives before, during and after the loss, and similar facts.
@@ -172,7 +175,7 @@ pub(crate) fn restart_table(restart: &RollingRestart, all: bool) -> Table {
     let mut table = Table::new([">round", &*format!(">{}s", restart.level()), ""]);
     for (place, round) in restart.rounds().enumerate() {
         let shown = if all { round.len() } else { SHOWN.min(round.len()) };
-        let mut names = round.clone().take(shown).collect::<Vec<_>>().join(" ");
+        let mut names = sorted_names(round.clone())[..shown].join(" ");
         if shown < round.len() {
             names += " …";
         }
@@ -247,8 +250,14 @@ pub(crate) fn worst_tables(losses: &WorstLosses) -> impl Iterator<Item = Table> 
 /// A row for each loss, with the number of bases that it hurts.
 pub(crate) fn table_of(title: &str, losses: &[DomainsLost]) -> Table {
     let mut table = Table::new([title, ">bases"]);
+    let mut losses: Vec<_> = losses.iter().collect();
+    for equal in losses.chunk_by_mut(|a, b| a.hurt() == b.hurt()) {
+        equal.sort_by_cached_key(|lost| {
+            sorted_names(lost.domains()).into_iter().map(natural).collect::<Vec<_>>()
+        });
+    }
     for lost in losses {
-        let domains = lost.domains().collect::<Vec<_>>().join(" ");
+        let domains = sorted_names(lost.domains()).join(" ");
         table.push(vec![Cell::new(domains), Cell::new(lost.hurt())]);
     }
     table

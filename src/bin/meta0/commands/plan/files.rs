@@ -13,6 +13,7 @@ use crate::note::Note;
 use crate::output::{Named, Staged, one_stdin};
 use crate::planning::{NOTHING, Written};
 use crate::report::{Answer, Format, PlanCounts, Verdict};
+use crate::words::quoted_path;
 use crate::words::{agree, first_bases};
 
 /// A plan file and a mapping.
@@ -112,8 +113,8 @@ pub(super) fn refuse_other_cluster<'a>(
 /// A hint how to see all changes since the plan was made.
 pub(super) fn diff_hint(plan: &Plan, now: &Input) -> String {
     let now = match now {
-        Input::Stdin => "NOW".to_owned(),
-        file => file.to_string(),
+        Input::File(path) => quoted_path(path),
+        _ => "NOW".to_owned(),
     };
     format!(
         "`meta0 diff OLD {now} --digits {} --plan -` lists all changes since the plan was made. OLD \

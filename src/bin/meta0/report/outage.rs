@@ -1,0 +1,101 @@
+//! The hosts and services that are down and hold replicas, and the command that repairs this.
+
+use std::collections::BTreeSet;
+use std::{env, fmt};
+
+use clap::{Arg, Args, Command};
+use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad};
+
+use crate::args::GivenArgs;
+use crate::note::Note;
+use crate::report::Judged;
+use crate::words::{first_names, natural, quoted};
+
+/// Prints as `host par1.r01.h07 is down`.
+#[derive(Debug)]
+pub(super) struct Outage {
+    /// The largest domains that are down, then single services. Each name begins with its kind.
+    names: Vec<String>,
+}
+
+impl Outage {
+    /// `None` if no service that is down holds a replica.
+    pub(super) fn of(Judged { topology, state, .. }: Judged<'_>) -> Option<Self> {
+        let down = state.loads().iter().filter(|load| !load.is_up() && load.load() > 0);
+        let mut left: BTreeSet<_> = down.filter_map(ServiceLoad::service).collect();
+        if left.is_empty() {
+            return None;
+        }
+        let is_up = |index: &ServiceIndex| topology.service(*index).is_some_and(Service::is_up);
+        let mut names = Vec::new();
+        for level in [Level::Site, Level::Rack, Level::Host] {
+            let first = names.len();
+            for domain in topology.domains(level) {
+                let members = topology.members(domain);
+                let location = |index: &ServiceIndex| topology.services()[index.index()].location();
+                let is_named = members.iter().all(|it| location(it).token(level).is_some());
+                // A rack with a single host is named by this host.
+                let host = |index: &ServiceIndex| topology.domain_of(Level::Host, *index);
+                let is_one_host = members.first().map(host) == members.last().map(host);
+                if is_named
+                    && (level == Level::Host || !is_one_host)
+                    && !members.iter().any(is_up)
+                    && members.iter().filter(|member| left.remove(member)).count() > 0
+                {
+                    names.push(format!("{level} {}", domain.name()));
+                }
+            }
+            names[first..].sort_by_cached_key(|name| natural(name));
+        }
+        let first = names.len();
+        let services = left.into_iter().filter_map(|index| topology.service(index));
+        names.extend(services.map(|service| format!("service {}", service.address())));
+        names[first..].sort_by_cached_key(|name| natural(name));
+        Some(Self { names })
+    }
+
+    /// What repairs the mapping. A rebalance rejects an input with `doubts`.
+    pub(super) fn hint(&self, state: &CheckReport, doubts: &[Note]) -> String {
+        let (them, they_stay) =
+            if self.names.len() == 1 { ("it", "it stays") } else { ("them", "they stay") };
+        if state.unsatisfiable().is_some() {
+            return format!("bring {them} back or add services: no plan can keep the rules");
+        }
+        let input = input_options();
+        // Planned services have no addresses for a plan file.
+        let is_planned = input.iter().any(|word| word.trim_matches('\'').starts_with("--add"));
+        let plan = if is_planned { "" } else { " --plan repair.json" };
+        let first = if doubts.is_empty() { "" } else { "follow the hints above. Then " };
+        let input = input.join(" ");
+        format!("if {they_stay} down, {first}`meta0 rebalance {input}{plan}` plans the repair")
+    }
+}
+
+impl fmt::Display for Outage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let are = if self.names.len() == 1 { "is" } else { "are" };
+        write!(f, "{} {are} down", first_names(&self.names))
+    }
+}
+
+/// The words of the command line that give the cluster, the mapping and the rules, quoted for a
+/// shell.
+fn input_options() -> Vec<String> {
+    let given = GivenArgs::augment_args(Command::new("given"));
+    let (mut arguments, mut words) = (env::args_os(), Vec::new());
+    while let Some(argument) = arguments.next() {
+        let text = argument.to_string_lossy();
+        let Some(long) = text.strip_prefix("--") else { continue };
+        let name = long.split_once('=').map_or(long, |(name, _)| name);
+        let has_name = |option: &&Arg| {
+            option.get_long() == Some(name)
+                || option.get_all_aliases().is_some_and(|aliases| aliases.contains(&name))
+        };
+        let Some(option) = given.get_arguments().find(has_name) else { continue };
+        words.push(quoted(&argument));
+        if name == long && option.get_action().takes_values() && !option.is_require_equals_set() {
+            words.extend(arguments.next().map(quoted));
+        }
+    }
+    words
+}
