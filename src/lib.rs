@@ -195,8 +195,8 @@ pub use questions::{
     ScenarioError, ScenarioFile, ServiceState, Way, WeakenedBase, WorstLosses, WorstOptions,
 };
 pub use run::{
-    Call, Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunOptions, RunProgress,
-    RunReport, StuckBase,
+    Audit, Call, Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunOptions,
+    RunProgress, RunReport, StuckBase,
 };
 pub use util::WordError;
 

@@ -15,4 +15,4 @@ pub use readdress::ReaddressError;
 pub use replace::ReplaceError;
 pub use rules_file::{Degradation, RulesFile, RulesFileError};
 
-pub(crate) use rules_file::names;
+pub(crate) use rules_file::{names, whole};

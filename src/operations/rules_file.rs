@@ -66,6 +66,10 @@ pub struct RulesFile {
     pub level: Option<Level>,
     /// The smallest distance between two replicas of a base.
     pub min_dist: Option<MinDist>,
+    /// The name of the namespace.
+    pub namespace: Option<String>,
+    /// The proxies of the namespace, as `HOST:PORT` or URLs.
+    pub proxies: Vec<String>,
     /// The number of replicas of each base.
     pub replicas: Option<u16>,
     /// Whether crowded bases are invalid.
@@ -86,7 +90,7 @@ struct Keys {
     at_most: Option<BTreeMap<Level, u16>>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
     degradation: Option<Degradation>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "digits")]
     digits: Option<Digits>,
     #[serde(alias = "drain", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
     drained: Vec<String>,
@@ -100,9 +104,13 @@ struct Keys {
     held_bases: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     level: Option<LoadLevel>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "min_dist")]
     min_dist: Option<MinDist>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    namespace: Option<String>,
+    #[serde(alias = "proxy", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
+    proxies: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "replicas")]
     replicas: Option<u16>,
     #[serde(skip_serializing_if = "Option::is_none")]
     spread: Option<bool>,
@@ -119,7 +127,7 @@ impl From<Keys> for RulesFile {
     fn from(keys: Keys) -> Self {
         let Keys {
             at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, level, weight: mut decimal_weight,
+            tolerance, weight_from, namespace, proxies, level, weight: mut decimal_weight,
         } = keys;
         let whole = decimal_weight.iter().filter_map(|(name, it)| Some((name.clone(), it.whole()?)));
         let weight = whole.collect();
@@ -129,8 +137,8 @@ impl From<Keys> for RulesFile {
             level => (None, level.is_some()),
         };
         Self {
-            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, level, cluster_level, weight, decimal_weight,
+            at_most, cluster_level, decimal_weight, degradation, digits, drained, held, held_bases,
+            level, min_dist, namespace, proxies, replicas, spread, tolerance, weight, weight_from,
         }
     }
 }
@@ -141,11 +149,11 @@ impl From<RulesFile> for Keys {
         let (level, weight) = (file.load_level(), file.weights());
         let RulesFile {
             at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, ..
+            tolerance, weight_from, namespace, proxies, ..
         } = file;
         Self {
-            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, level, weight,
+            at_most, degradation, digits, drained, held, held_bases, level, min_dist, namespace,
+            proxies, replicas, spread, tolerance, weight, weight_from,
         }
     }
 }
@@ -229,7 +237,9 @@ impl RulesFile {
         let listed = topology.services().iter().map(|it| NonZeroU64::from(it.weight()).into());
         let mut weights: Vec<DecimalWeight> = listed.collect();
         for (services, _, weight) in named {
-            services.iter().for_each(|service| weights[service.index()] = weight);
+            for service in services {
+                weights[service.index()] = weight;
+            }
         }
         let services = topology.services().iter().zip(DecimalWeight::scale(&weights));
         let services = services.map(|(service, weight)| service.clone().with_weight(weight));
@@ -243,7 +253,7 @@ impl RulesFile {
         let Self {
             replicas, min_dist, level, cluster_level, degradation, at_most, spread,
             digits: _, tolerance: _, drained: _, held: _, held_bases: _,
-            weight: _, decimal_weight: _, weight_from: _,
+            weight: _, decimal_weight: _, weight_from: _, namespace: _, proxies: _,
         } = other;
         self.replicas = replicas.or(self.replicas);
         self.min_dist = min_dist.or(self.min_dist);
@@ -386,6 +396,34 @@ fn some<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {
     parsed(deserializer).map(Some)
+}
+
+/// Reads the whole number of a key, which people also write as a text.
+pub(crate) fn whole<'de, D: Deserializer<'de>, T: FromStr>(
+    deserializer: D,
+    key: &str,
+    range: &str,
+) -> Result<Option<T>, D::Error> {
+    let text = match Value::deserialize(deserializer)? {
+        Value::Null => return Ok(None),
+        Value::String(text) => text,
+        value => value.to_string(),
+    };
+    text.trim().parse().map(Some).map_err(|_| {
+        D::Error::custom(format_args!("{key} is {}: expected a whole number{range}", Shown(&text)))
+    })
+}
+
+fn digits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Digits>, D::Error> {
+    whole(deserializer, "digits", ", 1 to 4")
+}
+
+fn min_dist<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<MinDist>, D::Error> {
+    whole(deserializer, "min_dist", ", 1 to 4")
+}
+
+fn replicas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u16>, D::Error> {
+    whole(deserializer, "replicas", ", 1 to 65535")
 }
 
 /// Reads names. Spaces around a name don't belong to it.

@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use crate::nouns::{Level, Location};
-use crate::operations::{RulesFile, names};
+use crate::operations::{RulesFile, names, whole};
 use crate::questions::scenario::{Outcome, Round};
 use crate::util::distinct;
 
@@ -150,15 +150,20 @@ impl RoundFile {
 
 /// How many moves a rebalance in a [`RoundFile`] can have. [`ScenarioFile`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(untagged, expecting = "expected true, or an object of max_moves")]
+#[serde(untagged, expecting = "expected true, or an object with a whole number under max_moves")]
 pub enum RoundRebalance {
     /// Any number if true. If false, there is no rebalance.
     All(bool),
     /// A maximum number.
     Limited {
         /// The maximum number of moves.
+        #[serde(deserialize_with = "max_moves")]
         max_moves: usize,
     },
+}
+
+fn max_moves<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
+    whole(deserializer, "max_moves", "")?.ok_or_else(|| D::Error::missing_field("max_moves"))
 }
 
 /// The expected result of a [`RoundFile`]. [`ScenarioFile`] has an example.

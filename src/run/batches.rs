@@ -12,7 +12,7 @@ use super::exchange::MAIN;
 use super::job::{Aim, Job, PARTS};
 use super::link;
 use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
-use super::state::{Line, Outcome};
+use super::state::{Line, Outcome, State};
 use crate::nouns::Base;
 use crate::plan::Peers;
 use crate::proxy::{Answer, Request};
@@ -196,7 +196,7 @@ impl Queue {
 }
 
 /// Records the end of a job. It has no outcome if the run stopped before it began.
-fn record(line: &Line, base: Base, outcome: Option<Outcome>) {
+pub(super) fn record(line: &Line, base: Base, outcome: Option<Outcome>) {
     line.both(|exchange, state| {
         state.active.remove(&base);
         state.last_event = exchange.now;
@@ -263,22 +263,26 @@ fn report(line: &Line, agenda: &Agenda, changes: usize) -> RunReport {
         let mut report = std::mem::take(&mut state.report);
         report.left = agenda.changes(&state.mapping).len();
         report.done = changes.saturating_sub(report.left);
-        let mut old_copies = BTreeMap::<(String, Retention), Vec<Base>>::new();
-        for (base, outcome) in std::mem::take(&mut state.outcomes) {
-            let half_changed = outcome.is_half_changed;
-            report.stuck.extend(outcome.hindrance.map(|reason| StuckBase {
-                base,
-                reason,
-                half_changed,
-            }));
-            for key in outcome.old_copies {
-                old_copies.entry(key).or_default().push(base);
-            }
-        }
-        let old_copies = old_copies.into_iter();
-        report.old_copies = old_copies
-            .map(|((service, reason), bases)| OldCopies { service, reason, bases })
-            .collect();
-        report
+        with_outcomes(report, state)
     })
+}
+
+/// Adds the bases that are stuck or have old copies to a report.
+pub(super) fn with_outcomes(mut report: RunReport, state: &mut State) -> RunReport {
+    let mut old_copies = BTreeMap::<(String, Retention), Vec<Base>>::new();
+    for (base, outcome) in std::mem::take(&mut state.outcomes) {
+        let half_changed = outcome.is_half_changed;
+        report.stuck.extend(outcome.hindrance.map(|reason| StuckBase {
+            base,
+            reason,
+            half_changed,
+        }));
+        for key in outcome.old_copies {
+            old_copies.entry(key).or_default().push(base);
+        }
+    }
+    let old_copies = old_copies.into_iter();
+    report.old_copies =
+        old_copies.map(|((service, reason), bases)| OldCopies { service, reason, bases }).collect();
+    report
 }

@@ -1,5 +1,7 @@
 //! The checks of a namespace before the first change. They change nothing.
 
+use std::time::Duration;
+
 use super::report::RunError;
 use super::state::{Line, pause};
 use crate::mapping::PrefixMapping;
@@ -17,11 +19,7 @@ const PROBES: usize = 8;
 /// Checks the proxies and the services of a plan. Records the mapping, the services that are down,
 /// and whether loads are direct.
 pub(super) async fn check(line: &Line, plan: &Plan) -> Result<(), RunError> {
-    for proxy in 0..line.with(|state| state.options.proxies) {
-        check_digits(line, proxy, plan.digits()).await?;
-    }
-    let listed = line.now();
-    let mapping = read_mapping(line, plan.digits()).await?;
+    let (mapping, listed) = check_proxies(line).await?;
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
     let in_changes = plan.changes().flat_map(|change| change.from.into_iter().chain(change.to));
     let mut services = Peers::new();
@@ -45,6 +43,28 @@ pub(super) async fn check(line: &Line, plan: &Plan) -> Result<(), RunError> {
         (state.mapping, state.listed) = (mapping, listed);
     });
     Ok(())
+}
+
+/// The same for some services and those of the mapping. Returns all of them.
+pub(super) async fn check_cluster(line: &Line, mut services: Peers) -> Result<Peers, RunError> {
+    let (mapping, listed) = check_proxies(line).await?;
+    services.extend(mapping.names().map(str::to_owned));
+    let down = check_services(line, &services).await?;
+    line.both(|exchange, state| {
+        state.set_dead(down, exchange.now);
+        (state.mapping, state.listed) = (mapping, listed);
+    });
+    Ok(services)
+}
+
+/// Checks the digits of each proxy. Returns the mapping, and the time at which it was asked for.
+async fn check_proxies(line: &Line) -> Result<(PrefixMapping, Duration), RunError> {
+    let (proxies, digits) = line.with(|state| (state.options.proxies, state.mapping.digits()));
+    for proxy in 0..proxies {
+        check_digits(line, proxy, digits).await?;
+    }
+    let listed = line.now();
+    Ok((read_mapping(line, digits).await?, listed))
 }
 
 /// Sends a request to one proxy, and again if there is no answer or the proxy is busy.

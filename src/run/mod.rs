@@ -9,9 +9,11 @@
 //! | `view.rs`, `replicas.rs` | what a job sees of its base, and the requests for that |
 //! | `damaged.rs`, `old_copies.rs` | the changes that no master can make; the end of a job |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
+//! | `audit.rs` | a run without a plan: it finds and repairs missing and stray files |
 //! | `steps.rs` | the requests of a run when all goes well |
 
 mod agenda;
+mod audit;
 mod batches;
 mod checks;
 mod damaged;
@@ -32,6 +34,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use agenda::Agenda;
+pub use audit::Audit;
 pub use exchange::Call;
 use exchange::{Exchange, Task};
 pub use options::RunOptions;
@@ -134,6 +137,53 @@ impl Run {
         });
         run.plan = Some(plan.clone());
         run
+    }
+
+    /// Prepares a run that compares the mapping of a namespace with the files that exist. It asks
+    /// the services of the mapping and `services`, which should be all others.
+    ///
+    /// The result is in the [`Preview`]. Until then, the run changes nothing, and sends one request
+    /// for each base and 50 services. If you go on, it makes services fetch their missing files, and
+    /// removes stray ones. A base is repaired only if all its services are up. A stray file is
+    /// removed only if they all have the master's version, and it isn't
+    /// [kept](RunOptions::remove_kept).
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use std::time::Duration;
+    ///
+    /// use meta0::{Audit, Digits, Next, Request, Run, RunOptions};
+    ///
+    /// let mut run = Run::audit(Digits::try_from(1)?, ["c:1"], &RunOptions::new("OPENIO"));
+    /// let audit: Audit = loop {
+    ///     match run.next(Duration::ZERO) {
+    ///         Next::Send(call) => {
+    ///             let body = match call.request() {
+    ///                 Request::Config => r#"{"ns.meta1_digits": "1"}"#,
+    ///                 Request::List { .. } => r#"{"0000": ["a:1"]}"#,
+    ///                 Request::Info { .. } => r#"{"version": "7.0.1"}"#,
+    ///                 _ => r#"{"a:1": {"status": {"status": 200}}, "c:1": {"status": {"status": 200}}}"#,
+    ///             };
+    ///             run.answer(&call, call.request().answer(200, body.as_bytes()));
+    ///         }
+    ///         Next::Confirm(preview) => break preview.audit.ok_or("no audit")?,
+    ///         next => panic!("{next:?}"),
+    ///     }
+    /// };
+    /// assert_eq!(audit.stray["c:1"].len(), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn audit(
+        digits: Digits,
+        services: impl IntoIterator<Item: Into<String>>,
+        options: &RunOptions,
+    ) -> Self {
+        let services = services.into_iter().map(Into::into).collect();
+        Self::with_main(options, digits, |line| {
+            Box::pin(async move { audit::audit(&line, services).await })
+        })
     }
 
     fn with_main(

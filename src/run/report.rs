@@ -5,6 +5,7 @@ use std::fmt;
 
 use serde::Serialize;
 
+use super::audit::Audit;
 use crate::nouns::{Base, Digits};
 use crate::plan::WithoutSteps;
 use crate::proxy::{Answer, Request};
@@ -33,6 +34,9 @@ pub struct Preview {
     pub blocked: Vec<Base>,
     /// The bases that somebody else has changed. They stay as they are.
     pub foreign: Vec<Base>,
+    /// The result of [`Run::audit`](crate::Run::audit). The changes are then the bases to repair.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
 }
 
 /// How far a [`Run`](crate::Run), which has an example, has come.
@@ -145,6 +149,8 @@ pub enum Hindrance {
     LastReplica,
     /// Somebody else has changed the base.
     Foreign,
+    /// The base has other peers than the mapping, as in the middle of a plan.
+    OtherPeers,
     /// A request failed each time.
     Failed {
         /// The request, and its last answer.
@@ -193,6 +199,7 @@ impl fmt::Display for Hindrance {
             }
             Self::LastReplica => f.write_str("meta0 can't remove the last replica of a base"),
             Self::Foreign => f.write_str("somebody else changed the mapping there"),
+            Self::OtherPeers => f.write_str("the replicas have other peers than the mapping"),
             Self::Failed { message } => Shown(message).fmt(f),
         }
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::audit::Audit;
 use super::exchange::MAIN;
 use super::options::RunOptions;
 use super::report::{Hindrance, Preview, Retention, RunProgress, RunReport};
@@ -54,6 +55,8 @@ pub(super) struct State {
     pub(super) failures: usize,
     /// The bases that are not as planned, or have old copies.
     pub(super) outcomes: BTreeMap<Base, Outcome>,
+    /// What an audit has found so far.
+    pub(super) audit: Audit,
     pub(super) progress: RunProgress,
     pub(super) report: RunReport,
 }
@@ -107,6 +110,7 @@ impl State {
             last_event: Duration::ZERO,
             failures: 0,
             outcomes: BTreeMap::new(),
+            audit: Audit::default(),
             progress: RunProgress::default(),
             report: RunReport::default(),
         }

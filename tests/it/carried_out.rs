@@ -3,6 +3,7 @@
 //! `META0_SCHEDULES` sets the number of schedules of each property, and `META0_SEED` selects other
 //! ones. A failure prints its smallest schedule, its trace, and the command that replays it.
 
+mod audit;
 mod examples;
 mod judge;
 mod player;

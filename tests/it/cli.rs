@@ -20,6 +20,7 @@ mod names;
 mod nights;
 mod options;
 mod page;
+mod people;
 mod plan;
 mod plan_file;
 mod questions;
@@ -64,7 +65,7 @@ fn meta0(arguments: &str) -> Command {
             None => command.arg(argument.trim_matches('\'')),
         };
     }
-    command.env_remove("NO_COLOR").env_remove("CLICOLOR_FORCE");
+    command.env_remove("META0_RULES").env_remove("NO_COLOR").env_remove("CLICOLOR_FORCE");
     command
 }
 

@@ -49,6 +49,11 @@ impl Failure {
         Self { status, ..Self::new(message) }
     }
 
+    /// The text of the first error.
+    pub(crate) fn reason(&self) -> String {
+        self.problems.first().map(|problem| problem.text.clone()).unwrap_or_default()
+    }
+
     /// Whether the status is 1.
     pub(crate) const fn is_unmet(&self) -> bool {
         self.status == 1
@@ -149,9 +154,11 @@ impl Failure {
 
 /// The hint if locations lack a level.
 pub(crate) fn name_level(level: Level) -> String {
+    let bare = ". If the locations are host names, use --location-from-address";
     format!(
         "add the {level} to the locations, as in site.rack.host.volume: services without a {level} \
-         count as one {level}"
+         count as one {level}{}",
+        if level == Level::Host { bare } else { "" }
     )
 }
 

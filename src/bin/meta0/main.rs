@@ -1,4 +1,4 @@
-//! `meta0`: the operations of the library on files.
+//! `meta0`: the operations of the library on files, or on a running namespace.
 //!
 //! Each command turns its arguments into values of the library, calls one of its operations, prints
 //! a report and writes the files that the user named. Most commands return these exit statuses:
@@ -13,6 +13,7 @@ mod crowding;
 mod failure;
 mod input;
 mod likely_mistakes;
+mod live;
 mod losses;
 mod note;
 mod notes;
@@ -67,6 +68,11 @@ fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
         && let Some(hint) = openio_words::hint(arguments)
     {
         let _ = writeln!(anstream::stderr(), "\n{STRONG}hint:{STRONG:#} {hint}");
+    }
+    // For a plugin of Nagios, status 2 would mean that data is at risk.
+    let is_plugin = |word: &OsString| word == "nagios" || word == "--format=nagios";
+    if error.use_stderr() && arguments.iter().any(is_plugin) {
+        return ExitCode::from(commands::UNKNOWN);
     }
     u8::try_from(error.exit_code()).map_or(ExitCode::FAILURE, ExitCode::from)
 }

@@ -13,6 +13,7 @@ use crate::words::{agree, first_names, plural, sorted_names};
 /// The notes about a list of services.
 pub(crate) fn of_cluster(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     let mut notes = of_states(&cluster.topology);
+    notes.extend(cluster.gone.clone());
     for (count, what) in [
         (cluster.without_score, "without a score, which counts as 0"),
         (cluster.passed_over, "of other types in the list, ignored"),

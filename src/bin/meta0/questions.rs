@@ -68,8 +68,8 @@ pub(crate) fn examine(
 ) -> Result<Doubts, Failure> {
     let held = rules.held_bases(mapping.digits())?;
     let naming = Naming { cluster, mapping: Some(mapping) };
-    let mut named = naming.all(&rules.source("--drain"), &rules.drain)?;
-    named.extend(naming.all(&rules.source("--hold"), &rules.hold)?);
+    let mut named = rules.drained(naming)?;
+    named.extend(rules.held(naming)?);
     named.extend(naming.all("", leavers)?);
     let questions = Questions { answers, rules, cluster, mapping, named: &named };
     Ok(questions.ask(|base| held.binary_search(&base).is_err()))

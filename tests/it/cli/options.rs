@@ -118,7 +118,12 @@ fn every_rule_is_in_its_file_and_in_reports() {
     let help = String::from_utf8(help).unwrap();
     let (options, _) = help.split_once("Print help").unwrap();
     let options = options.lines().filter(|line| line.trim_start().starts_with("--"));
-    assert_eq!(options.count(), OPTIONS.len(), "an option is missing here, or in EVERYDAY: {help}");
+    // The others are --namespace, --proxy and --spread, which have tests of their own.
+    assert_eq!(
+        options.count(),
+        OPTIONS.len() + 3,
+        "an option is missing here, or in EVERYDAY: {help}"
+    );
 }
 
 /// What a shell alias adds to every command.

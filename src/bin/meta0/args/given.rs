@@ -3,9 +3,9 @@
 use clap::{Args, ValueEnum, ValueHint};
 use meta0::{Digits, MissingLocation, PrefixMapping};
 
-use crate::args::{ImagineArgs, Locations, RuleArgs};
+use crate::args::{ImagineArgs, Locations, RuleArgs, not_given};
 use crate::failure::Failure;
-use crate::input::{Cluster, Input};
+use crate::input::{Cluster, Input, Naming};
 use crate::output::{Named, Output, one_stdin};
 use crate::parallel::both;
 
@@ -16,7 +16,7 @@ pub(crate) struct GivenArgs {
 
     /// Current mapping: output of `openio directory dump`; - is standard input
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
-    pub(crate) mapping: Input,
+    mapping: Option<Input>,
 
     #[command(flatten)]
     pub(crate) rules: RuleArgs,
@@ -27,14 +27,31 @@ pub(crate) struct GivenArgs {
 
 impl GivenArgs {
     pub(crate) fn inputs(&self) -> [Named<'_, Input>; 3] {
-        [self.cluster.input(), ("--mapping", Some(&self.mapping)), self.rules.input()]
+        [self.cluster.input(), ("--mapping", self.mapping.as_ref()), self.rules.input()]
+    }
+
+    /// Reads the rules file, and fetches from the namespace what no file is named for.
+    pub(crate) fn open(&mut self) -> Result<(), Failure> {
+        self.rules.read_file()?;
+        self.fetch()
+    }
+
+    /// The same, after the rules file was read.
+    pub(crate) fn fetch(&mut self) -> Result<(), Failure> {
+        self.rules.fetch(Some(self.cluster.services_mut()), Some(&mut self.mapping))?;
+        self.cluster.services().map(drop)
+    }
+
+    pub(crate) fn mapping(&self) -> Result<&Input, Failure> {
+        self.mapping.as_ref().ok_or_else(|| not_given("--mapping"))
     }
 
     /// Reads the cluster, with its weights, and the mapping, with the addresses of the cluster.
     pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
-        let (cluster, mapping) = self.cluster.read_with(&self.mapping, self.rules.digits())?;
+        let (cluster, mapping) = self.cluster.read_with(self.mapping()?, self.rules.digits())?;
         let topology = self.rules.weigh(&cluster, Some(&mapping))?;
-        Ok((Cluster { topology, ..cluster }, mapping))
+        let gone = self.rules.of_gone(Naming { cluster: &topology, mapping: Some(&mapping) });
+        Ok((Cluster { topology, gone, ..cluster }, mapping))
     }
 }
 
@@ -63,13 +80,14 @@ pub(crate) struct ServicesArgs {
     /// Services: output of `openio cluster list meta1 -f json` or of the conscience; - is standard
     /// input
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
-    services: Input,
+    pub(crate) services: Option<Input>,
 }
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Input")]
 pub(crate) struct LocationArgs {
-    /// Use the host of the address (10.0.0.1 of 10.0.0.1:6001) for services without a location
+    /// Use the host of the address (10.0.0.1 of 10.0.0.1:6001) for services without a location.
+    /// Take locations as hosts if all are bare host names
     #[arg(long)]
     location_from_address: bool,
 }
@@ -83,7 +101,20 @@ impl LocationArgs {
 
 impl ClusterArgs {
     pub(crate) const fn input(&self) -> Named<'_, Input> {
-        ("--services", Some(&self.list.file.services))
+        ("--services", self.list.file.services.as_ref())
+    }
+
+    fn services(&self) -> Result<&Input, Failure> {
+        self.list.file.services.as_ref().ok_or_else(|| not_given("--services"))
+    }
+
+    pub(crate) const fn services_mut(&mut self) -> &mut Option<Input> {
+        &mut self.list.file.services
+    }
+
+    /// Whether there are planned services.
+    pub(crate) const fn has_added(&self) -> bool {
+        !self.imagined.add.is_empty()
     }
 
     /// Adds planned services, as --add does.
@@ -93,7 +124,7 @@ impl ClusterArgs {
 
     /// Reads the cluster, changed by --add and --down.
     pub(crate) fn read(&self) -> Result<Cluster, Failure> {
-        let cluster = self.list.file.services.read_cluster(self.list.location.missing())?;
+        let cluster = self.services()?.read_cluster(self.list.location.missing())?;
         Ok(Cluster { topology: self.imagined.apply(cluster.topology)?, ..cluster })
     }
 
@@ -103,7 +134,7 @@ impl ClusterArgs {
         outputs: impl IntoIterator<Item = Named<'a, Output>>,
     ) -> Result<(), Failure> {
         let named = outputs.into_iter().find(|(_, output)| output.is_some());
-        match named.filter(|_| !self.imagined.add.is_empty()) {
+        match named.filter(|_| self.has_added()) {
             Some((name, _)) => Err(Failure::new(format!(
                 "{name} can't be used with --add: the added services have no addresses yet"
             ))

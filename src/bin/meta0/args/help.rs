@@ -4,7 +4,7 @@
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
 
 /// The everyday options for a cluster with a mapping.
-const INPUT: &str = "services mapping rules digits replicas min-dist";
+const INPUT: &str = "services mapping namespace proxy rules digits replicas min-dist";
 
 /// Sets the place of an option in the help of a command. `everyday` names the everyday options in
 /// their order. The word `INPUT` there stands for those of [`INPUT`].

@@ -6,6 +6,7 @@
 mod given;
 mod help;
 mod imagined;
+mod namespace;
 mod output;
 mod rules;
 mod values;
@@ -17,6 +18,7 @@ pub(crate) use self::given::{
 };
 pub(crate) use self::help::{Hidden, hide, order};
 pub(crate) use self::imagined::{ImagineArgs, Locations};
+pub(crate) use self::namespace::{NamespaceArgs, not_given};
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };

@@ -1,6 +1,5 @@
 //! The arguments for the output of a command: reports, web pages, pictures and plans.
 
-use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueHint};
 use meta0::Plan;
 
@@ -112,11 +111,6 @@ pub(crate) struct WaveArgs {
     /// Also write the requests of a run in the file of --plan, for review: 7 KB or more for each move
     #[arg(long, requires = "plan")]
     pub(crate) steps: bool,
-
-    /// Namespace to name in the file of --plan. The default for --steps is OPENIO
-    #[arg(long, value_name = "NS", requires = "plan")]
-    #[arg(value_parser = NonEmptyStringValueParser::new())]
-    pub(crate) namespace: Option<String>,
 
     /// Maximum number of replicas that a service receives, or sends while it is up, in one wave
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]

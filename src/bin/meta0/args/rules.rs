@@ -1,7 +1,8 @@
 //! The rules of a mapping, from options and a rules file.
 
-use std::collections::BTreeMap;
-use std::fmt;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::{env, fmt};
 
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
@@ -11,19 +12,26 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{LoadLevel, at_most, load_level, name, weight};
+use crate::args::{LoadLevel, NamespaceArgs, at_most, load_level, name, weight};
 use crate::failure::Failure;
 use crate::input::{Input, Kind, Naming, Placement, bases};
+use crate::live::Proxy;
+use crate::note::Note;
 use crate::output::Named;
+use crate::shown::Shown;
+use crate::words::{first_names, quoted_option, quoted_path};
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Rules")]
 pub(crate) struct RuleArgs {
     /// File with rules, as `meta0 rules` prints it. Options on the command line override it;
-    /// --drain, --hold and --hold-base add to it
+    /// --drain, --hold and --hold-base add to it [default: `$META0_RULES`]
     #[arg(long = "rules", value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(value_parser = file())]
     pub(crate) file: Option<Input>,
+
+    #[command(flatten)]
+    pub(crate) named: NamespaceArgs,
 
     /// The file that was read, for the report.
     #[arg(skip)]
@@ -120,6 +128,45 @@ impl RuleArgs {
         found.map_or_else(|| option.to_owned(), |(_, source)| source.clone())
     }
 
+    /// The names of `--drain`, as the library accepts them.
+    pub(crate) fn drained(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
+        self.present(naming, "--drain", &self.drain)
+    }
+
+    /// The same for `--hold`.
+    pub(crate) fn held(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
+        self.present(naming, "--hold", &self.hold)
+    }
+
+    /// Converts the names of an option to those that the library accepts, without those that have
+    /// gone.
+    pub(crate) fn present(
+        &self,
+        naming: Naming<'_>,
+        option: &'static str,
+        names: &[String],
+    ) -> Result<Vec<String>, Failure> {
+        let names: Vec<_> = names.iter().filter(|it| !self.is_gone(naming, it)).cloned().collect();
+        naming.all(&self.source(option), &names)
+    }
+
+    /// Whether only the rules file has this name, and the cluster no longer has it. A host that
+    /// has left the list must not stop the repair of its bases.
+    fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
+        naming.mapping.is_some()
+            && self.kept.as_ref().is_some_and(|kept| kept.names.contains(name))
+            && naming.is_gone(name)
+    }
+
+    /// A note about the names in the rules file that have gone.
+    pub(crate) fn of_gone(&self, naming: Naming<'_>) -> Option<Note> {
+        let Kept { file, names, .. } = self.kept.as_ref()?;
+        let gone: Vec<_> = names.iter().filter(|name| self.is_gone(naming, name)).collect();
+        let text = format!("{file} names {}, which the list of services lacks", first_names(&gone));
+        let hint = "such a name has no effect. Remove it from the file if it has gone for good";
+        (!gone.is_empty()).then(|| Note::with_hint("gone", text, hint))
+    }
+
     /// The bases of `--hold-base`, in ascending order.
     pub(crate) fn held_bases(&self, digits: Digits) -> Result<Vec<Base>, Failure> {
         bases(&self.source("--hold-base"), &self.hold_base, digits)
@@ -147,8 +194,8 @@ impl RuleArgs {
         held.sort_unstable();
         Ok(RebalanceOptions::new(rules)
             .tolerance(self.tolerance())
-            .drain(naming.all(&self.source("--drain"), &self.drain)?)
-            .hold(naming.all(&self.source("--hold"), &self.hold)?)
+            .drain(self.drained(naming)?)
+            .hold(self.held(naming)?)
             .hold_bases(held))
     }
 
@@ -175,8 +222,8 @@ impl RuleArgs {
         mapping: Option<&PrefixMapping>,
     ) -> Result<(Vec<ServiceIndex>, Vec<ServiceIndex>), Failure> {
         let naming = Naming { cluster, mapping };
-        let drained = naming.services(&self.source("--drain"), &self.drain)?;
-        let held = naming.services(&self.source("--hold"), &self.hold)?;
+        let drained = naming.select(&self.drained(naming)?);
+        let held = naming.select(&self.held(naming)?);
         refuse_both(cluster, &drained, &held)?;
         Ok((held, drained))
     }
@@ -203,6 +250,11 @@ pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
     PathBufValueParser::new().map(Input::File)
 }
 
+/// The rules file that the environment names.
+fn default_file() -> Option<PathBuf> {
+    env::var_os("META0_RULES").filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
 fn replicas(text: &str) -> Result<u16, String> {
     let replicas =
         text.parse().map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;
@@ -220,6 +272,12 @@ pub(crate) struct Kept {
     /// For each option with names from the file, where its names are from.
     #[serde(skip)]
     sources: Vec<(&'static str, String)>,
+    /// The services and locations that the file names, and the command line doesn't.
+    #[serde(skip)]
+    names: BTreeSet<String>,
+    /// Whether the proxies are those of the file.
+    #[serde(skip)]
+    has_proxies: bool,
 }
 
 impl fmt::Display for Kept {
@@ -260,7 +318,21 @@ impl RuleArgs {
             _ => (option, format!("{option} or {file}")),
         });
         let sources = sources.collect();
+        let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
+        let names: BTreeSet<_> =
+            kept.drained.iter().chain(&kept.held).chain(weights.keys()).cloned().collect();
+        let names = &names - &typed.cloned().collect::<BTreeSet<_>>();
+        // The proxies of the file are those of its own namespace.
+        let namespace = fill("namespace", &mut self.named.namespace, kept.namespace);
+        let has_proxies = namespace.is_none() && self.named.proxy.is_empty();
+        if has_proxies {
+            for proxy in &kept.proxies {
+                let invalid = |it| Failure::new(format!("{file}: proxies: {}: {it}", Shown(proxy)));
+                self.named.proxy.push(proxy.parse().map_err(invalid)?);
+            }
+        }
         let overridden = [
+            namespace,
             fill("replicas", &mut self.replicas, kept.replicas),
             fill("digits", &mut self.digits, kept.digits),
             fill("min_dist", &mut self.min_dist, kept.min_dist),
@@ -277,14 +349,41 @@ impl RuleArgs {
         self.drain.extend(kept.drained);
         self.hold.extend(kept.held);
         self.hold_base.extend(kept.held_bases);
-        self.kept = Some(Kept { file: file.to_string(), overridden, sources });
+        self.kept = Some(Kept { file: file.to_string(), overridden, sources, names, has_proxies });
         Ok(())
     }
 
-    /// Adds the rules of the file of `--rules`.
+    /// Adds the rules of the file of `--rules`, or else of `META0_RULES`.
     pub(crate) fn read_file(&mut self) -> Result<(), Failure> {
+        self.file = self.file.take().or_else(|| default_file().map(Input::File));
         self.typed_level = self.level.and_then(LoadLevel::domains);
         self.file.clone().map_or(Ok(()), |file| self.add(&file))
+    }
+
+    /// The options that give another command the same proxies, each after a space. `None` if there
+    /// are no proxies.
+    pub(crate) fn proxy_options(&self) -> Option<String> {
+        match &self.file {
+            _ if self.named.proxy.is_empty() => None,
+            Some(Input::File(path)) if self.kept.as_ref().is_some_and(|kept| kept.has_proxies) => {
+                let is_default = default_file().as_ref() == Some(path);
+                Some(if is_default {
+                    String::new()
+                } else {
+                    format!(" --rules {}", quoted_path(path))
+                })
+            }
+            _ => {
+                let option =
+                    |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
+                Some(self.named.proxy.iter().map(option).collect())
+            }
+        }
+    }
+
+    /// The text of the rules file with these arguments.
+    pub(crate) fn to_text(&self) -> String {
+        serde_json::to_string_pretty(&self.to_file()).expect("keys are strings") + "\n"
     }
 
     /// The rules file with these arguments.
@@ -292,7 +391,7 @@ impl RuleArgs {
         #[rustfmt::skip]
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
-            spread, drain, hold, hold_base, file: _, kept: _, typed_level: _, replaced: _,
+            spread, drain, hold, hold_base, named, file: _, kept: _, typed_level: _, replaced: _,
         } = self.clone();
         let mut file = RulesFile::default();
         (file.replicas, file.digits, file.min_dist, file.spread) =
@@ -306,6 +405,8 @@ impl RuleArgs {
         (file.weight, file.weight_from) = (whole.collect(), weight_from);
         file.decimal_weight.retain(|_, weight| weight.whole().is_none());
         (file.drained, file.held, file.held_bases) = (drain, hold, hold_base);
+        file.namespace = named.namespace;
+        file.proxies = named.proxy.iter().map(ToString::to_string).collect();
         file
     }
 }

@@ -68,7 +68,11 @@ impl RuleArgs {
                 ))
                 .hint("beside --weight-from, give weights in the unit of the list"));
             }
-            named.push((naming.services("--weight", slice::from_ref(name))?, name, *number));
+            named.push((
+                naming.select(&self.present(naming, "--weight", slice::from_ref(name))?),
+                name,
+                *number,
+            ));
         }
         // Of several locations for the same services, the longer one is the more exact.
         let length = |name: &str| naming.cluster.find(name).map_or(name.len(), |_| usize::MAX);

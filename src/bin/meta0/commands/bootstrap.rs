@@ -8,23 +8,29 @@ use crate::crowding::Spreads;
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
 use crate::likely_mistakes::unlock_for_room;
+use crate::live::Namespace;
 use crate::losses::{STEPS, stopped, worst_loss};
 use crate::note::Note;
 use crate::notes;
 use crate::output::{Output, Staged, distinct};
 use crate::page::Page;
 use crate::report::{Judged, Report, Verdict};
+use crate::shown::Shown;
 use crate::words::plural;
 
-const EVERYDAY: &str = "services rules digits replicas min-dist level degradation output html";
+const EVERYDAY: &str =
+    "services namespace proxy rules digits replicas min-dist level degradation upload output html";
+
+const FIRST_CONTAINER: &str =
+    "The services load it within a minute: until then, no container can be created";
 
 const HELP: &str = "\
 Examples: first look at the result, then write the mapping:
   meta0 bootstrap --services services.json --min-dist 2
   meta0 bootstrap --services services.json --min-dist 2 -o mapping.json
 
-Next: upload the mapping while the namespace has no data:
-  openio directory restore mapping.json";
+With --namespace and --proxy, the services and the digits are those of a running namespace, and
+--upload gives it the mapping.";
 
 /// Make the first mapping of a new namespace.
 ///
@@ -43,6 +49,10 @@ pub(crate) struct BootstrapArgs {
     /// Choose another mix of services that have bases in common
     #[arg(long, value_name = "N", default_value_t = 0, help_heading = "Other options")]
     seed: u64,
+
+    /// Give the mapping to the namespace, unless it has one, and read it back
+    #[arg(long, help_heading = "Output")]
+    upload: bool,
 
     /// Write the mapping. - is standard output; the report then goes to standard error
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
@@ -64,6 +74,8 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let outputs = [("--output", args.output.as_ref()), html, svg];
     distinct(&[args.cluster.input(), args.rules.input()], &outputs)?;
     args.cluster.refuse_outputs([("--output", args.output.as_ref())])?;
+    let namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
+    args.rules.fetch(Some(args.cluster.services_mut()), None)?;
     let cluster = args.cluster.read()?;
     let cluster = Cluster { topology: args.rules.weigh(&cluster, None)?, ..cluster };
     let topology = &args.rules.restrict(&cluster.topology, None)?;
@@ -98,10 +110,32 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let spreads = Spreads::of_mapping(&mapping, &target, rules);
     let mut report = Report { spreads: Some(&spreads), notes, ..report };
     args.page.stage(&mut files, || Page::of_report(&report, None, &mapping))?;
-    report.outcome = files.describe("no file written: --output FILE writes the mapping");
+    report.outcome = match &namespace {
+        Some(namespace) => {
+            namespace.upload(&mapping)?;
+            let name = Shown(&namespace.name);
+            let uploaded = format!("mapping uploaded to {name}, and read back. {FIRST_CONTAINER}");
+            format!("{uploaded}\n{}", files.describe("")).trim_end().to_owned()
+        }
+        None if args.rules.named.namespace.is_some() => {
+            files.describe("nothing changed: --upload gives the mapping to the namespace")
+        }
+        None => files.describe("no file written: --output FILE writes the mapping"),
+    };
     report.print(&args.report, files.use_stdout())?;
     files.commit()?;
     Ok(verdict)
+}
+
+/// The namespace of `--upload`, if it can take the mapping.
+fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Failure> {
+    if cluster.has_added() {
+        let text = "--upload can't be used with --add: the added services have no addresses yet";
+        return Err(Failure::new(text).hint("start the services, and leave out --add"));
+    }
+    let namespace = rules.connect("--upload")?;
+    namespace.refuse_mapping()?;
+    Ok(namespace)
 }
 
 /// A note if the mapping survives less than one of OpenIO's own bootstrap, which keeps every quorum

@@ -68,6 +68,7 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
 
 pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let from = read_rules(&args.from_rules, &mut args.given.rules)?;
+    args.given.fetch()?;
     let mut inputs = args.given.inputs().to_vec();
     inputs.push(("--from-rules", Some(&args.from_rules)));
     distinct(&inputs, &args.page.outputs())?;

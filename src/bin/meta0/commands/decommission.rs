@@ -71,7 +71,7 @@ fn strategy() -> impl TypedValueParser<Value = Strategy> {
 }
 
 pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+    args.given.open()?;
     let asked = &args.given.rules;
     let files = Files::of_plan(&args.plan, &args.given)?;
     let rules = asked.get()?;
@@ -79,8 +79,8 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let topology = &cluster.topology;
     let naming = Naming { cluster: topology, mapping: Some(&before) };
     let leavers = naming.all("", &args.leavers)?;
-    let mut drained = naming.all(&asked.source("--drain"), &asked.drain)?;
-    let held = naming.all(&asked.source("--hold"), &asked.hold)?;
+    let mut drained = asked.drained(naming)?;
+    let held = asked.held(naming)?;
     // Without --base, the services get no replicas, even if they keep dead bases.
     drained.extend(leavers.iter().filter(|_| args.base.is_none()).cloned());
     let emptied = naming.services("", &[&leavers[..], &drained].concat())?;

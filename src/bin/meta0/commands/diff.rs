@@ -66,7 +66,12 @@ pub(crate) struct DiffArgs {
 /// Hides all rules except the digits: the others have no effect here.
 fn hide_rules(option: Arg) -> Arg {
     let is_used = matches!(option.get_long(), Some("rules" | "digits"));
-    if option.get_help_heading() == Some("Rules") && !is_used { option.hide(true) } else { option }
+    match option.get_long() {
+        Some("namespace") => option.help("Namespace to name in the file of --plan"),
+        Some("proxy") => option.hide(true),
+        _ if option.get_help_heading() == Some("Rules") && !is_used => option.hide(true),
+        _ => option,
+    }
 }
 
 impl DiffArgs {
@@ -103,7 +108,7 @@ fn of_ids(old: &PrefixMapping, new: &PrefixMapping) -> Option<Note> {
 pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     let files = Files::new(&args.old, args.output.as_ref(), true, &args.waves);
-    let files = files.beside(&args.inputs())?;
+    let files = files.named_by(Some(&args.rules)).beside(&args.inputs())?;
     let (old, mut new, cluster) = args.read()?;
     let up = cluster.clone().map_or_else(|| cluster_of_names(&old, &new), Ok)?;
     let mut plan = old.diff(&new).map_err(|error| Failure::because("no plan", &error))?;

@@ -70,7 +70,7 @@ fn container_id(text: &str) -> Result<String, &'static str> {
 const ID_DIGITS: usize = 64;
 
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+    args.given.open()?;
     let asked = &args.given.rules;
     let (cluster, mapping, doubts) = args.given.examine(&[])?;
     let topology = &cluster.topology;

@@ -40,7 +40,7 @@ pub(crate) struct GrowArgs {
 }
 
 pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+    args.given.open()?;
     distinct(&args.given.inputs(), &args.page.outputs())?;
     args.given.cluster.add(&args.steps);
     let (cluster, mapping, doubts) = args.given.examine(&[])?;

@@ -1,11 +1,13 @@
 //! The commands: a file for each, with its arguments, its run and its report.
 
+mod audit;
 mod bootstrap;
 mod check;
 mod compare;
 mod completions;
 mod decommission;
 mod diff;
+mod dump;
 mod explain;
 mod grow;
 mod lose;
@@ -22,6 +24,7 @@ use std::ffi::OsString;
 use clap::builder::Styles;
 use clap::{ArgMatches, Args, Command, CommandFactory, Error, FromArgMatches, Parser};
 
+pub(crate) use self::check::UNKNOWN;
 use crate::failure::Failure;
 use crate::report::Verdict;
 use crate::styles::{BAD, STRONG};
@@ -50,6 +53,7 @@ Names of services:
   10.0.1.1       all services on this IP address
   par1.r01       all services at this location
   r01            the same, if only one location ends so
+  *.d2           all locations that end so
 
 Input files are JSON in UTF-8 or UTF-16. Maximum sizes:
   services 100 MB, mapping 200 MB, rules 10 MB, scenario 300 MB, plan 1000 MB
@@ -61,8 +65,8 @@ Exit status:
 
 /// Plan which meta1 services of an OpenIO SDS namespace hold its bases.
 ///
-/// `meta0` reads a list of services and a dump of the mapping. It reports problems and plans
-/// changes. Only `meta0 plan run` contacts servers: the proxies that you name.
+/// `meta0` reads a list of services and a mapping, from files or from a running namespace. It
+/// reports problems, plans changes and carries them out. It contacts only a namespace that you name.
 #[derive(Debug, Parser)]
 #[command(name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
@@ -110,7 +114,9 @@ fn commands() -> impl Iterator<Item = Definition> {
         command("outlive", outlive::run),
         command("grow", grow::run),
         command("scenario", |args| scenario::run(&args)),
-        command("plan", |args| plan::run(&args)),
+        command("plan", plan::run),
+        command("audit", audit::run),
+        command("dump", dump::run),
         command("rules", rules::run),
         command("completions", |args| completions::run(&args, program(None))),
         command("man", |args| man::run(&args, program(None))),

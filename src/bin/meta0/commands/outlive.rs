@@ -46,7 +46,7 @@ pub(crate) struct OutliveArgs {
 }
 
 pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+    args.given.open()?;
     distinct(&args.given.inputs(), &args.page.outputs())?;
     let (asked, level, losses) = (&args.given.rules, args.lost, args.losses);
     let rules = asked.get()?;

@@ -64,7 +64,7 @@ pub(crate) struct RebalanceArgs {
 }
 
 pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+    args.given.open()?;
     let mut start = Start::new(&args.given, &args.plan, &[])?;
     let (most, per_base) = (args.max_moves.into_iter(), args.max_moves_per_base.into_iter());
     start.options = most.fold(start.options, RebalanceOptions::max_moves);

@@ -55,7 +55,7 @@ pub(crate) struct ReplaceArgs {
 }
 
 pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+    args.given.open()?;
     args.given.rules.replaced = Some([args.old.clone(), args.new.clone()]);
     if args.no_copy {
         return readdress(&args);

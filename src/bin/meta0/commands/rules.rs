@@ -1,19 +1,22 @@
 //! `meta0 rules`: a rules file.
 
-use clap::Args;
+use clap::{Args, ValueHint};
 
 use crate::args::{Hidden, ListArgs, RuleArgs, order};
 use crate::failure::Failure;
-use crate::output::print;
+use crate::output::{Output, Staged};
 use crate::report::Verdict;
 
-const EVERYDAY: &str =
-    "digits replicas min-dist level degradation at-most spread tolerance drain hold hold-base";
+const EVERYDAY: &str = "namespace proxy digits replicas min-dist level degradation at-most spread tolerance drain hold \
+     hold-base output";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:
   meta0 rules --digits 4 --replicas 3 --min-dist 2 --drain par1.r01 > rules.json
-  meta0 rebalance --services services.json --mapping mapping.json --rules rules.json";
+  meta0 rebalance --services services.json --mapping mapping.json --rules rules.json
+
+Example: add a drained host to that file:
+  meta0 rules --rules rules.json --drain par1.r02.h01 -o rules.json";
 
 /// Print a rules file, which other commands read with --rules.
 ///
@@ -27,6 +30,11 @@ pub(crate) struct RulesArgs {
 
     #[command(flatten)]
     _services: Hidden<ListArgs>,
+
+    /// Write the file instead of printing it. It can be that of --rules
+    #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, default_value = "-")]
+    #[arg(hide_default_value = true)]
+    output: Output,
 }
 
 pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
@@ -34,7 +42,8 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.get()?;
     args.rules.held_bases(args.rules.digits())?;
-    let text = serde_json::to_string_pretty(&args.rules.to_file());
-    print((text.expect("keys are strings") + "\n").as_bytes())?;
+    let mut file = Staged::default();
+    file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;
+    file.commit()?;
     Ok(Verdict::DONE)
 }

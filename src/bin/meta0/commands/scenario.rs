@@ -97,7 +97,9 @@ impl ScenarioArgs {
     fn of_unused(&self) -> Option<Note> {
         let has_rules =
             |rules: &RuleArgs| rules.file.is_some() || rules.to_file() != RulesFile::default();
-        (self.services.0.is_some() || self.rules.0.as_ref().is_some_and(has_rules)).then(|| {
+        (self.services.0.as_ref().is_some_and(|it| it.services.is_some())
+            || self.rules.0.as_ref().is_some_and(has_rules))
+        .then(|| {
             let text = format!(
                 "{} has its own services and rules: options for them have no effect",
                 self.file

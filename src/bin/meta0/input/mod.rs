@@ -18,7 +18,10 @@ use std::fs::File;
 use std::io::{self, BufReader, Cursor, Read};
 use std::path::PathBuf;
 
-use meta0::{Digits, JsonError, MissingLocation, Plan, PrefixMapping, ServiceListError, Topology};
+use meta0::{
+    Digits, JsonError, Level, MissingLocation, Plan, PrefixMapping, Service, ServiceListError,
+    Topology,
+};
 use serde::de::{DeserializeOwned, Error as _};
 
 pub(crate) use self::kind::{Kind, Mistake, first_line, shortened};
@@ -27,6 +30,7 @@ pub(crate) use self::not_json::Extent;
 pub(crate) use self::numbers::{Numbers, numbers};
 pub(crate) use self::text::{Pieces, Text, Unread};
 use crate::failure::Failure;
+use crate::note::Note;
 use crate::shown::Shown;
 use crate::words::first_names;
 
@@ -37,7 +41,7 @@ pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
 pub(crate) enum Input {
     Stdin,
     File(PathBuf),
-    /// The text of a key in another file.
+    /// The text of a key in another file, or of the answer of a proxy.
     Part {
         name: String,
         text: String,
@@ -70,6 +74,8 @@ pub(crate) struct Cluster {
     pub(crate) without_score: usize,
     /// The text of the list, which has the numbers for --weight-from.
     pub(crate) list: String,
+    /// A note about names of the rules file that the list lacks.
+    pub(crate) gone: Option<Note>,
 }
 
 impl Input {
@@ -114,7 +120,10 @@ impl Input {
         }
         let (passed_over, without_score) = (services.passed_over(), services.without_score());
         let topology = Topology::new(services).map_err(|error| Failure::because(self, &error))?;
-        Ok(Cluster { topology, passed_over, without_score, list: text })
+        let hosts =
+            (without_location == MissingLocation::UseHost).then(|| by_host_names(&topology));
+        let topology = hosts.flatten().unwrap_or(topology);
+        Ok(Cluster { topology, passed_over, without_score, list: text, gone: None })
     }
 
     /// Reads a mapping. With a topology, IDs of its services become addresses.
@@ -262,6 +271,26 @@ impl Input {
             }
         }
     }
+}
+
+/// The cluster with hosts, if each location is only the name of the host in its address, as in old
+/// installations. The port is then the volume.
+fn by_host_names(cluster: &Topology) -> Option<Topology> {
+    let (mut hosts, mut names) = (BTreeMap::new(), BTreeMap::new());
+    let located = |service: &Service| {
+        let (host, port) = service.address().rsplit_once(':')?;
+        let name = service.location().to_string();
+        let is_host = service.location().token(Level::Host).is_none()
+            && *hosts.entry(name.clone()).or_insert_with(|| host.to_owned()) == host
+            && *names.entry(host.to_owned()).or_insert_with(|| name.clone()) == name;
+        let moved = Service::new(service.address(), format!("{name}.{port}").parse().ok()?)
+            .with_score(service.score())
+            .with_up(service.is_up())
+            .with_put_locked(service.is_put_locked())
+            .with_weight(service.weight());
+        is_host.then(|| service.id().into_iter().fold(moved, Service::with_id))
+    };
+    Topology::new(cluster.services().iter().map(located).collect::<Option<Vec<_>>>()?).ok()
 }
 
 /// Parses a mapping, without white space around the names of services. The library keeps it, but

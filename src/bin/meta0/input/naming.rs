@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 use meta0::{Base, Digits, Domain, Level, PrefixMapping, Service, ServiceIndex, Topology};
 
 use crate::failure::Failure;
-use crate::words::{first_names, first_of, plural};
+use crate::words::{first_names, first_of, plural, quoted};
 
 /// The maximum number of locations that are listed for an ambiguous name.
 const CANDIDATES: usize = 8;
@@ -49,6 +49,7 @@ impl<'a> Naming<'a> {
             (1..=4).contains(&name.len()) && name.bytes().all(|it| it.is_ascii_hexdigit());
         let similar = self.similar(name);
         if (1..=SUGGESTIONS).contains(&similar.len()) {
+            let similar: Vec<_> = similar.iter().map(quoted).collect();
             return format!("did you mean {}?", similar.join(" or "));
         }
         if option.is_empty() && is_base {
@@ -80,9 +81,18 @@ impl<'a> Naming<'a> {
         option: &str,
         names: &[String],
     ) -> Result<Vec<ServiceIndex>, Failure> {
-        let names = self.all(option, names)?;
+        Ok(self.select(&self.all(option, names)?))
+    }
+
+    /// The same for names that the library accepts.
+    pub(crate) fn select(self, names: &[String]) -> Vec<ServiceIndex> {
         let services = names.iter().flat_map(|name| self.cluster.select(name));
-        Ok(services.collect::<BTreeSet<_>>().into_iter().collect())
+        services.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// Whether a name is unknown, and doesn't look like a misspelled one.
+    pub(crate) fn is_gone(self, name: &str) -> bool {
+        self.find(name).is_ok_and(|found| found.is_empty()) && self.similar(name).is_empty()
     }
 
     /// Converts a name to a single name that the library accepts. An unknown name stays as it is.
@@ -142,18 +152,23 @@ impl<'a> Naming<'a> {
         listed.chain(unlisted).filter(is_there).map(str::to_owned).collect()
     }
 
-    /// The location that ends with a name. Fails if there are several.
+    /// The location that ends with a name. Fails if there are several, unless `*.` asks for all.
     fn by_last_part(self, name: &str) -> Result<Vec<String>, Failure> {
+        let (name, is_all) = name.strip_prefix("*.").map_or((name, false), |name| (name, true));
         let ends_so = |location: &&str| {
             location.strip_suffix(name).is_some_and(|coarser| coarser.ends_with('.'))
         };
         let found: BTreeSet<_> = self.locations().filter(ends_so).collect();
-        if found.len() < 2 {
+        if is_all || found.len() < 2 {
             return Ok(found.into_iter().map(str::to_owned).collect());
         }
         let some = first_of(CANDIDATES, found.iter());
-        Err(Failure::new(format!("{} locations end with {name:?}: {some}", found.len()))
-            .hint("name one of them by all of its parts"))
+        Err(Failure::new(format!("{} locations end with {name:?}: {some}", found.len())).hint(
+            format!(
+                "name one of them by all of its parts, or all by {}",
+                quoted(format!("*.{name}"))
+            ),
+        ))
     }
 
     /// The location of every domain, coarsest level first.

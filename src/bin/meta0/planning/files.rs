@@ -2,11 +2,12 @@
 //! are written even if nothing changes. Otherwise an older file could be taken for the result.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use meta0::{ApplyError, Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
 use serde::Serialize;
 
-use crate::args::{DEFAULT_NAMESPACE, GivenArgs, PageArgs, PlanArgs, WaveArgs};
+use crate::args::{DEFAULT_NAMESPACE, GivenArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, distinct};
@@ -25,6 +26,8 @@ pub(crate) struct Files<'a> {
     /// Whether the mapping file gets only the changed bases.
     partial: bool,
     pub(crate) waves: &'a WaveArgs,
+    /// The arguments that name the namespace of the plan.
+    rules: Option<&'a RuleArgs>,
     /// The pages of the report.
     pub(crate) page: Option<&'a PageArgs>,
 }
@@ -34,8 +37,8 @@ impl<'a> Files<'a> {
     pub(crate) fn of_plan(args: &'a PlanArgs, given: &'a GivenArgs) -> Result<Self, Failure> {
         let outputs = [("--output", args.output.as_ref()), ("--plan", args.waves.plan.as_ref())];
         given.cluster.refuse_outputs(outputs)?;
-        let files = Self::new(&given.mapping, args.output.as_ref(), args.partial, &args.waves);
-        Self { page: Some(&args.page), ..files }.beside(&given.inputs())
+        let files = Self::new(given.mapping()?, args.output.as_ref(), args.partial, &args.waves);
+        Self { page: Some(&args.page), rules: Some(&given.rules), ..files }.beside(&given.inputs())
     }
 
     pub(crate) const fn new(
@@ -44,7 +47,12 @@ impl<'a> Files<'a> {
         partial: bool,
         waves: &'a WaveArgs,
     ) -> Self {
-        Self { source, mapping, partial, waves, page: None }
+        Self { source, mapping, partial, waves, rules: None, page: None }
+    }
+
+    /// The same files, for the namespace that these arguments name.
+    pub(crate) const fn named_by(self, rules: Option<&'a RuleArgs>) -> Self {
+        Self { rules, ..self }
     }
 
     /// Fails if two outputs, or an output and an input, are the same file, or if the plan would
@@ -102,7 +110,8 @@ impl<'a> Files<'a> {
         (before, cluster): Placement<'_>,
     ) -> Result<(), Failure> {
         let (args, output) = (self.waves, self.waves.plan.as_ref());
-        let namespace = args.namespace.as_deref().or(plan.namespace());
+        let namespace =
+            self.rules.and_then(|it| it.named.namespace.as_deref()).or(plan.namespace());
         if args.steps {
             staged.notes.extend(without_steps(plan, (before, cluster))?);
             let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE));
@@ -115,14 +124,21 @@ impl<'a> Files<'a> {
         if let Some(Output::File(path)) = output
             && !plan.is_empty()
         {
-            let namespace = if namespace.is_some() { "" } else { " --namespace NS" };
-            let path = quoted_path(path);
-            staged.next = Some(format!(
-                "next: `meta0 plan run {path}{namespace} --proxy http://PROXY:6006`, with a --proxy for \
-                 each proxy"
-            ));
+            staged.next = Some(next_command(path, namespace.is_some(), self.rules));
         }
         Ok(())
+    }
+}
+
+/// The line with the command that carries out a plan file.
+fn next_command(plan: &Path, has_namespace: bool, rules: Option<&RuleArgs>) -> String {
+    let namespace = if has_namespace { "" } else { " --namespace NS" };
+    let command = format!("meta0 plan run {}{namespace}", quoted_path(plan));
+    match rules.and_then(RuleArgs::proxy_options) {
+        Some(options) => format!("next: `{command}{options}`"),
+        None => {
+            format!("next: `{command} --proxy http://PROXY:6006`, with a --proxy for each proxy")
+        }
     }
 }
 

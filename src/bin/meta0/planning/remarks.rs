@@ -203,7 +203,7 @@ pub(crate) fn of_refill(
     if emptied.is_empty() {
         return Ok(None);
     }
-    let drained = naming.services(&rules.source("--drain"), &rules.drain)?;
+    let drained = naming.select(&rules.drained(naming)?);
     let mut names = Vec::new();
     for name in emptied {
         let services = naming.services("", slice::from_ref(name))?;

@@ -1,6 +1,7 @@
 //! Prints what a command found, as text or as JSON.
 
 use std::io::Write;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::ValueEnum;
@@ -56,7 +57,10 @@ impl<'a, T: Serialize> Answer<'a, T> {
             return Ok(self.verdict);
         }
         let report = match format {
-            Format::Text => wrap(to_text(self.doubts) + &text(), to_stderr),
+            Format::Text => {
+                let source = SOURCE.get().map(|source| format!("\ninput: {source}\n"));
+                wrap(to_text(self.doubts) + &text() + &source.unwrap_or_default(), to_stderr)
+            }
             Format::Json => self.to_json(),
         };
         print_text(&report, to_stderr)?;
@@ -72,12 +76,27 @@ impl<'a, T: Serialize> Answer<'a, T> {
             verdict: Verdict,
             #[serde(flatten)]
             found: &'a T,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            input: Option<&'a String>,
             #[serde(skip_serializing_if = "Vec::is_empty")]
             notes: Vec<Note>,
         }
         let &Self { command, verdict, found, doubts, notes } = self;
-        to_line(&Object { command, verdict, found, notes: [doubts, notes].concat() })
+        to_line(&Object {
+            command,
+            verdict,
+            found,
+            input: SOURCE.get(),
+            notes: [doubts, notes].concat(),
+        })
     }
+}
+
+static SOURCE: OnceLock<String> = OnceLock::new();
+
+/// Makes every report say which input came from a namespace.
+pub(crate) fn name_source(source: String) {
+    SOURCE.get_or_init(|| source);
 }
 
 static IS_QUIET: AtomicBool = AtomicBool::new(false);

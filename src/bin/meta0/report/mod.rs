@@ -16,7 +16,7 @@ use std::iter;
 use meta0::{Base, BreachKind, CheckReport, Level, Plan, Rules, Topology};
 
 pub(crate) use self::answer::{
-    Answer, Format, be_quiet, is_quiet, print_if_quiet, print_text, to_line, to_text,
+    Answer, Format, be_quiet, is_quiet, name_source, print_if_quiet, print_text, to_line, to_text,
 };
 pub(crate) use self::facts::{Fact, RULES_FILE, rules_text, survived_losses, weights_text};
 pub(crate) use self::head::{Running, counted, minimum};

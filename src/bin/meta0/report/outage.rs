@@ -66,8 +66,8 @@ impl Outage {
         let is_planned = input.iter().any(|word| word.trim_matches('\'').starts_with("--add"));
         let plan = if is_planned { "" } else { " --plan repair.json" };
         let first = if doubts.is_empty() { "" } else { "follow the hints above. Then " };
-        let input = input.join(" ");
-        format!("if {they_stay} down, {first}`meta0 rebalance {input}{plan}` plans the repair")
+        let command = [vec!["meta0 rebalance".to_owned()], input].concat().join(" ");
+        format!("if {they_stay} down, {first}`{command}{plan}` plans the repair")
     }
 }
 

@@ -22,6 +22,9 @@ pub(crate) struct Verdict {
     /// [`BAD`] for problems.
     #[serde(skip)]
     pub(crate) style: Style,
+    /// The exit status, if it is not 0 or 1 by `ok`.
+    #[serde(skip)]
+    status: Option<u8>,
 }
 
 impl Verdict {
@@ -40,10 +43,14 @@ impl Verdict {
     /// Changes of the plan are left.
     pub(crate) const OPEN: Self = Self::new(false, "open", "OPEN", STRONG);
     /// Changes are left, and somebody else changed the mapping too.
-    const FOREIGN: Self = Self::new(false, "foreign", "FOREIGN", BAD);
+    const FOREIGN: Self = Self::new(false, "foreign", "FOREIGN", BAD).with_status(2);
 
     const fn new(ok: bool, name: &'static str, word: &'static str, style: Style) -> Self {
-        Self { ok, name, word, style }
+        Self { ok, name, word, style, status: None }
+    }
+
+    pub(crate) const fn with_status(self, status: u8) -> Self {
+        Self { status: Some(status), ..self }
     }
 
     pub(crate) const fn ok_if(condition: bool) -> Self {
@@ -87,11 +94,7 @@ impl Verdict {
 
     /// The exit status.
     pub(crate) fn status(self) -> ExitCode {
-        ExitCode::from(match self {
-            Self { ok: true, .. } => 0,
-            Self::FOREIGN => 2,
-            _ => 1,
-        })
+        ExitCode::from(self.status.unwrap_or(u8::from(!self.ok)))
     }
 }
 

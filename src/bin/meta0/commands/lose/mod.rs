@@ -91,7 +91,7 @@ fn harm() -> impl TypedValueParser<Value = Harm> {
 }
 
 pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+    args.given.open()?;
     distinct(&args.given.inputs(), &args.page.outputs())?;
     let asked = &args.given.rules;
     let (cluster, mapping, doubts) = args.given.examine(&[])?;

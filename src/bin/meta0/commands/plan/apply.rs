@@ -41,9 +41,10 @@ pub(crate) struct ApplyArgs {
     shape: FormatArgs,
 }
 
-pub(super) fn run(args: &ApplyArgs) -> Result<Verdict, Failure> {
+pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
+    args.file.fetch(None)?;
     let no_plan = WaveArgs::default();
-    let files = Files::new(&args.file.mapping, Some(&args.output), args.partial, &no_plan);
+    let files = Files::new(args.file.mapping()?, Some(&args.output), args.partial, &no_plan);
     let files = files.beside(&args.file.inputs())?;
     let (plan, before) = args.file.read_to_apply()?;
     let all = plan.waves().len();

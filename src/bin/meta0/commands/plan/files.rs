@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use clap::{Args, ValueHint};
+use clap::{Arg, Args, ValueHint};
 use meta0::{Base, Change, Location, Plan, PrefixMapping, Service, Topology};
 use serde::Serialize;
 
-use crate::args::{Hidden, RuleArgs};
+use crate::args::{Hidden, RuleArgs, not_given};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::note::Note;
@@ -18,6 +18,7 @@ use crate::words::{agree, first_bases};
 
 /// A plan file and a mapping.
 #[derive(Debug, Args)]
+#[command(mut_args(show_namespace))]
 pub(super) struct PlanFileArgs {
     /// Plan file; - is standard input
     #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
@@ -29,19 +30,41 @@ pub(super) struct PlanFileArgs {
 
     /// Mapping that the plan was made for; - is standard input
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
-    pub(super) mapping: Input,
+    mapping: Option<Input>,
+}
+
+fn show_namespace(option: Arg) -> Arg {
+    if matches!(option.get_long(), Some("namespace" | "proxy")) {
+        option.hide(false)
+    } else {
+        option
+    }
 }
 
 impl PlanFileArgs {
     pub(super) const fn inputs(&self) -> [Named<'_, Input>; 2] {
-        [("PLAN", Some(&self.plan)), ("--mapping", Some(&self.mapping))]
+        [("PLAN", Some(&self.plan)), ("--mapping", self.mapping.as_ref())]
+    }
+
+    /// Without a file of the mapping, fetches it from the namespace, and `services` too.
+    pub(super) fn fetch(&mut self, services: Option<&mut Option<Input>>) -> Result<(), Failure> {
+        if self.mapping.is_some() {
+            return Ok(());
+        }
+        let mut rules = self.rules.0.clone().unwrap_or_default();
+        rules.read_file()?;
+        rules.fetch(services, Some(&mut self.mapping))
+    }
+
+    pub(super) fn mapping(&self) -> Result<&Input, Failure> {
+        self.mapping.as_ref().ok_or_else(|| not_given("--mapping"))
     }
 
     pub(super) fn read(&self) -> Result<(Plan, PrefixMapping), Failure> {
         one_stdin(&self.inputs())?;
         let plan = self.plan.read_plan()?;
-        let now = self.mapping.read_mapping(plan.digits(), known_services(&plan).as_ref())?;
-        refuse_other_mapping(&plan, &self.mapping, &now)?;
+        let now = self.mapping()?.read_mapping(plan.digits(), known_services(&plan).as_ref())?;
+        refuse_other_mapping(&plan, self.mapping()?, &now)?;
         Ok((plan, now))
     }
 

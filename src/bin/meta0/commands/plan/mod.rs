@@ -52,16 +52,16 @@ enum PlanCommand {
     Runner(runner::RunnerArgs),
 }
 
-pub(crate) fn run(args: &PlanCommandArgs) -> Result<Verdict, Failure> {
-    match &args.command {
-        PlanCommand::Show(args) => show::run(args),
+pub(crate) fn run(args: PlanCommandArgs) -> Result<Verdict, Failure> {
+    match args.command {
+        PlanCommand::Show(args) => show::run(&args),
         PlanCommand::Verify(args) => verify::run(args),
-        PlanCommand::Run(args) => run::run(args),
+        PlanCommand::Run(args) => run::run(&args),
         PlanCommand::Status(args) => status::run(args),
         PlanCommand::Apply(args) => apply::run(args),
         PlanCommand::Rest(args) => rest_undo::run(args, false),
         PlanCommand::Undo(args) => rest_undo::run(args, true),
         PlanCommand::Waves(args) => waves::run(args),
-        PlanCommand::Runner(args) => runner::run(args),
+        PlanCommand::Runner(args) => runner::run(&args),
     }
 }

@@ -32,7 +32,7 @@ Example: undo the finished changes of an interrupted plan:
 
 #[derive(Debug, Args)]
 #[command(mut_arg("mapping", |mapping| mapping.help("Current mapping; - is standard input")))]
-#[command(mut_args(|option| order(option, "mapping services plan steps namespace output")))]
+#[command(mut_args(|option| order(option, "mapping services plan steps namespace proxy output")))]
 pub(crate) struct RestUndoArgs {
     #[command(flatten)]
     file: PlanFileArgs,
@@ -60,18 +60,19 @@ pub(crate) struct RestUndoArgs {
     shape: FormatArgs,
 }
 
-pub(super) fn run(args: &RestUndoArgs, is_undo: bool) -> Result<Verdict, Failure> {
+pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Failure> {
+    args.file.fetch(Some(&mut args.services))?;
     let [plan, mapping] = args.file.inputs();
     let inputs = [plan, mapping, ("--services", args.services.as_ref())];
-    let files = Files::new(&args.file.mapping, args.output.as_ref(), args.partial, &args.waves);
-    let files = files.beside(&inputs)?;
+    let files = Files::new(args.file.mapping()?, args.output.as_ref(), args.partial, &args.waves);
+    let files = files.named_by(args.file.rules.0.as_ref()).beside(&inputs)?;
     one_stdin(&inputs)?;
     args.refuse_steps_without_services()?;
     let old = args.file.plan.read_plan()?;
     let cluster = args.services.as_ref().map(Input::read_topology).transpose()?;
     let known = cluster.clone().or_else(|| known_services(&old));
-    let now = args.file.mapping.read_mapping(old.digits(), known.as_ref())?;
-    refuse_other_mapping(&old, &args.file.mapping, &now)?;
+    let now = args.file.mapping()?.read_mapping(old.digits(), known.as_ref())?;
+    refuse_other_mapping(&old, args.file.mapping()?, &now)?;
     let made = if is_undo { old.undo_around(&now) } else { old.rest_around(&now) };
     let (whole, left_out) = made.map_err(|error| Failure::unmet("no plan", &error))?;
     let progress = old.progress(&now);
@@ -80,7 +81,7 @@ pub(super) fn run(args: &RestUndoArgs, is_undo: bool) -> Result<Verdict, Failure
     let interrupted = of_interrupted(&args.file.plan);
     notes.extend(interrupted.map(|note| [note.text, note.hint.unwrap_or_default()].join(": ")));
     if progress.is_elsewhere_changed() != Some(false) {
-        notes.push(changed_by_others(foreign, &diff_hint(&old, &args.file.mapping)));
+        notes.push(changed_by_others(foreign, &diff_hint(&old, args.file.mapping()?)));
         notes.extend(
             args.services.is_none().then(|| {
                 "without --services, rules for racks and sites are not checked".to_owned()

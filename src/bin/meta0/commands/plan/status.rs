@@ -33,12 +33,13 @@ pub(crate) struct StatusArgs {
     shape: FormatArgs,
 }
 
-pub(super) fn run(args: &StatusArgs) -> Result<Verdict, Failure> {
+pub(super) fn run(mut args: StatusArgs) -> Result<Verdict, Failure> {
+    args.file.fetch(None)?;
     let (plan, now) = args.file.read()?;
     let progress = plan.progress(&now);
     let verdict = Verdict::of_progress(&progress);
+    let hint = diff_hint(&plan, args.file.mapping()?) + "\n";
     let text = || {
-        let hint = diff_hint(&plan, &args.file.mapping) + "\n";
         let hint = if progress.is_on_the_way() { String::new() } else { hint };
         format!("{verdict}: {progress}\n{hint}")
     };

@@ -56,14 +56,15 @@ const OUTDATED: &str = "outdated, they can lose writes. `meta0 plan run` doesn't
                         `meta0 plan rest PLAN --mapping FILE --services FILE --plan NEW --steps` \
                         writes new ones";
 
-pub(super) fn run(args: &VerifyArgs) -> Result<Verdict, Failure> {
+pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
+    args.file.fetch(Some(args.cluster.services_mut()))?;
     let mut rules = args.file.rules.0.clone().unwrap_or_default();
     let [plan, mapping] = args.file.inputs();
     let services = args.cluster.input();
     one_stdin(&[plan, services, mapping, rules.input()])?;
     rules.read_file()?;
     let (plan, text) = args.file.plan.read_plan_and_text()?;
-    let (cluster, mapping) = args.cluster.read_with(&args.file.mapping, plan.digits())?;
+    let (cluster, mapping) = args.cluster.read_with(args.file.mapping()?, plan.digits())?;
     let cluster = &rules.weigh(&cluster, Some(&mapping))?;
     let names = cluster.services().iter().flat_map(|it| it.id().into_iter().chain([it.address()]));
     if let (_, Some(file)) = services {

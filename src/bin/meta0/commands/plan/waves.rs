@@ -37,7 +37,8 @@ pub(crate) struct WavesArgs {
     shape: FormatArgs,
 }
 
-pub(super) fn run(args: &WavesArgs) -> Result<Verdict, Failure> {
+pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
+    args.file.fetch(None)?;
     let (plan, before) = args.file.read_to_apply()?;
     let dir = Shown(&args.dir.to_string_lossy()).to_string();
     let (mut files, mut texts) = (Vec::new(), Vec::new());

@@ -1,31 +1,25 @@
 //! `meta0 plan run`: carries out a plan on a running namespace.
 
-mod progress;
-mod proxies;
 mod report;
 
-use std::io::{self, IsTerminal};
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueHint, value_parser};
-use meta0::{Next, Plan, Preview, Run, RunError, RunOptions, RunReport};
+use meta0::{Plan, Run, RunOptions};
 use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 
-use self::progress::Meter;
-use self::proxies::{Proxies, Proxy};
 use self::report::Subject;
-use crate::args::{DEFAULT_NAMESPACE, FormatArgs, at_least};
+use crate::args::{DEFAULT_NAMESPACE, FormatArgs, NamespaceArgs, RuleArgs, at_least, file};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::output::{interrupt, watch_interrupts};
+use crate::live::{Driver, Event, Namespace, confirm};
+use crate::output::interrupt;
 use crate::planning::Journal;
-use crate::report::{Verdict, print_text};
+use crate::report::Verdict;
 use crate::shown::Shown;
-use crate::terminal;
 
 const HELP: &str = "\
 Example: look at what it would do, then do it:
@@ -40,8 +34,10 @@ Exit status:
   2    not started: nothing was changed
   130  interrupted";
 
-/// The longest time between two looks for an interrupt.
-const TICK: Duration = Duration::from_millis(100);
+const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each has a cache to flush";
+
+const NAMESPACE: &str =
+    "Namespace, if the plan file doesn't name it. Without --proxy, its proxy is that of sds.conf";
 
 /// Carry out a plan on a running namespace.
 ///
@@ -49,19 +45,20 @@ const TICK: Duration = Duration::from_millis(100);
 /// others were seen to be up to date. Only the proxies that you name are contacted.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
+#[command(mut_arg("proxy", |it| it.help(PROXY).help_heading(None)))]
+#[command(mut_arg("namespace", |it| it.help(NAMESPACE).help_heading(None)))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct RunArgs {
     /// Plan file. It needs no steps
     #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
     plan: PathBuf,
 
-    /// A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each has a cache to flush
-    #[arg(long, value_name = "URL", required = true, value_delimiter = ',')]
-    proxy: Vec<Proxy>,
+    #[command(flatten)]
+    named: NamespaceArgs,
 
-    /// Namespace, if the plan file doesn't name it
-    #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
-    namespace: Option<String>,
+    /// Rules file that names the namespace and its proxies [default: `$META0_RULES`]
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
+    rules: Option<Input>,
 
     /// Check the namespace, print the requests, and change nothing
     #[arg(long)]
@@ -132,13 +129,20 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     }
     let file = Input::File(args.plan.clone());
     let plan = file.read_large_plan()?;
-    let namespace = args.namespace(&file, &plan)?;
+    let mut rules = RuleArgs { file: args.rules.clone(), ..RuleArgs::default() };
+    rules.named = args.named.clone();
+    // With a proxy on the command line, only a rules file that is named there too counts.
+    if args.rules.is_some() || args.named.proxy.is_empty() {
+        rules.read_file()?;
+    }
+    let named = rules.named;
+    // The name in a plan file is no reason to contact a namespace.
+    named.require("plan run")?;
+    let name = Some(namespace_of(&file, &plan, named.namespace.as_ref())?);
+    let namespace = NamespaceArgs { namespace: name, ..named }.find("plan run")?;
     let subject = Subject { args, namespace: &namespace, waves: plan.waves().len() };
-    let mut driver = Driver {
-        run: Run::new(&plan, &args.options(&namespace)),
-        proxies: Proxies::new(&args.proxy, args.jobs.into(), args.timeout),
-        start: Instant::now(),
-    };
+    let run = Run::new(&plan, &args.options(&namespace));
+    let mut driver = Driver::new(run, &namespace.proxies, args.jobs, args.timeout);
     drop(plan);
     let preview = match driver.until_event(|_| {}) {
         Event::Preview(preview) => preview,
@@ -150,7 +154,7 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
         return subject.print_dry_run(&preview, driver.run.steps());
     }
     let mut journal = Journal::open(&args.plan)?;
-    confirm(&subject, &preview)?;
+    confirm(args.yes, |asks| subject.print_preview(&preview, asks))?;
     journal.begin()?;
     let report = driver.carry_out(args.limit).map_err(|error| subject.refusal(&error))?;
     let is_half_changed = report.stuck.iter().any(|stuck| stuck.half_changed);
@@ -164,26 +168,10 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     })
 }
 
-/// Shows what the run will do. On a terminal, fails unless the user agrees.
-fn confirm(subject: &Subject<'_>, preview: &Preview) -> Result<(), Failure> {
-    let asks = !subject.args.yes && io::stdin().is_terminal() && io::stderr().is_terminal();
-    subject.print_preview(preview, asks)?;
-    if !asks {
-        return Ok(());
-    }
-    print_text("Go on? [y/N] ", true)?;
-    let mut line = String::new();
-    let is_read = io::stdin().read_line(&mut line).is_ok();
-    if is_read && ["y", "yes"].contains(&&*line.trim().to_lowercase()) {
-        return Ok(());
-    }
-    Err(Failure::new("not confirmed: nothing was changed"))
-}
-
 impl RunArgs {
-    fn options(&self, namespace: &str) -> RunOptions {
-        let options = RunOptions::new(namespace)
-            .proxies(self.proxy.len())
+    fn options(&self, namespace: &Namespace) -> RunOptions {
+        let options = namespace
+            .options()
             .jobs(self.jobs.into())
             .batch(self.batch)
             .patience(self.patience)
@@ -193,26 +181,25 @@ impl RunArgs {
             .allow_changed(self.allow_changed);
         self.wave.into_iter().fold(options, |options, wave| options.wave(wave - 1))
     }
+}
 
-    /// The namespace of the option, of the plan, or of its steps. They have to agree.
-    fn namespace(&self, file: &Input, plan: &Plan) -> Result<String, Failure> {
-        // Steps have a default, which the user may never have seen.
-        let is_meant = |name: &String| name != DEFAULT_NAMESPACE || self.namespace.is_none();
-        let of_file = match plan.namespace() {
-            Some(name) => Some(name.to_owned()),
-            None => file.read_plan_as::<Steps>()?.and_then(Steps::namespace).filter(is_meant),
-        };
-        match (of_file, &self.namespace) {
-            (Some(own), Some(given)) if own != *given => Err(Failure::new(format!(
-                "{file} is for the namespace {}, not {}",
-                Shown(&own),
-                Shown(given)
-            ))),
-            (own, given) => own.or_else(|| given.clone()).ok_or_else(|| {
-                Failure::new(format!("{file} doesn't name its namespace"))
-                    .hint("add --namespace NS")
-            }),
-        }
+/// The namespace that is given, or that of the plan or of its steps. They have to agree.
+fn namespace_of(file: &Input, plan: &Plan, given: Option<&String>) -> Result<String, Failure> {
+    // Steps have a default, which the user may never have seen.
+    let is_meant = |name: &String| name != DEFAULT_NAMESPACE || given.is_none();
+    let of_file = match plan.namespace() {
+        Some(name) => Some(name.to_owned()),
+        None => file.read_plan_as::<Steps>()?.and_then(Steps::namespace).filter(is_meant),
+    };
+    match (of_file, given) {
+        (Some(own), Some(given)) if own != *given => Err(Failure::new(format!(
+            "{file} is for the namespace {}, not {}",
+            Shown(&own),
+            Shown(given)
+        ))),
+        (own, given) => own.or_else(|| given.cloned()).ok_or_else(|| {
+            Failure::new(format!("{file} doesn't name its namespace")).hint("add --namespace NS")
+        }),
     }
 }
 
@@ -253,59 +240,4 @@ fn first_step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Step>
         }
     }
     deserializer.deserialize_seq(First)
-}
-
-/// Gives a run its answers and the time.
-struct Driver {
-    run: Run,
-    proxies: Proxies,
-    start: Instant,
-}
-
-enum Event {
-    Preview(Preview),
-    End(Result<RunReport, RunError>),
-}
-
-impl Driver {
-    /// Sends requests until the run has something to say. Calls `watch` whenever it waits.
-    fn until_event(&mut self, mut watch: impl FnMut(&mut Run)) -> Event {
-        loop {
-            match self.run.next(self.start.elapsed()) {
-                Next::Send(call) => self.proxies.send(call),
-                Next::Wait(time) => {
-                    watch(&mut self.run);
-                    if let Some((call, answer)) = self.proxies.receive(time.min(TICK)) {
-                        self.run.answer(&call, answer);
-                    }
-                }
-                Next::Confirm(preview) => return Event::Preview(preview),
-                Next::Done(result) => return Event::End(result),
-            }
-        }
-    }
-
-    /// Goes on after the preview, until the end, an interrupt or the time limit.
-    fn carry_out(&mut self, limit: Option<Duration>) -> Result<RunReport, RunError> {
-        terminal::end_progress();
-        watch_interrupts();
-        let (mut meter, mut is_stopping) = (Meter::new(), false);
-        loop {
-            let event = self.until_event(|run| {
-                let progress = run.progress();
-                // Each run makes some progress, and the last one also checks the earlier changes.
-                let is_late = limit.is_some_and(|limit| meter.elapsed() >= limit)
-                    && (1..progress.changes).contains(&progress.begun);
-                if !is_stopping && (is_late || interrupt().is_some()) {
-                    is_stopping = true;
-                    run.stop();
-                    meter.say_stopping(is_late);
-                }
-                meter.show(progress);
-            });
-            if let Event::End(result) = event {
-                return result;
-            }
-        }
-    }
 }

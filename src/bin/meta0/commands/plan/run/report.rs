@@ -1,14 +1,13 @@
 //! What `meta0 plan run` says before and after a run.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use meta0::{Base, Hindrance, OldCopies, Preview, Retention, RunError, RunReport, Step, StepKind};
+use meta0::{Base, Preview, RunError, RunReport, Step, StepKind};
 use serde::Serialize;
 
 use super::RunArgs;
-use super::progress::rounded;
 use crate::failure::Failure;
+use crate::live::{Namespace, of_stuck, remarks, rounded};
 use crate::note::{LAST_COPIES, Note};
 use crate::output::print_with;
 use crate::report::{Answer, Format, Verdict, is_quiet, print_if_quiet, print_text, to_text};
@@ -18,13 +17,10 @@ use crate::words::{agree, first_bases, first_names, grouped, if_any, plural};
 
 const COMMAND: &str = "plan run";
 
-const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
-                         most 60), or lower --jobs";
-
 /// The run that a report is about.
 pub(super) struct Subject<'a> {
     pub(super) args: &'a RunArgs,
-    pub(super) namespace: &'a str,
+    pub(super) namespace: &'a Namespace,
     /// The number of waves of the plan.
     pub(super) waves: usize,
 }
@@ -46,13 +42,15 @@ struct Found<'a> {
 impl Subject<'_> {
     fn found<'a>(&'a self, preview: &'a Preview, report: Option<&'a RunReport>) -> Found<'a> {
         let RunArgs { back, dry_run, .. } = *self.args;
-        Found { namespace: self.namespace, back, dry_run, preview, report, requests: None }
+        Found { namespace: &self.namespace.name, back, dry_run, preview, report, requests: None }
     }
 
     /// The failure for a run that did not begin.
     pub(super) fn refusal(&self, error: &RunError) -> Failure {
         let text = match error {
-            RunError::Proxy { proxy, message } => format!("{}: {message}", self.args.proxy[*proxy]),
+            RunError::Proxy { proxy, message } => {
+                format!("{}: {message}", self.namespace.proxies[*proxy])
+            }
             RunError::WaveOrder { wave } => format!("wave {} has to come first", grouped(wave + 1)),
             error => error.to_string(),
         };
@@ -60,8 +58,10 @@ impl Subject<'_> {
         let anew = "run it with --settle if it was interrupted. Then `meta0 plan rest` plans what is \
                     left, and `meta0 plan undo` the way back";
         match error {
-            RunError::Proxy { .. } => failure
-                .hint(format!("check that this is a proxy of the namespace {}", self.namespace)),
+            RunError::Proxy { .. } => failure.hint(format!(
+                "check that this is a proxy of the namespace {}",
+                self.namespace.name
+            )),
             RunError::OtherDigits { namespace, .. } => {
                 failure.hint(format!("make a new plan with --digits {namespace}"))
             }
@@ -86,8 +86,8 @@ impl Subject<'_> {
             "{}{} to {verb} in the namespace {}, through {}{}\n",
             plural(preview.changes, half),
             wave.unwrap_or_default(),
-            Shown(namespace),
-            agree(args.proxy.len(), "proxy", "proxies"),
+            Shown(&namespace.name),
+            agree(namespace.proxies.len(), "proxy", "proxies"),
             if args.back { "" } else { &done },
         );
         line + &to_text(&self.risks(preview))
@@ -135,6 +135,11 @@ impl Subject<'_> {
                 ["base is left out", "bases are left out"],
                 ", since somebody else made changes there",
             ),
+            self.namespace.is_of_conf.then(|| {
+                let text =
+                    "only the proxy of sds.conf is flushed: clients of others can get errors";
+                Note::with_hint("proxies", text, "name every proxy with --proxy")
+            }),
             self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept)),
         ];
         notes.into_iter().flatten().collect()
@@ -157,8 +162,8 @@ impl Subject<'_> {
         steps: impl Iterator<Item = Step>,
     ) -> Result<Verdict, Failure> {
         let proxies = |step: &Step| {
-            &self.args.proxy
-                [..if step.kind() == StepKind::Flush { self.args.proxy.len() } else { 1 }]
+            &self.namespace.proxies
+                [..if step.kind() == StepKind::Flush { self.namespace.proxies.len() } else { 1 }]
         };
         if self.args.shape.format == Format::Json || is_quiet() {
             let requests = Some(steps.map(|step| proxies(&step).len()).sum());
@@ -232,27 +237,7 @@ impl Subject<'_> {
             .iter()
             .map(|it| Note::with_hint("failure", format!("the run gave up: {it}"), again))
             .collect();
-        let mut by_reason = BTreeMap::<_, Vec<_>>::new();
-        for stuck in &report.stuck {
-            by_reason.entry(&stuck.reason).or_default().push(stuck.base);
-        }
-        // The messages of failed requests can differ for each base.
-        let mut by_reason: Vec<_> = by_reason.into_iter().collect();
-        by_reason.sort_by_key(|(_, bases)| usize::MAX - bases.len());
-        let more: usize =
-            by_reason.drain(by_reason.len().min(10)..).map(|(_, bases)| bases.len()).sum();
-        notes.extend(by_reason.into_iter().map(|(reason, bases)| {
-            let text =
-                format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(&bases));
-            Note::with_hint("stuck", text, advice(reason))
-        }));
-        if more > 0 {
-            let text = format!(
-                "{} for other reasons",
-                agree(more, "more base is stuck", "more bases are stuck")
-            );
-            notes.push(Note::with_hint("stuck", text, "--format json lists all"));
-        }
+        notes.extend(of_stuck(report));
         let half: Vec<_> =
             report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
         if !half.is_empty() {
@@ -270,56 +255,10 @@ impl Subject<'_> {
         notes.extend(report.unflushed.iter().map(|&proxy| {
             let text = format!(
                 "{} was not flushed, so its clients can get errors",
-                self.args.proxy[proxy]
+                self.namespace.proxies[proxy]
             );
             Note::with_hint("unflushed", text, "restart this proxy, or repeat the command")
         }));
         notes
     }
-}
-
-fn advice(reason: &Hindrance) -> &'static str {
-    match reason {
-        Hindrance::Down { .. } | Hindrance::NoQuorum => {
-            "repeat the command when the services are up, or make a new plan without them"
-        }
-        Hindrance::SlowCopy { .. } => SLOW_COPY,
-        Hindrance::Kept { .. } => "save that copy if you need it. Then --remove-kept overwrites it",
-        Hindrance::Dead => "start one of the services, or make a new plan with --dead recreate",
-        Hindrance::Returned => {
-            "`meta0 plan rest` with the present services makes a plan that copies the data"
-        }
-        Hindrance::OldAddress { .. } => "give the service its new address first",
-        Hindrance::NoOldCopy | Hindrance::LastReplica | Hindrance::Foreign => {
-            "a new plan from the present mapping can move these bases"
-        }
-        _ => "see the logs of their services, and repeat the command",
-    }
-}
-
-/// Notes about what is left over, although the bases are as planned.
-fn remarks(report: &RunReport) -> Vec<Note> {
-    let mut by_reason = BTreeMap::<_, (Vec<_>, usize)>::new();
-    for OldCopies { service, reason, bases, .. } in &report.old_copies {
-        let (services, count) = by_reason.entry(reason).or_default();
-        services.push(service);
-        *count += bases.len();
-    }
-    let notes = by_reason.into_iter().map(|(reason, (services, count))| {
-        let (why, hint) = match reason {
-            Retention::Kept => ("Such a copy may have data that its base lacks", "--remove-kept removes such copies"),
-            Retention::PeerDown => (
-                "A service that keeps the base is down",
-                "repeat the command as soon as it is up: it then gets the new peers, and the old copies are removed",
-            ),
-            _ => ("Nothing can be removed from a service that is down", "if it returns, the same command removes its old copies"),
-        };
-        let copies = agree(count, "old copy stays", "old copies stay");
-        Note::with_hint("old_copies", format!("{copies} on {}. {why}", first_names(services)), hint)
-    });
-    let slow = agree(report.slow_copies, "copy", "copies") + " ran into the time-out of the proxy";
-    let is_named = report.stuck.iter().any(|it| matches!(it.reason, Hindrance::SlowCopy { .. }));
-    let slow = (report.slow_copies > 0 && !is_named)
-        .then(|| Note::with_hint("slow_copies", slow, SLOW_COPY));
-    notes.chain(slow).collect()
 }

@@ -1,5 +1,7 @@
 //! `meta0 check`: the problems of a mapping.
 
+mod monitors;
+
 use std::collections::BTreeSet;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -7,7 +9,8 @@ use clap::{Args, ValueEnum};
 use meta0::{Breach, BreachKind, CheckOptions, CheckReport, Level, Topology};
 use serde::Serialize;
 
-use crate::args::{GivenArgs, PageArgs, ReportArgs, Unknown, hide, order};
+pub(crate) use self::monitors::UNKNOWN;
+use crate::args::{FormatArgs, GivenArgs, PageArgs, ReportArgs, Unknown, hide, order};
 use crate::crowding::Spreads;
 use crate::failure::Failure;
 use crate::input::Naming;
@@ -33,12 +36,13 @@ Example: list the bases to repair first:
   meta0 check --services services.json --mapping mapping.json --quiet \\
     --list dead,without_quorum > broken.txt
 
-Example: a line for cron, which prints nothing while every base has a quorum:
+Example: a line for cron, which prints nothing while all replicas are up and valid:
   meta0 check --services services.json --mapping mapping.json --min-dist 2 \\
-    --cron --fail-on without_quorum
+    --cron --fail-on rules
 
 The exit status is 1 if a base is invalid or a load is outside its band. --fail-on chooses other
-conditions.";
+conditions. With --format nagios, it is 2 if a base has no quorum, and 3 after any error. With
+--format prometheus, it is 0 whenever the metrics are printed.";
 
 /// Check whether a mapping is valid and balanced.
 ///
@@ -71,8 +75,26 @@ pub(crate) struct CheckArgs {
     #[command(flatten)]
     page: PageArgs,
 
-    #[command(flatten)]
-    report: ReportArgs,
+    /// Format of the report
+    #[arg(long, value_enum, default_value_t, help_heading = "Output")]
+    format: Shape,
+
+    /// Show all services and domains in the tables
+    #[arg(long, help_heading = "Output")]
+    all: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+enum Shape {
+    /// Text for people
+    #[default]
+    Text,
+    /// One JSON object for programs
+    Json,
+    /// Metrics for the text file collector of Prometheus
+    Prometheus,
+    /// The lines and the exit status of a Nagios plugin
+    Nagios,
 }
 
 impl CheckArgs {
@@ -128,8 +150,16 @@ impl Finding {
     }
 }
 
-pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
-    args.given.rules.read_file()?;
+pub(crate) fn run(args: CheckArgs) -> Result<Verdict, Failure> {
+    match args.format {
+        Shape::Nagios => check(args).or_else(|failure| monitors::print_unknown(&failure)),
+        _ => check(args),
+    }
+}
+
+fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
+    let format = if args.format == Shape::Json { Format::Json } else { Format::Text };
+    args.given.open()?;
     // These rules have no effect on a check, so the report leaves them out.
     (args.given.rules.hold, args.given.rules.hold_base) = (Vec::new(), Vec::new());
     distinct(&args.given.inputs(), &args.page.outputs())?;
@@ -147,7 +177,7 @@ pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let is_asked = args.given.answers.unknown == Unknown::Evacuate
         || doubts.notes.iter().any(|note| note.about == "unknown");
     let naming = Naming { cluster: topology, mapping: Some(&mapping) };
-    let unknown = notes::of_unknown(&state, &naming.all("", &asked.drain)?).filter(|_| !is_asked);
+    let unknown = notes::of_unknown(&state, &asked.drained(naming)?).filter(|_| !is_asked);
     let spreads = Spreads::of_mapping(&mapping, topology, rules);
     let mut report = Report {
         spreads: Some(&spreads),
@@ -161,17 +191,20 @@ pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
     report.outcome = files.describe("");
     let kinds = args.listed_kinds();
     let to_stderr = !kinds.is_empty() || files.use_stdout();
-    if args.cron {
-        print_summary(&report, args.report.shape.format, to_stderr)?;
-    } else {
-        report.print(&args.report, to_stderr)?;
-    }
+    let verdict = match args.format {
+        Shape::Prometheus => monitors::print_metrics(&report, &mapping, to_stderr)?,
+        Shape::Nagios => monitors::print_status(&report, to_stderr)?,
+        _ if args.cron => print_summary(&report, format, to_stderr).map(|()| verdict)?,
+        _ => {
+            report.print(&ReportArgs { shape: FormatArgs { format }, all: args.all }, to_stderr)?
+        }
+    };
     files.commit()?;
     if !kinds.is_empty() {
         let all = mapping.check(topology, &options.examples(usize::MAX));
         let breaches = kinds.iter().flat_map(|&kind| all.examples(kind));
         let lines = breaches.map(|breach| Line::new(breach, topology, rules.get_level()));
-        let lines = lines.map(|line| match args.report.shape.format {
+        let lines = lines.map(|line| match format {
             Format::Text => line.text(),
             Format::Json => to_line(&line),
         });
@@ -227,7 +260,9 @@ fn print_summary(report: &Report<'_>, format: Format, to_stderr: bool) -> Result
         let is_found = |kind| report.judged.state.count(kind) > 0;
         let is_repeated = |note: &&Note| note.about.parse().is_ok_and(is_found);
         let others = report.doubts.iter().filter(|note| !is_repeated(note));
-        report.problems().join("\n") + "\n" + &to_text(others)
+        let hints = report.hints().into_iter().map(|hint| format!("hint: {hint}"));
+        let lines: Vec<_> = report.problems().into_iter().chain(hints).collect();
+        lines.join("\n") + "\n" + &to_text(others)
     };
     let notes = [report.doubts, &report.notes].concat();
     let found = Object::of(report);

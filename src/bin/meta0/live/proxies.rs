@@ -1,4 +1,4 @@
-//! Sends the requests of a run over HTTP. Nothing else in the program uses the network.
+//! Sends requests over HTTP. Nothing else in the program uses the network.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,8 +8,8 @@ use std::thread;
 use std::time::Duration;
 
 use meta0::{Answer, Call, JsonError, PrefixMapping, Request};
-use ureq::http::{self, Uri};
-use ureq::{Agent, Error};
+use ureq::http::{self, Response, Uri};
+use ureq::{Agent, Body, Error};
 
 /// The maximum size of a mapping in bytes, as for a file, and of any other answer.
 const MAPPING_SIZE: u64 = 200_000_000;
@@ -17,9 +17,12 @@ const ANSWER_SIZE: u64 = 4_000_000;
 
 const CONNECT_TIME: Duration = Duration::from_secs(5);
 
+/// The usual maximum time of a request. A proxy gives up after 60 s.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(70);
+
 /// The host and the port of a proxy. Prints as a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Proxy(String);
+pub(crate) struct Proxy(String);
 
 impl FromStr for Proxy {
     type Err = &'static str;
@@ -49,7 +52,7 @@ impl fmt::Display for Proxy {
 type Answered = (Call, Answer);
 
 /// The proxies, and a thread for each request that is under way.
-pub(super) struct Proxies {
+pub(crate) struct Proxies {
     all: Arc<[Proxy]>,
     agent: Agent,
     calls: (Sender<Call>, Arc<Mutex<Receiver<Call>>>),
@@ -59,20 +62,11 @@ pub(super) struct Proxies {
 }
 
 impl Proxies {
-    pub(super) fn new(all: &[Proxy], jobs: usize, timeout: Duration) -> Self {
-        let config = Agent::config_builder()
-            // Neither the environment nor an answer may lead to another host.
-            .proxy(None)
-            .max_redirects(0)
-            .http_status_as_error(false)
-            .timeout_global(Some(timeout))
-            .timeout_connect(Some(CONNECT_TIME))
-            .max_idle_connections(jobs + all.len())
-            .max_idle_connections_per_host(jobs + 1);
+    pub(crate) fn new(all: &[Proxy], jobs: usize, timeout: Duration) -> Self {
         let (sender, receiver) = mpsc::channel();
         Self {
             all: all.into(),
-            agent: config.build().into(),
+            agent: agent(jobs + all.len(), timeout),
             calls: (sender, Arc::new(Mutex::new(receiver))),
             answers: mpsc::channel(),
             threads: 0,
@@ -81,7 +75,7 @@ impl Proxies {
     }
 
     /// Sends a request in the background.
-    pub(super) fn send(&mut self, call: Call) {
+    pub(crate) fn send(&mut self, call: Call) {
         self.busy += 1;
         if self.busy > self.threads
             && let Err(error) = self.add_thread()
@@ -108,24 +102,50 @@ impl Proxies {
     }
 
     /// The next answer, if one arrives in time.
-    pub(super) fn receive(&mut self, time: Duration) -> Option<Answered> {
+    pub(crate) fn receive(&mut self, time: Duration) -> Option<Answered> {
         let answer = self.answers.1.recv_timeout(time).ok()?;
         self.busy -= 1;
         Some(answer)
     }
 }
 
+fn agent(connections: usize, timeout: Duration) -> Agent {
+    let config = Agent::config_builder()
+        // Neither the environment nor an answer may lead to another host.
+        .proxy(None)
+        .max_redirects(0)
+        .http_status_as_error(false)
+        .timeout_global(Some(timeout))
+        .timeout_connect(Some(CONNECT_TIME))
+        .max_idle_connections(connections)
+        .max_idle_connections_per_host(connections);
+    config.build().into()
+}
+
+impl Proxy {
+    /// Sends one request. Returns the HTTP status and the body.
+    pub(crate) fn ask(&self, request: &Request, namespace: &str) -> Result<(u16, Vec<u8>), Error> {
+        let mut response = self.send(&agent(0, TIMEOUT), request, &request.path(namespace))?;
+        let body = response.body_mut().with_config().limit(MAPPING_SIZE).read_to_vec()?;
+        Ok((response.status().as_u16(), body))
+    }
+
+    fn send(&self, agent: &Agent, request: &Request, path: &str) -> Result<Response<Body>, Error> {
+        let head = http::Request::builder()
+            .method(request.method())
+            .uri(format!("{self}{path}"))
+            // Otherwise the proxy closes each connection.
+            .header("Connection", "Keep-Alive");
+        if request.method() == "GET" {
+            agent.run(head.body(())?)
+        } else {
+            agent.run(head.body(request.body().unwrap_or_default())?)
+        }
+    }
+}
+
 fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> {
-    let request = http::Request::builder()
-        .method(call.method())
-        .uri(format!("{proxy}{}", call.path()))
-        // Otherwise the proxy closes each connection.
-        .header("Connection", "Keep-Alive");
-    let mut response = if call.method() == "GET" {
-        agent.run(request.body(())?)?
-    } else {
-        agent.run(request.body(call.body().unwrap_or_default())?)?
-    };
+    let mut response = proxy.send(agent, call.request(), &call.path())?;
     let (status, body) = (response.status(), response.body_mut().with_config());
     match call.request() {
         // The text is ten times as large as the mapping, so it is read in pieces.

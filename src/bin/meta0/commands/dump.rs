@@ -1,0 +1,62 @@
+//! `meta0 dump`: the services, the mapping and the rules of a namespace, as files.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueHint};
+use serde::Serialize;
+
+use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::output::write_new;
+use crate::report::{Answer, Verdict};
+use crate::shown::Shown;
+
+const HELP: &str = "\
+The folder gets services.json, mapping.json and rules.json. Give them to other commands with
+--services, --mapping and --rules. These rules have the digits of the namespace, and no proxies.";
+
+/// Save the services, the mapping and the rules of a running namespace.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_args(|option| order(option, "namespace proxy rules")))]
+pub(crate) struct DumpArgs {
+    /// New or empty folder for the files
+    #[arg(value_name = "DIR", value_hint = ValueHint::DirPath)]
+    dir: PathBuf,
+
+    #[command(flatten)]
+    rules: RuleArgs,
+
+    #[command(flatten)]
+    _location: Hidden<LocationArgs>,
+
+    #[command(flatten)]
+    shape: FormatArgs,
+}
+
+#[derive(Serialize)]
+struct Found<'a> {
+    dir: &'a str,
+    files: Vec<&'a str>,
+}
+
+pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
+    args.rules.read_file()?;
+    args.rules.named.require("dump")?;
+    args.rules.get()?;
+    let (mut services, mut mapping) = (None, None);
+    args.rules.fetch(Some(&mut services), Some(&mut mapping))?;
+    args.rules.named.proxy.clear();
+    let mut files = vec![("rules.json".to_owned(), args.rules.to_text())];
+    for (name, input) in [("services.json", services), ("mapping.json", mapping)] {
+        if let Some(Input::Part { text, .. }) = input {
+            files.push((name.to_owned(), text));
+        }
+    }
+    write_new("dump", &args.dir, &files)?;
+    let dir = args.dir.to_string_lossy();
+    let found = Found { dir: &dir, files: files.iter().map(|(name, _)| &**name).collect() };
+    let text = || format!("{} written to {}\n", found.files.join(", "), Shown(&dir));
+    Answer::new("dump", Verdict::DONE, &found).print(args.shape.format, false, text)
+}

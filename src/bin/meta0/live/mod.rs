@@ -1,0 +1,162 @@
+//! A running namespace. Nothing outside this folder uses the network.
+
+mod driver;
+mod outcome;
+mod progress;
+mod proxies;
+
+use std::path::PathBuf;
+use std::time::Duration;
+use std::{env, fs, thread};
+
+use configparser::ini::Ini;
+use meta0::{Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Request, RunOptions};
+
+pub(crate) use self::driver::{Driver, Event, confirm};
+pub(crate) use self::outcome::{of_stuck, remarks};
+pub(crate) use self::progress::{Meter, rounded};
+pub(crate) use self::proxies::{Proxy, TIMEOUT};
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::shown::Shown;
+
+/// The number of times that a first mapping is sent.
+const UPLOADS: usize = 3;
+
+/// The time after which a link has ended, whatever its answer was.
+const LINK_TIME: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Clone)]
+pub(crate) struct Namespace {
+    pub(crate) name: String,
+    /// At least one.
+    pub(crate) proxies: Vec<Proxy>,
+    /// Whether the proxy is that of `sds.conf`.
+    pub(crate) is_of_conf: bool,
+}
+
+impl Namespace {
+    /// The namespace with the proxy that OpenIO's own tools use. A later file overrides an earlier
+    /// one.
+    pub(crate) fn of_conf(name: &str) -> Result<Self, Failure> {
+        let folder = fs::read_dir("/etc/oio/sds.conf.d").into_iter().flatten().flatten();
+        let mut files: Vec<_> = folder.map(|entry| entry.path()).collect();
+        files.sort();
+        files.insert(0, PathBuf::from("/etc/oio/sds.conf"));
+        files.extend(env::home_dir().map(|home| home.join(".oio/sds.conf")));
+        for path in files.iter().rev().filter(|path| path.is_file()) {
+            let invalid = |reason: &str| {
+                Failure::new(format!("{}: {}", Input::File(path.clone()), Shown(reason)))
+                    .hint("name a proxy with --proxy")
+            };
+            let text = fs::read(path).map_err(|error| invalid(&error.to_string()))?;
+            let text = String::from_utf8_lossy(&text).trim_start_matches('\u{FEFF}').to_owned();
+            let mut conf = Ini::new_cs();
+            conf.read(text).map_err(|error| invalid(&error))?;
+            if let Some(proxy) = conf.get(name, "proxy") {
+                let proxy = proxy.parse().map_err(|it| invalid(&format!("proxy={proxy}: {it}")))?;
+                return Ok(Self { name: name.to_owned(), proxies: vec![proxy], is_of_conf: true });
+            }
+        }
+        Err(Failure::new(format!(
+            "no proxy of the namespace {} is in /etc/oio/sds.conf, /etc/oio/sds.conf.d or \
+             ~/.oio/sds.conf",
+            Shown(name)
+        ))
+        .hint("name one with --proxy HOST:PORT"))
+    }
+
+    pub(crate) fn options(&self) -> RunOptions {
+        RunOptions::new(&self.name).proxies(self.proxies.len())
+    }
+
+    /// Sends a request that changes nothing to one proxy after the other, until it succeeds.
+    /// Returns the body of the answer.
+    fn read(&self, what: &str, request: &Request) -> Result<Vec<u8>, Failure> {
+        let mut reasons = Vec::new();
+        for proxy in &self.proxies {
+            let answer = match proxy.ask(request, &self.name) {
+                Ok((200, body)) => return Ok(body),
+                Ok((status, body)) => request.answer(status, &body),
+                Err(error) => Answer::none(error),
+            };
+            reasons.push(format!("{proxy}: {answer}"));
+        }
+        let name = Shown(&self.name);
+        Err(Failure::new(format!("can't read the {what} of {name}: {}", reasons.join("; ")))
+            .hint(format!("check that this is a proxy of the namespace {name}")))
+    }
+
+    /// The text of an answer, in place of a file.
+    fn input(&self, what: &str, request: &Request) -> Result<Input, Failure> {
+        let text = String::from_utf8_lossy(&self.read(what, request)?).into_owned();
+        Ok(Input::Part { name: format!("the {what} of {}", Shown(&self.name)), text })
+    }
+
+    pub(crate) fn digits(&self) -> Result<Digits, Failure> {
+        let digits = match Request::Config.answer(200, &self.read("settings", &Request::Config)?) {
+            Answer::Properties(settings) => settings.get("ns.meta1_digits").map(|it| it.parse()),
+            _ => None,
+        };
+        digits.and_then(Result::ok).ok_or_else(|| {
+            Failure::new("the settings of the proxy have no valid ns.meta1_digits")
+                .hint("check that this is a proxy of OpenIO SDS")
+        })
+    }
+
+    pub(crate) fn services(&self) -> Result<Input, Failure> {
+        self.input(
+            "list of services",
+            &Meta0Request::Services { without_location: MissingLocation::UseHost }.into(),
+        )
+    }
+
+    /// `None` before the first mapping.
+    pub(crate) fn mapping(&self) -> Result<Option<Input>, Failure> {
+        let input = self.input("mapping", &Request::List { digits: Digits::MAX })?;
+        let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
+        Ok(Some(input).filter(|it| !matches!(it, Input::Part { text, .. } if is_empty(text))))
+    }
+
+    /// Fails if the namespace has a mapping.
+    pub(crate) fn refuse_mapping(&self) -> Result<(), Failure> {
+        match self.mapping()? {
+            None => Ok(()),
+            Some(_) => Err(Failure::new(format!(
+                "the namespace {} has a mapping already. Nothing was changed",
+                Shown(&self.name)
+            ))
+            .hint("`meta0 rebalance --plan FILE` plans a change that keeps its data")),
+        }
+    }
+
+    /// Gives the namespace its first mapping, and reads it back.
+    pub(crate) fn upload(&self, mapping: &PrefixMapping) -> Result<(), Failure> {
+        self.refuse_mapping()?;
+        let (link, mut reason) = (Request::Link { rows: mapping.clone() }, String::new());
+        for proxy in self.proxies.iter().cycle().take(UPLOADS) {
+            let answer = proxy.ask(&link, &self.name);
+            let answer = answer.map_or_else(Answer::none, |(status, it)| link.answer(status, &it));
+            reason = match answer {
+                Answer::Done => "meta0 doesn't list it".to_owned(),
+                answer => format!("{proxy}: {answer}"),
+            };
+            // A link can still be under way, and only the master of meta0 is sure to have it.
+            for pause in [Duration::ZERO, LINK_TIME] {
+                thread::sleep(pause);
+                let listed = self.mapping()?.map(|it| it.read_mapping(mapping.digits(), None));
+                if listed.transpose()?.is_some_and(|listed| listed == *mapping) {
+                    // A proxy that misses this asks meta0 again after its first failed request.
+                    self.proxies.iter().for_each(|it| _ = it.ask(&Request::Flush, &self.name));
+                    return Ok(());
+                }
+            }
+            if self.mapping()?.is_some() {
+                return Err(Failure::new("after the upload, meta0 lists another mapping")
+                    .hint("somebody else may have uploaded one: `meta0 check` shows it"));
+            }
+        }
+        Err(Failure::new(format!("the mapping was not uploaded: {reason}"))
+            .hint("check that the meta0 services are up, and repeat the command"))
+    }
+}

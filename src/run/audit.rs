@@ -1,0 +1,256 @@
+//! Compares a mapping with the files that exist, and repairs the differences.
+//!
+//! # Why a repair loses no write
+//!
+//! It changes no peers, and sends no copy. A service without its file joins the election, and
+//! fetches the base as any slave that is behind. All peers have to be up for this: an empty file
+//! counts for a majority, so a candidate has to hear from the newest copy. A stray file is removed
+//! as the old copy of a move is.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::batches::{record, with_outcomes};
+use super::checks::check_cluster;
+use super::exchange::Task;
+use super::link;
+use super::replicas::{Files, Replicas};
+use super::report::{Hindrance, Preview, Retention, RunError, RunReport};
+use super::state::{Line, Outcome, pause};
+use super::view::View;
+use crate::nouns::Base;
+use crate::plan::{Peers, has_quorum};
+
+/// The maximum number of services in one request. A proxy asks them one after the other.
+const SERVICES: usize = 50;
+
+/// The number of looks at a base, after which a difference or a failure counts.
+const LOOKS: u32 = 2;
+
+/// The number of attempts to repair a base.
+const ATTEMPTS: u32 = 6;
+
+/// How the files on the services differ from the mapping. Bases are ascending.
+///
+/// [`Run::audit`](crate::Run::audit) has an example.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Audit {
+    /// The number of bases in the mapping.
+    pub bases: usize,
+    /// For each service, the bases whose file it lacks although another of their services has one.
+    pub missing: BTreeMap<String, Vec<Base>>,
+    /// For each service, the bases of which it has a file although the mapping doesn't name it.
+    pub stray: BTreeMap<String, Vec<Base>>,
+    /// The bases with missing files, of which no majority of the services was seen with one.
+    pub endangered: Vec<Base>,
+    /// The bases that have only stray files. A repair leaves them alone.
+    pub stranded: Vec<Base>,
+    /// The bases without any file. A base gets its files with its first container.
+    pub unused: Vec<Base>,
+    /// The bases of which some service did not answer.
+    pub unseen: Vec<Base>,
+}
+
+impl Audit {
+    /// The bases with a missing or a stray file, ascending.
+    #[must_use]
+    pub fn differing(&self) -> Vec<Base> {
+        let mut bases: Vec<_> =
+            self.missing.values().chain(self.stray.values()).flatten().copied().collect();
+        bases.sort_unstable();
+        bases.dedup();
+        bases
+    }
+
+    fn add(&mut self, base: Base, row: &Peers, files: &Files) {
+        let (is_seen, is_used) = (row.is_subset(&files.up), !row.is_disjoint(&files.held));
+        let missing = if is_used { &(row & &files.up) - &files.held } else { Peers::new() };
+        let is_endangered = !missing.is_empty() && !has_quorum(row, |it| files.held.contains(it));
+        let lists = [
+            (&mut self.endangered, is_endangered),
+            (&mut self.stranded, is_seen && !is_used && !files.held.is_empty()),
+            (&mut self.unused, is_seen && files.held.is_empty()),
+            (&mut self.unseen, !is_seen),
+        ];
+        lists.into_iter().filter(|(_, is_in)| *is_in).for_each(|(list, _)| list.push(base));
+        for (lists, services) in
+            [(&mut self.missing, missing), (&mut self.stray, &files.held - row)]
+        {
+            for service in services {
+                lists.entry(service).or_default().push(base);
+            }
+        }
+    }
+
+    fn sort(&mut self) {
+        let lists = [&mut self.endangered, &mut self.stranded, &mut self.unused, &mut self.unseen];
+        let lists =
+            lists.into_iter().chain(self.missing.values_mut().chain(self.stray.values_mut()));
+        lists.for_each(|list| list.sort_unstable());
+    }
+}
+
+/// Looks at all bases, shows the result, and repairs them if the caller goes on.
+pub(super) async fn audit(line: &Line, services: Peers) -> Result<RunReport, RunError> {
+    let services = check_cluster(line, services).await?;
+    let audit = survey(line, &services).await?;
+    let mut strays: BTreeMap<_, _> =
+        audit.differing().into_iter().map(|base| (base, Peers::new())).collect();
+    for (service, bases) in &audit.stray {
+        for &base in bases {
+            strays.entry(base).or_default().insert(service.clone());
+        }
+    }
+    let changes = strays.len();
+    line.with(|state| {
+        let down = state.silent().into_iter().collect();
+        state.preview = Some(Preview { changes, down, audit: Some(audit), ..Preview::default() });
+    });
+    line.until(|_, state| state.preview.is_none().then_some(())).await;
+    for_each(line, strays.keys().copied().collect(), |replicas| {
+        let strays = strays[&replicas.base].clone();
+        Box::pin(async move { repair(&replicas, &strays).await })
+    })
+    .await;
+    Ok(line.with(|state| {
+        let done = state.progress.done - state.outcomes.len();
+        with_outcomes(RunReport { done, left: changes - done, ..state.report.clone() }, state)
+    }))
+}
+
+/// Runs a task for each base, a few at a time, until the run stops.
+async fn for_each(line: &Line, bases: Vec<Base>, task: impl Fn(Replicas) -> Task<Outcome> + Send) {
+    line.with(|state| {
+        let progress = &mut state.progress;
+        (progress.changes, progress.parts) = (bases.len(), bases.len());
+        (progress.begun, progress.done, progress.parts_done) = (0, 0, 0);
+    });
+    for base in bases {
+        line.until(|_, state| (state.active.len() < state.options.jobs).then_some(())).await;
+        _ = link::refresh(line).await;
+        if line.with(|state| state.stop.is_some()) {
+            line.with(|state| state.report.stopped = true);
+            break;
+        }
+        line.with(|state| {
+            state.active.insert(base);
+            state.progress.begun += 1;
+        });
+        line.start(0, |line| {
+            let task = task(Replicas { line: line.copy(), base });
+            Box::pin(async move {
+                record(&line, base, Some(task.await));
+                line.with(|state| {
+                    state.progress.done += 1;
+                    state.progress.parts_done += 1;
+                });
+            })
+        });
+    }
+    line.until(|_, state| state.active.is_empty().then_some(())).await;
+}
+
+/// Asks all services for their files. This changes nothing, and starts no election.
+async fn survey(line: &Line, services: &Peers) -> Result<Audit, RunError> {
+    let bases: Vec<_> = line.with(|state| {
+        let bases = state.mapping.digits().bases();
+        bases.filter(|&base| state.mapping.services_of(base).len() > 0).collect()
+    });
+    for_each(line, bases.clone(), |replicas| {
+        let services = replicas.line.both(|exchange, state| {
+            let is_asked =
+                |it: &&String| !state.is_silent(it) || state.is_awaited(it, exchange.now);
+            services.iter().filter(is_asked).cloned().collect()
+        });
+        Box::pin(async move { look(&replicas, &services).await })
+    })
+    .await;
+    line.with(|state| {
+        if let Some(message) = state.report.failure.take() {
+            return Err(RunError::Proxy { proxy: 0, message });
+        }
+        let mut audit = std::mem::take(&mut state.audit);
+        audit.bases = bases.len();
+        audit.unseen.extend(&bases[state.progress.begun..]);
+        audit.sort();
+        state.outcomes.clear();
+        Ok(audit)
+    })
+}
+
+/// Adds one base to the audit.
+async fn look(replicas: &Replicas, services: &Peers) -> Outcome {
+    let Replicas { line, base } = replicas;
+    let row = line.with(|state| state.row(*base));
+    let mut files = all_files(replicas, services).await;
+    for failures in 1..LOOKS {
+        // A client may be creating the base, so that only some services have it yet.
+        let is_settled =
+            |it: &Files| row.is_disjoint(&it.held) || (&row & &it.up).is_subset(&it.held);
+        if !files.as_ref().is_ok_and(is_settled) {
+            line.sleep(pause(failures - 1)).await;
+            files = all_files(replicas, services).await;
+        }
+    }
+    line.with(|state| state.audit.add(*base, &row, files.as_ref().unwrap_or(&Files::default())));
+    Outcome { hindrance: files.err(), ..Outcome::default() }
+}
+
+async fn all_files(replicas: &Replicas, services: &Peers) -> Result<Files, Hindrance> {
+    let (mut all, services) = (Files::default(), Vec::from_iter(services));
+    for some in services.chunks(SERVICES) {
+        let files = replicas.files(&some.iter().copied().cloned().collect()).await?;
+        all.up.extend(files.up);
+        all.held.extend(files.held);
+    }
+    Ok(all)
+}
+
+/// Repairs one base, and tries again while that can help.
+async fn repair(replicas: &Replicas, strays: &Peers) -> Outcome {
+    use Hindrance::{Behind, Failed, NoMaster};
+    let mut failures = 0;
+    loop {
+        match try_repair(replicas, strays).await {
+            Ok(old_copies) => return Outcome { old_copies, ..Outcome::default() },
+            Err(NoMaster | Behind { .. } | Failed { .. }) if failures + 1 < ATTEMPTS => {}
+            Err(hindrance) => return Outcome { hindrance: Some(hindrance), ..Outcome::default() },
+        }
+        replicas.line.sleep(pause(failures)).await;
+        failures += 1;
+    }
+}
+
+/// Returns the stray files that stay.
+async fn try_repair(
+    replicas: &Replicas,
+    strays: &Peers,
+) -> Result<Vec<(String, Retention)>, Hindrance> {
+    let row = &replicas.line.with(|state| state.row(replicas.base));
+    let (strays, services) = (strays - row, row | strays);
+    let files = replicas.files(&services).await?;
+    if let Some(service) = row.difference(&files.up).next() {
+        return Err(Hindrance::Down { service: service.clone() });
+    }
+    if files.held.is_disjoint(row) {
+        return Ok(files.held.into_iter().map(|service| (service, Retention::Kept)).collect());
+    }
+    // A member of the election doesn't notice that its file is gone.
+    replicas.leave(&(row - &files.held)).await;
+    let view = View::new(replicas, row, &services).await?.ok_or(Hindrance::NoMaster)?;
+    if view.stored != *row || view.cached != *row {
+        return Err(Hindrance::OtherPeers);
+    }
+    let stale = view.members(|peers| peers != row);
+    if !stale.is_empty() {
+        view.elect(replicas, stale, row).await;
+        return Err(Hindrance::NoMaster);
+    }
+    view.compare(replicas, row, true).await?;
+    if let Some(service) = row.difference(&replicas.files(row).await?.held).next() {
+        return Err(Hindrance::Behind { service: service.clone() });
+    }
+    view.remove_others(replicas, &(&strays | &(&view.properties.kept - row)), &Peers::new()).await
+}

@@ -1,0 +1,149 @@
+//! An audit of a model of a namespace, judged by the files on its disks.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use meta0::{Audit, Base, Hindrance, Next, Retention, Run, RunOptions, RunReport};
+use proptest::prelude::*;
+use proptest::sample::{select, subsequence};
+use proptest::test_runner::RngSeed;
+
+use crate::namespace::{Faults, Namespace, Release, Request, Settings};
+use crate::notation::{digits, filled};
+
+const SERVICES: [&str; 5] = ["a:1", "b:1", "c:1", "d:1", "e:1"];
+
+fn base(index: usize) -> Base {
+    digits(1).base(index).unwrap()
+}
+
+fn send(namespace: &mut Namespace, route: &str, base: Base, body: &str) {
+    let path = &format!("/v3.0/NS/admin/{route}?type=meta1&cid={}", base.cid());
+    let reply = namespace.request(Request { proxy: 0, method: "POST", path, body });
+    namespace.pass(reply.takes);
+    assert!(reply.http < 300, "{}", reply.body);
+}
+
+/// Bases on the first three services, of which some are used.
+fn namespace(settings: Settings, used: &[usize]) -> Namespace {
+    let mut namespace = Namespace::new(SERVICES, &filled(1, &SERVICES[..3], ""), settings);
+    used.iter().for_each(|&index| _ = namespace.write(0, base(index)));
+    namespace
+}
+
+fn add_stray(namespace: &mut Namespace, base: Base) {
+    send(namespace, "copy", base, r#"{"from":"a:1","to":"d:1"}"#);
+}
+
+/// Answers a run until it has found or repaired all.
+fn play(run: &mut Run, namespace: &mut Namespace) -> ControlFlow<RunReport, Audit> {
+    loop {
+        match run.next(namespace.now()) {
+            Next::Send(call) => {
+                let (path, body) = (&call.path(), &call.body().unwrap_or_default());
+                let reply =
+                    namespace.request(Request { proxy: 0, method: call.method(), path, body });
+                namespace.pass(reply.takes);
+                run.answer(&call, call.request().answer(reply.http, reply.body.as_bytes()));
+            }
+            Next::Wait(time) => namespace.pass(time),
+            Next::Confirm(preview) => return ControlFlow::Continue(preview.audit.unwrap()),
+            Next::Done(result) => return ControlFlow::Break(result.unwrap()),
+        }
+    }
+}
+
+fn repair(namespace: &mut Namespace, options: &RunOptions) -> RunReport {
+    let mut run = Run::audit(digits(1), SERVICES, options);
+    assert!(play(&mut run, namespace).is_continue());
+    play(&mut run, namespace).break_value().unwrap()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 1000,
+        rng_seed: RngSeed::Fixed(0),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn an_audit_sees_the_disks_and_its_repair_loses_nothing(
+        (seed, release) in (any::<u64>(), select(&Release::SUPPORTED[..])),
+        used in subsequence(Vec::from_iter(0..16), 1..12),
+        strays in prop::collection::vec(0..12_usize, 0..4),
+        deleted in prop::collection::vec((0..12_usize, 0..3_usize), 0..14),
+        behind in prop::option::of(0..3_usize),
+        down in prop::option::weighted(0.3, 0..5_usize),
+    ) {
+        let mut namespace = namespace(Settings { seed, release, ..Settings::default() }, &used);
+        let pick = |at: usize| base(used[at % used.len()]);
+        strays.iter().for_each(|&at| add_stray(&mut namespace, pick(at)));
+        if let Some(service) = behind {
+            namespace.stop(SERVICES[service]);
+            used.iter().for_each(|&index| _ = namespace.write(0, base(index)));
+            namespace.start(SERVICES[service]);
+        }
+        // Otherwise the elections would replace the files at once.
+        used.iter().for_each(|&index| send(&mut namespace, "leave", base(index), ""));
+        deleted.iter().for_each(|&(at, service)| namespace.delete_file(pick(at), SERVICES[service]));
+        down.iter().for_each(|&service| namespace.stop(SERVICES[service]));
+        namespace.settings.faults = Faults { failed_fetches: 10, ..Faults::default() };
+        let state = |it: &Namespace| Vec::from_iter(digits(1).bases().map(|base| it.describe(base)));
+        let before = namespace.clone();
+
+        let mut run = Run::audit(digits(1), SERVICES, &RunOptions::new("NS"));
+        let audit = play(&mut run, &mut namespace).continue_value().unwrap();
+        prop_assert_eq!(state(&namespace), state(&before));
+        let mut expected = [BTreeMap::<_, Vec<_>>::new(), BTreeMap::new()];
+        for base in digits(1).bases() {
+            let seen = |service: usize| Some(service) != down && before.holders(base).has(service);
+            for service in (0..5).filter(|&service| Some(service) != down) {
+                let is_stray = service >= 3 && seen(service);
+                if is_stray || service < 3 && !seen(service) && (0..3).any(seen) {
+                    let bases = expected[usize::from(is_stray)].entry(SERVICES[service].to_owned());
+                    bases.or_default().push(base);
+                }
+            }
+        }
+        prop_assert_eq!([audit.missing.clone(), audit.stray.clone()], expected);
+
+        let report = play(&mut run, &mut namespace).break_value().unwrap();
+        for base in digits(1).bases() {
+            let found = namespace.describe(base);
+            prop_assert_eq!(namespace.lost(base), before.lost(base), "{}", found);
+            let is_alone = down.is_some_and(|service| service < 3) || audit.stranded.contains(&base);
+            if is_alone || !audit.differing().contains(&base) {
+                prop_assert_eq!(found, before.describe(base));
+            } else if down.is_none() && report.stuck.iter().all(|stuck| stuck.base != base) {
+                prop_assert_eq!(namespace.holders(base), namespace.row(base), "{}", found);
+                let writes = |service| namespace.file(base, service).unwrap().writes;
+                prop_assert_eq!([writes(1), writes(2)], [writes(0); 2], "{}", found);
+            }
+        }
+        prop_assert!(down.is_some() || report.stuck.is_empty(), "{report:?}");
+    }
+}
+
+#[test]
+fn a_repair_leaves_kept_copies_and_half_done_changes() {
+    let (mut namespace, options) = (namespace(Settings::default(), &[1, 2]), RunOptions::new("NS"));
+    let (kept, growing) = (base(1), base(2));
+    send(&mut namespace, "set_properties", kept, r#"{"system":{"sys.meta0.kept":"d:1"}}"#);
+    send(
+        &mut namespace,
+        "set_properties",
+        growing,
+        "",
+        r#"{"system":{"sys.peers":"a:1,b:1,c:1,d:1"}}"#,
+    );
+    add_stray(&mut namespace, kept);
+    add_stray(&mut namespace, growing);
+
+    let report = repair(&mut namespace, &options);
+    assert_eq!((report.stuck[0].base, &report.stuck[0].reason), (growing, &Hindrance::OtherPeers));
+    assert_eq!(report.old_copies[0].reason, Retention::Kept);
+    assert_eq!([kept, growing].map(|base| namespace.holders(base).len()), [4, 4]);
+    repair(&mut namespace, &options.remove_kept(true));
+    assert_eq!([kept, growing].map(|base| namespace.holders(base).len()), [3, 4]);
+}

@@ -1,0 +1,178 @@
+//! Commands that read a running namespace in place of files.
+
+use std::fs;
+
+use meta0::PrefixMapping;
+use serde_json::{Value, json};
+
+use super::{GROWTH, LINK_TIME, Lab, before};
+use crate::cli::{answer, complaint};
+use crate::namespace::{Namespace, Server, Settings};
+use crate::notation::{base, digits};
+
+impl Lab {
+    /// A command whose rules file, named by the environment, has the namespace and its proxies.
+    fn live(&self, arguments: &str) -> assert_cmd::Command {
+        let proxies = [0, 1].map(|proxy| self.server.address(proxy));
+        let rules = json!({"namespace": "NS", "proxies": proxies, "min_dist": 2});
+        self.write("rules.json", &rules.to_string());
+        let mut command = self.meta0(arguments);
+        command.env("META0_RULES", "rules.json");
+        command
+    }
+
+    #[track_caller]
+    fn json(&self, arguments: &str, status: i32) -> Value {
+        let output = self.live(&format!("{arguments} --format json")).assert().code(status);
+        serde_json::from_slice(&output.get_output().stdout).unwrap()
+    }
+
+    fn stdout(&self, arguments: &str, status: i32) -> String {
+        let output = self.live(arguments).assert().code(status);
+        String::from_utf8(output.get_output().stdout.clone()).unwrap()
+    }
+}
+
+#[test]
+fn two_commands_change_a_namespace() {
+    let lab = Lab::new();
+    let report = lab.stdout("rebalance --drain a:1 --plan plan.json", 0);
+    assert!(report.contains("input: services, mapping and digits of the namespace NS"), "{report}");
+    assert!(report.contains("next: `meta0 plan run plan.json`"), "{report}");
+    assert_eq!(lab.json("plan verify plan.json", 0)["ok"], true);
+    assert_eq!(lab.json("plan status plan.json", 1)["verdict"], "open");
+    lab.assert_no_changing_request();
+    lab.live("plan run plan.json").assert().code(0);
+    lab.assert_at(&lab.planned());
+    assert_eq!(lab.json("plan status plan.json", 0)["verdict"], "done");
+    lab.live("plan undo plan.json --plan undo.json").assert().code(0);
+    lab.live("plan run undo.json").assert().code(0);
+    lab.assert_at(&before());
+}
+
+#[test]
+fn a_namespace_and_its_dump_give_the_same_answers() {
+    let lab = Lab::new();
+    lab.live("dump saved").assert().code(0);
+    assert!(!lab.read("saved/rules.json").contains("127.0.0.1"));
+    let files =
+        "--services saved/services.json --mapping saved/mapping.json --rules saved/rules.json";
+    for command in ["rebalance", "decommission a:1", "lose a:1", "explain 3", "replace a:1 d:1"] {
+        let [live, saved] = [String::new(), files.to_owned()].map(|input| {
+            let output = lab.live(&format!("{command} {input} --format json")).output().unwrap();
+            let mut report: Value = serde_json::from_slice(&output.stdout).unwrap();
+            let keys = report.as_object_mut().unwrap();
+            assert_eq!(keys.remove("input").is_some(), input.is_empty());
+            keys.retain(|_, value| value.get("file").is_none());
+            report
+        });
+        assert_eq!(live, saved, "{command}");
+    }
+}
+
+#[test]
+fn files_keep_a_command_from_contacting_anything() {
+    let lab = Lab::new();
+    lab.live(GROWTH).assert().code(0);
+    lab.live("plan status plan.json --mapping mapping.json").assert().code(1);
+    lab.live("rules --drain a:1 -o rules.json").assert().code(0);
+    assert!(lab.read("rules.json").contains("a:1") && lab.read("rules.json").contains("proxies"));
+    let error = complaint(&mut lab.meta0("plan run plan.json"), 2);
+    assert!(error.contains("needs a running namespace"), "{error}");
+    let routes = ["config", "conscience/list", "admin/meta0_list"];
+    assert_eq!(routes.map(|route| lab.server.requests(route)), [0; 3]);
+}
+
+#[test]
+fn wrong_digits_and_names_are_refused() {
+    let lab = Lab::growing();
+    for (arguments, expected) in [
+        ("check --digits 2", "has 1 digits, not 2"),
+        ("plan run plan.json --namespace OTHER", "is for the namespace NS"),
+    ] {
+        let error = complaint(&mut lab.live(arguments), 2);
+        assert!(error.contains(expected), "{error}");
+    }
+    let other = format!("check --namespace OTHER --proxy {}", lab.server.address(0));
+    assert!(complaint(&mut lab.meta0(&other), 2).contains("proxy of the namespace OTHER"));
+}
+
+#[test]
+fn a_namespace_alone_has_the_proxy_of_its_configuration() {
+    let lab = Lab::new();
+    fs::create_dir(lab.path().join(".oio")).unwrap();
+    let address = lab.server.address(1);
+    lab.write(".oio/sds.conf", &format!("\u{FEFF}# a note\r\n[NS]\r\nproxy = {address}\r\n"));
+    let report = answer(lab.meta0("rebalance --namespace NS").env("HOME", lab.path()), 0);
+    assert!(report.contains(&format!("http://{address} (from sds.conf)")), "{report}");
+}
+
+#[test]
+fn a_first_mapping_is_uploaded_once() {
+    let empty = PrefixMapping::new(digits(1));
+    let namespace = Namespace::new(["a:1", "b:1", "c:1", "d:1"], &empty, Settings::default());
+    let lab =
+        Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() };
+    assert!(complaint(&mut lab.live("check"), 2).contains("has no mapping yet"));
+    assert!(lab.stdout("bootstrap", 0).contains("nothing changed"));
+    lab.assert_no_changing_request();
+    assert!(lab.stdout("bootstrap --upload -o first.json", 0).contains("within a minute"));
+    assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());
+    assert!(complaint(&mut lab.live("bootstrap --upload"), 2).contains("has a mapping already"));
+    assert_eq!(lab.server.requests("admin/meta0_force"), 1);
+}
+
+#[test]
+fn an_audit_finds_and_repairs_deleted_files() {
+    let lab = Lab::new();
+    assert_eq!(lab.json("audit", 0)["missing"], json!({}));
+    // Otherwise the election would replace the files at once.
+    lab.send("POST", &format!("admin/leave?type=meta1&cid={}", base(digits(1), "3").cid()), "");
+    for service in ["a:1", "b:1"] {
+        lab.server.namespace().delete_file(base(digits(1), "3"), service);
+    }
+    let report = lab.stdout("audit", 1);
+    assert!(report.starts_with("NOT OK: 2 missing files and 0 stray files"), "{report}");
+    assert!(report.contains("no majority") && report.contains("--repair"), "{report}");
+    lab.assert_no_changing_request();
+    assert_eq!(lab.json("audit --repair", 0)["repair"]["done"], 1);
+    lab.live("audit").assert().code(0);
+    lab.assert_at(&before());
+}
+
+#[test]
+fn monitors_get_the_statuses_that_they_expect() {
+    let lab = Lab::new();
+    let cron = "check --cron --fail-on rules";
+    assert_eq!(lab.stdout(cron, 0), "");
+    assert!(lab.stdout(&format!("{cron} --down a:1"), 1).contains("is down"));
+    for (options, status, word) in [
+        ("--fail-on rules", 0, "OK"),
+        ("--down a:1", 1, "WARNING"),
+        ("--down a:1 --down b:1", 2, "CRITICAL"),
+        ("--mapping none.json", 3, "UNKNOWN"),
+    ] {
+        let lines = lab.stdout(&format!("check --format nagios {options}"), status);
+        assert!(lines.starts_with(&format!("META0 {word} - ")), "{lines}");
+    }
+    lab.live("check --format nagios --unheard-of").assert().code(3);
+    let metrics = lab.stdout("check --format prometheus --down a:1 --down b:1", 0);
+    for sample in [
+        r#"meta0_ok{oio_namespace="NS"} 0"#,
+        r#"meta0_breaches{oio_namespace="NS",kind="without_quorum"} 16"#,
+    ] {
+        assert!(metrics.lines().any(|line| line == sample), "{metrics}");
+    }
+}
+
+#[test]
+fn a_host_that_has_gone_from_the_list_gets_a_note() {
+    let lab = Lab::new();
+    let rules = json!({"digits": "1", "drained": ["h8"], "held": ["h9"], "weight": {"h7": 2}});
+    lab.write("old.json", &rules.to_string());
+    let command = "rebalance --services services.json --mapping mapping.json --rules old.json";
+    let report = answer(&mut lab.meta0(command), 0);
+    assert!(report.contains("old.json names h7, h8"), "{report}");
+    let error = complaint(&mut lab.meta0(&format!("{command} --drain h8")), 2);
+    assert!(error.contains("no service or location"), "{error}");
+}
