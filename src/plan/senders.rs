@@ -26,7 +26,7 @@ impl Senders {
         let from = |change: &RawChange<PlanName>| {
             change.from.is_some().then(|| number(change.from.index()))
         };
-        Self { of_changes: changes.iter().map(from).collect(), names: plan.names.to_vec() }
+        Self { of_changes: changes.iter().map(from).collect(), names: plan.names.clone() }
     }
 
     /// Chooses among the peers that are up. The changes must ascend by base. `mapping` is the one

@@ -132,6 +132,7 @@ impl<'a> Sequencer<'a> {
 
     /// Shows the changes of a base that only exchanges services, each within the even caps. Returns
     /// false if the base needs more care, perhaps after some changes.
+    #[expect(clippy::manual_contains, reason = "`contains` is slower for short rows")]
     fn exchange(
         &mut self,
         has: &[Id],

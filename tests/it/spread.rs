@@ -85,7 +85,7 @@ impl Case {
     /// A verified plan, and its result.
     fn plan(&self, rules: Rules) -> (Plan, PrefixMapping) {
         let plan = self.mapping.rebalance(&self.topology, &self.options(rules)).unwrap();
-        let read = Plan::from_json(&plan.to_json()).unwrap();
+        let read = Plan::from_json(plan.to_json()).unwrap();
         assert!(read.verify(&self.mapping, &self.topology).is_ok() && read.is_minimal());
         assert_eq!(read.goal().unwrap().rules(), rules);
         let after = self.mapping.apply(&plan).unwrap();

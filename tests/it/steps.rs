@@ -75,7 +75,7 @@ fn a_move_adds_a_peer_before_it_drops_one() {
 
 #[test]
 fn an_addition_or_a_removal_needs_one_link() {
-    assert_eq!(from_to("b c", "a b c", ""), "peers a,b,c; copy c to a; link a,b,c");
+    assert_eq!(from_to("b c", "a b c", ""), "peers a,b,c; copy b to a; link a,b,c");
     assert_eq!(from_to("a b c", "a c", ""), "peers a,c; link a,c; remove b");
 }
 
@@ -83,7 +83,7 @@ fn an_addition_or_a_removal_needs_one_link() {
 fn a_service_that_is_down_neither_sends_nor_loses_a_copy() {
     assert_eq!(
         from_to("a b c", "b c d", "a"),
-        "peers a,b,c,d; copy c to d; link a,b,c,d; peers b,c,d; link b,c,d"
+        "peers a,b,c,d; copy b to d; link a,b,c,d; peers b,c,d; link b,c,d"
     );
     // An unavailable service is still up, and a service in no list is down.
     let (plan, old) = one_base("a b c", "b c d");
@@ -163,7 +163,7 @@ fn a_service_under_two_names_keeps_its_copy() {
 
     let moved = twice.diff(&mapping(4, "00AF: a b c")).unwrap();
     assert_eq!((moved.moves(), moved.removals()), (1, 0));
-    assert_eq!(changes(&moved, &twice, &topology), "peers a,b,c; copy b to c; link a,b,c");
+    assert_eq!(changes(&moved, &twice, &topology), "peers a,b,c; copy a to c; link a,b,c");
 }
 
 #[test]

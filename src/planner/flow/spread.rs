@@ -160,6 +160,7 @@ impl<'a> Solver<'a> {
 /// of 4 bits in one integer, whose highest bit is set above the cap. The lowest 16 bits of this integer
 /// are the exclusive domain.
 #[inline(never)]
+#[expect(clippy::needless_bitwise_bool, reason = "a loop without branches is faster")]
 fn mark<const WIDTH: usize>(rows: &[[Place; WIDTH]], even: &Caps, marks: &mut [bool]) -> bool {
     const FULL: u64 = 0x8888_8888_8888_0000;
     let wider = even.wider().iter().flat_map(Tier::all).filter(|it| usize::from(it.cap) < WIDTH);
