@@ -5,8 +5,8 @@ use std::{fmt, io};
 
 use crate::mapping::{AssignError, JsonError};
 use crate::nouns::{
-    DecimalWeightError, LocationError, PrefixError, RatioError, RulesError, ServiceListError,
-    ToleranceError, TopologyError,
+    DecimalWeightError, InputError, LocationError, PrefixError, RatioError, RulesError,
+    ServiceListError, ToleranceError, TopologyError,
 };
 use crate::operations::{
     BootstrapError, DecommissionError, ReaddressError, ReplaceError, RulesFileError,
@@ -57,6 +57,8 @@ pub enum AnyError {
     Decommission(DecommissionError),
     /// A [`DiffError`].
     Diff(DiffError),
+    /// An [`InputError`].
+    Input(InputError),
     /// A [`JsonError`].
     Json(JsonError),
     /// A [`LocationError`].
@@ -133,6 +135,7 @@ errors! {
     Certificate(CertificateError),
     Decommission(DecommissionError),
     Diff(DiffError),
+    Input(InputError),
     Json(JsonError),
     Location(LocationError),
     PlanFile(PlanFileError),

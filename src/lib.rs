@@ -165,15 +165,15 @@ pub use mapping::{
     AssignError, JsonError, PrefixMapping, Rows, ServicesOf, SyntaxError, with_digits,
 };
 pub use nouns::{
-    Base, DecimalWeight, DecimalWeightError, Digits, Domain, Level, Location, LocationError,
-    MinDist, MissingLocation, PREFIXES, Prefix, PrefixError, Ratio, RatioError, Rules, RulesError,
-    Service, ServiceIndex, ServiceList, ServiceListError, Tolerance, ToleranceError, Topology,
-    TopologyError, count_prefixes, generate_prefixes, generate_short_prefixes, prefix_siblings,
-    prefix_to_base, read_services,
+    Base, DecimalWeight, DecimalWeightError, Digits, Domain, InputError, Level, Location,
+    LocationError, MinDist, MissingLocation, PREFIXES, Prefix, PrefixError, Ratio, RatioError,
+    Rules, RulesError, Service, ServiceIndex, ServiceList, ServiceListError, Tolerance,
+    ToleranceError, Topology, TopologyError, count_prefixes, generate_prefixes,
+    generate_short_prefixes, prefix_siblings, prefix_to_base, read_services,
 };
 pub use operations::{
-    BootstrapError, BootstrapOptions, DecommissionError, Degradation, Prepared, ReaddressError,
-    ReplaceError, RulesFile, RulesFileError, Stuck,
+    BootstrapError, BootstrapOptions, DecommissionError, Degradation, Naming, Prepared,
+    ReaddressError, ReplaceError, RulesFile, RulesFileError, Setup, Stuck,
 };
 pub use placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 pub use plan::{

@@ -1,7 +1,9 @@
 //! The terms of all other modules: bases, locations, services, their topology, and rules.
 
 mod decimal_weight;
+mod input_error;
 mod location;
+mod pattern;
 mod prefix;
 mod ratio;
 mod rules;
@@ -23,6 +25,7 @@ pub use service_list::{MissingLocation, ServiceList, ServiceListError, read_serv
 pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
+pub use input_error::InputError;
 pub(crate) use prefix::short_names;
 pub(crate) use rules::{AtMost, Cap, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;

@@ -65,24 +65,28 @@ pub struct Service {
     #[serde(default = "default_weight", deserialize_with = "weight")]
     #[serde(skip_serializing_if = "is_one")]
     weight: NonZeroU16,
+    /// The score before the service was drained.
     #[serde(skip)]
-    listed_score: ListedScore,
+    listed_score: Incidental<Option<NonZeroU32>>,
+    /// The slots in the list of services, separated by commas.
+    #[serde(skip)]
+    slots: Incidental<Option<Arc<str>>>,
 }
 
-/// The score that a service had before it was drained. Only reports show it, so it is no part of
-/// comparisons: a drained service equals one with score 0.
+/// A fact about a service that no plan depends on. It is no part of comparisons: a drained service
+/// equals one with score 0.
 #[derive(Debug, Clone, Copy, Default)]
-struct ListedScore(Option<NonZeroU32>);
+struct Incidental<T>(T);
 
-impl PartialEq for ListedScore {
+impl<T> PartialEq for Incidental<T> {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for ListedScore {}
+impl<T> Eq for Incidental<T> {}
 
-impl Hash for ListedScore {
+impl<T> Hash for Incidental<T> {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
@@ -146,8 +150,18 @@ impl Service {
     pub fn new(address: impl Into<String>, location: Location) -> Self {
         let address = address.into().into();
         let (score, up, put_locked) = (Self::DEFAULT_SCORE, true, false);
-        let (weight, listed_score) = (default_weight(), ListedScore::default());
-        Self { address, id: None, location, score, up, put_locked, weight, listed_score }
+        let (weight, listed_score) = (default_weight(), Incidental::default());
+        Self {
+            address,
+            id: None,
+            location,
+            score,
+            up,
+            put_locked,
+            weight,
+            listed_score,
+            slots: Incidental(None),
+        }
     }
 
     /// Sets the service ID.
@@ -160,14 +174,23 @@ impl Service {
     /// Sets the score. A service with a score of 0 or less is unavailable.
     #[must_use]
     pub fn with_score(mut self, score: i64) -> Self {
-        (self.score, self.listed_score) = (score, ListedScore::default());
+        (self.score, self.listed_score) = (score, Incidental::default());
         self
     }
 
     /// The same service with score 0. It remembers a score above 0 for reports.
     pub(crate) fn drained(self) -> Self {
         let score = u32::try_from(self.score).ok().and_then(NonZeroU32::new);
-        Self { score: 0, listed_score: ListedScore(self.listed_score.0.or(score)), ..self }
+        Self { score: 0, listed_score: Incidental(self.listed_score.0.or(score)), ..self }
+    }
+
+    pub(crate) fn with_slots(self, slots: Option<&str>) -> Self {
+        Self { slots: Incidental(slots.map(Arc::from)), ..self }
+    }
+
+    /// Whether the list of services has it in this slot.
+    pub(crate) fn is_in_slot(&self, slot: &str) -> bool {
+        self.slots.0.as_ref().is_some_and(|slots| slots.split(',').any(|it| it.trim() == slot))
     }
 
     /// The score of a drained service before it was drained.

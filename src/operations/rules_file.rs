@@ -170,7 +170,7 @@ impl RulesFile {
     }
 
     /// The whole and the decimal weights.
-    fn weights(&self) -> BTreeMap<String, DecimalWeight> {
+    pub(super) fn weights(&self) -> BTreeMap<String, DecimalWeight> {
         let whole = self.weight.iter().map(|(name, &weight)| (name.clone(), weight.into()));
         self.decimal_weight.clone().into_iter().chain(whole).collect()
     }
@@ -198,7 +198,9 @@ impl RulesFile {
         rules.try_into()
     }
 
-    /// The options for a rebalance: the rules, the tolerance, and what is drained and held.
+    /// The options for a rebalance: the rules, the tolerance, and what is drained and held. They
+    /// have no weights, and take only exact names: [`RulesFile::apply`] does all that the command line
+    /// does.
     ///
     /// # Errors
     ///
@@ -415,7 +417,7 @@ pub(crate) fn whole<'de, D: Deserializer<'de>, T: FromStr>(
 }
 
 fn digits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Digits>, D::Error> {
-    whole(deserializer, "digits", ", 1 to 4")
+    whole(deserializer, "digits", ", 0 to 4")
 }
 
 fn min_dist<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<MinDist>, D::Error> {

@@ -93,7 +93,6 @@ impl Plan {
     ///
     /// The inverse has no [goal](Plan::goal) and no proof. Takes `O(changes + names)`. Besides the
     /// new plan, allocates at most 8 bytes per change, 64 per service, and 4 KiB.
-    #[must_use]
     pub fn inverse(&self) -> Self {
         let mut changes = Vec::with_capacity(self.changes.len());
         let mut ends = Vec::with_capacity(self.ends.len());

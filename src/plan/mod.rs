@@ -69,6 +69,7 @@ use crate::util::{PlanName, distinct_sorted, padded, plural};
 ///
 /// [`PrefixMapping::apply`] has an example.
 #[derive(Debug, Clone, Eq)]
+#[must_use = "a plan changes nothing until it is applied or carried out"]
 pub struct Plan {
     digits: Digits,
     /// The names that the changes use, ascending.
@@ -182,7 +183,6 @@ impl Plan {
 
     /// Returns the plan with the name of its namespace, which its file then has. Plans that are
     /// made from this one don't have the name. [`Run`](crate::Run) has an example.
-    #[must_use]
     pub fn with_namespace(mut self, namespace: &str) -> Self {
         self.namespace = Some(namespace.into()).filter(|_| !namespace.is_empty());
         self

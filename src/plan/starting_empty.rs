@@ -49,7 +49,6 @@ impl Plan {
     /// assert!(undo.is_empty() && plan.starting_empty().eq(left_out));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
-    #[must_use]
     pub fn starting_on(mut self, mapping: &PrefixMapping, topology: &Topology) -> Self {
         self.starting_empty.clear();
         let is_up = topology.are_up(&topology.locate(&self.names));

@@ -105,7 +105,6 @@ impl Plan {
     /// of one service. Then there are many full waves to skip, 64 at a time. Besides the plan,
     /// allocates at most 64 bytes per change, 100 per service, and 4 KiB. [`Plan::waves`] has an
     /// example.
-    #[must_use]
     pub fn max_per_service(self, most: usize) -> Self {
         self.in_waves(most, Senders::old, &[])
     }
@@ -144,7 +143,6 @@ impl Plan {
     /// assert!(first.changes().any(|change| change.base == last));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
-    #[must_use]
     pub fn max_per_live_service(
         self,
         most: usize,
@@ -171,7 +169,6 @@ impl Plan {
     /// Limits per service still hold. Set them first, since [`Plan::max_per_service`] and
     /// [`Plan::max_per_live_service`] make all waves again. Takes `O(waves)`. [`Plan::waves`] has
     /// an example.
-    #[must_use]
     pub fn max_per_wave(mut self, most: usize) -> Self {
         let mut start = 0;
         let mut ends = Vec::with_capacity(self.ends.len());

@@ -214,7 +214,6 @@ impl Outlook {
     }
 
     /// The plan from the current mapping to one that keeps the rules.
-    #[must_use]
     pub const fn plan(&self) -> &Plan {
         &self.plan
     }

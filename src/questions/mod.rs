@@ -8,6 +8,7 @@ mod impact;
 mod outlive;
 mod scenario;
 mod scenario_file;
+mod script;
 
 pub use comparison::{Comparison, Outlook};
 pub use curve::{Curve, CurvePoint};

@@ -130,7 +130,8 @@ pub struct RoundFile {
 
 impl RoundFile {
     /// The round, without its rules. `added` are the locations that the patterns of
-    /// [`RoundFile::add`] stand for.
+    /// [`RoundFile::add`] stand for. It takes only exact names, and added services get no weights
+    /// from the rules: [`ScenarioFile::play`] does all that the command line does.
     pub fn to_round(&self, added: impl IntoIterator<Item = Location>) -> Round {
         let round = Round::new().imagine(added).bring_back(&self.returns);
         let mut round = round.lose(&self.lose).drain(&self.drain);

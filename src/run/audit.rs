@@ -9,11 +9,10 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
-
 use super::batches::{record, with_outcomes};
 use super::checks::check_cluster;
 use super::exchange::Task;
+use super::findings::Audit;
 use super::link;
 use super::replicas::{Files, Replicas};
 use super::report::{Hindrance, Preview, Retention, RunError, RunReport};
@@ -31,39 +30,7 @@ const LOOKS: u32 = 2;
 /// The number of attempts to repair a base.
 const ATTEMPTS: u32 = 6;
 
-/// How the files on the services differ from the mapping. Bases are ascending.
-///
-/// [`Run::audit`](crate::Run::audit) has an example.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct Audit {
-    /// The number of bases in the mapping.
-    pub bases: usize,
-    /// For each service, the bases whose file it lacks although another of their services has one.
-    pub missing: BTreeMap<String, Vec<Base>>,
-    /// For each service, the bases of which it has a file although the mapping doesn't name it.
-    pub stray: BTreeMap<String, Vec<Base>>,
-    /// The bases with missing files, of which no majority of the services was seen with one.
-    pub endangered: Vec<Base>,
-    /// The bases that have only stray files. A repair leaves them alone.
-    pub stranded: Vec<Base>,
-    /// The bases without any file. A base gets its files with its first container.
-    pub unused: Vec<Base>,
-    /// The bases of which some service did not answer.
-    pub unseen: Vec<Base>,
-}
-
 impl Audit {
-    /// The bases with a missing or a stray file, ascending.
-    #[must_use]
-    pub fn differing(&self) -> Vec<Base> {
-        let mut bases: Vec<_> =
-            self.missing.values().chain(self.stray.values()).flatten().copied().collect();
-        bases.sort_unstable();
-        bases.dedup();
-        bases
-    }
-
     fn add(&mut self, base: Base, row: &Peers, files: &Files) {
         let (is_seen, is_used) = (row.is_subset(&files.up), !row.is_disjoint(&files.held));
         let missing = if is_used { &(row & &files.up) - &files.held } else { Peers::new() };

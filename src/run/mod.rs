@@ -9,7 +9,7 @@
 //! | `view.rs`, `replicas.rs` | what a job sees of its base, and the requests for that |
 //! | `damaged.rs`, `old_copies.rs` | the changes that no master can make; the end of a job |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
-//! | `audit.rs` | a run without a plan: it finds and repairs missing and stray files |
+//! | `audit.rs`, `findings.rs` | a run without a plan: it finds and repairs missing and stray files |
 //! | `steps.rs` | the requests of a run when all goes well |
 
 mod agenda;
@@ -18,6 +18,7 @@ mod batches;
 mod checks;
 mod damaged;
 mod exchange;
+mod findings;
 mod job;
 mod link;
 mod old_copies;
@@ -34,9 +35,9 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use agenda::Agenda;
-pub use audit::Audit;
 pub use exchange::Call;
 use exchange::{Exchange, Task};
+pub use findings::Audit;
 pub use options::RunOptions;
 pub use report::{
     Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::audit::Audit;
+use super::findings::Audit;
 use crate::nouns::{Base, Digits};
 use crate::plan::WithoutSteps;
 use crate::proxy::{Answer, Request};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::audit::Audit;
 use super::exchange::MAIN;
+use super::findings::Audit;
 use super::options::RunOptions;
 use super::report::{Hindrance, Preview, Retention, RunProgress, RunReport};
 use crate::mapping::PrefixMapping;

@@ -20,6 +20,7 @@ mod names;
 mod nights;
 mod options;
 mod page;
+mod parity;
 mod people;
 mod plan;
 mod plan_file;

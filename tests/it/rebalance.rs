@@ -216,7 +216,7 @@ fn ten_services_grow_to_twenty() {
 fn locations_of_mixed_depths_are_planned() {
     let topology = topology("a=v1 b=h1.v1 c=r1.h1.v1 d=s1.r1.h1.v1 e=s1.r1.h1.v2 f=h1.v2");
     for min_dist in 1..=3 {
-        rebalance(&mapping(1, "0: a b c | 1: d e f"), &topology, rules(3, min_dist));
+        _ = rebalance(&mapping(1, "0: a b c | 1: d e f"), &topology, rules(3, min_dist));
     }
 }
 

@@ -6,13 +6,14 @@ use std::io::Write;
 use std::process::ExitCode;
 
 use meta0::{
-    AnyError, BootstrapError, DecommissionError, Level, RebalanceError, Remedy, ReplaceError,
-    Rules, Topology, Unsatisfiable,
+    AnyError, BootstrapError, DecommissionError, InputError, Level, RebalanceError, Remedy,
+    ReplaceError, Rules, Topology, Unsatisfiable,
 };
 
 use crate::likely_mistakes::{self, ALL_LOCKED, UNLOCK};
 use crate::note::Note;
 use crate::terminal::{self, wrap};
+use crate::words::quoted;
 
 /// One or more errors that end the program.
 #[derive(Debug)]
@@ -149,6 +150,23 @@ impl Failure {
                 failure.hint(format!("any of these would help: {}, or {last}", all.join(", ")))
             }
         }
+    }
+}
+
+impl From<InputError> for Failure {
+    fn from(error: InputError) -> Self {
+        let is_base = |name: &&str| {
+            (1..=4).contains(&name.len()) && name.bytes().all(|it| it.is_ascii_hexdigit())
+        };
+        let similar: Vec<_> = error.similar.iter().map(quoted).collect();
+        let hint = match error.unknown.as_deref().filter(is_base) {
+            _ if !similar.is_empty() => Some(format!("did you mean {}?", similar.join(" or "))),
+            Some(name) if error.key.is_empty() => {
+                Some(format!("to name a base, use --base {name}"))
+            }
+            _ => error.hint,
+        };
+        hint.into_iter().fold(Self::new(error.reason), Self::hint).of_option(&error.key)
     }
 }
 

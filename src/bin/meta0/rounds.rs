@@ -1,16 +1,14 @@
 //! Plays the rounds of `meta0 grow` and `meta0 scenario`, and reports their results.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use meta0::{
-    CheckOptions, CheckReport, DecommissionError, ExpectedOutcome, Level, Location, Outcome,
-    PrefixMapping, RebalanceError, ReplaceError, Round, Scenario, ScenarioError, Service,
-    ServiceIndex, Shortfall, Topology,
+    CheckOptions, CheckReport, ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, Round,
+    RoundFile, RulesFile, Scenario, Service, Shortfall, Topology,
 };
 use serde::Serialize;
 
-use crate::args::{Dead, PageArgs, RuleArgs};
+use crate::args::{Dead, PageArgs};
 use crate::failure::Failure;
+use crate::input::Cluster;
 use crate::note::Note;
 use crate::page::{Figure, Miniature, Page, Rows, Section};
 use crate::report::{Answer, Cell, Format, Table, Verdict, named_levels};
@@ -20,66 +18,20 @@ use crate::words::plural;
 /// A round with its name and its expected result.
 pub(crate) type NamedRound = (String, Round, ExpectedOutcome);
 
-/// A scenario, and the services that join in its rounds.
-///
-/// Options can name a location that new services share. So they are applied to all services
-/// together, and each round adds its own.
-#[derive(Debug)]
-pub(crate) struct Start {
-    pub(crate) scenario: Scenario,
-    pub(crate) joining: Vec<Vec<Service>>,
-    /// The addresses of all services of `--drain`.
-    drained: BTreeSet<String>,
-}
-
-impl Start {
-    /// `all` has all services, and `joins` the locations of those that join in each round.
-    pub(crate) fn new(
-        all: &Topology,
-        joins: &[Vec<Location>],
-        mapping: PrefixMapping,
-        rules: &RuleArgs,
-        dead: Dead,
-    ) -> Result<Self, Failure> {
-        let (held, drained) = rules.held_and_drained(all, Some(&mapping))?;
-        let address = |service: &ServiceIndex| all.services()[service.index()].address().to_owned();
-        let drained = drained.iter().map(address).collect();
-        let (topology, joining) = divide(all, joins);
-        let held_bases = rules.held_bases(mapping.digits())?;
-        let scenario = Scenario::new(topology, mapping, rules.get()?)
-            .tolerance(rules.tolerance())
-            .hold(held.iter().map(address))
-            .hold_bases(held_bases);
-        let scenario =
-            if dead == Dead::Recreate { scenario.recreate_dead_bases() } else { scenario };
-        Ok(Self { scenario, joining, drained })
-    }
-
-    /// Adds the services that join in a round, and drains those of `--drain`. The first round also
-    /// drains existing ones.
-    pub(crate) fn join(&self, place: usize, round: Round) -> Round {
-        let joining = &self.joining[place];
-        let existing = self.scenario.topology().services().iter().filter(|_| place == 0);
-        let addresses = existing.chain(joining).map(Service::address);
-        let drained = addresses.filter(|address| self.drained.contains(*address));
-        round.add(joining.iter().cloned()).drain(drained)
-    }
-}
-
-/// The services that exist before the first round, and those that join in each round.
-pub(crate) fn divide(all: &Topology, joins: &[Vec<Location>]) -> (Topology, Vec<Vec<Service>>) {
-    let (planned, mut existing): (Vec<_>, Vec<_>) =
-        all.services().iter().cloned().partition(Service::is_imagined);
-    let mut by_location = BTreeMap::<_, Vec<_>>::new();
-    for service in planned {
-        by_location.entry(service.location().clone()).or_default().push(service);
-    }
-    let mut join = |location: &Location| by_location.get_mut(location)?.pop();
-    let joining = joins.iter().map(|locations| locations.iter().filter_map(&mut join).collect());
-    let joining = joining.collect();
-    // Those of --add are left.
-    existing.extend(by_location.into_values().flatten());
-    (Topology::new(existing).expect("some services of a topology"), joining)
+/// A scenario with its rounds, as [`Scenario::of_files`] makes them.
+pub(crate) fn prepare(
+    rules: &RulesFile,
+    files: &[RoundFile],
+    cluster: &Cluster,
+    mapping: Option<PrefixMapping>,
+    dead: Dead,
+) -> Result<(Scenario, Vec<NamedRound>), InputError> {
+    let (scenario, rounds) =
+        Scenario::of_files(rules, files, &cluster.topology, &cluster.list, mapping)?;
+    let rounds = rounds.into_iter().zip(files).enumerate();
+    let rounds = rounds.map(|(at, (round, file))| (file.title(at), round, file.expect.clone()));
+    let scenario = if dead == Dead::Recreate { scenario.recreate_dead_bases() } else { scenario };
+    Ok((scenario, rounds.collect()))
 }
 
 pub(crate) fn play(
@@ -93,14 +45,8 @@ pub(crate) fn play(
         let options = CheckOptions::new(scenario.rules());
         let before = is_whole(scenario.topology())
             .then(|| scenario.mapping().check(scenario.topology(), &options));
-        let (outcome, refused) = match scenario.play(&round) {
-            // Later rounds may change this.
-            Err(error) if is_unsatisfiable(&error) => {
-                let outcome = scenario.play(&round.without_plans()).map_err(failed)?;
-                (outcome, Some(format!("the rules can't be satisfied: {error}")))
-            }
-            outcome => (outcome.map_err(failed)?, None),
-        };
+        let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
+        let refused = refused.map(|error| format!("the rules can't be satisfied: {error}"));
         let missed = refused.into_iter().chain(expected.differences(&outcome)).collect();
         let weaker = before.filter(|_| is_whole(scenario.topology())).and_then(|before| {
             let survived = |state: &CheckReport, level| state.tolerated(level);
@@ -112,15 +58,6 @@ pub(crate) fn play(
         played.push(PlayedRound { name, outcome, missed, weaker });
     }
     Ok(PlayedRounds { levels, rounds: played })
-}
-
-const fn is_unsatisfiable(error: &ScenarioError) -> bool {
-    matches!(
-        error,
-        ScenarioError::Rebalance(RebalanceError::Unsatisfiable(_))
-            | ScenarioError::Replace(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_)))
-            | ScenarioError::Decommission(DecommissionError::Unsatisfiable(_))
-    )
 }
 
 #[derive(Debug, Serialize)]

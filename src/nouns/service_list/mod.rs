@@ -143,6 +143,7 @@ impl ServiceList {
         let service = Service::new(address, location)
             .with_score(score.unwrap_or(absent))
             .with_put_locked(is_put_locked)
+            .with_slots(fields.get(&["tag.slots", "Slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?);
         self.services.push(match fields.get(&["tag.service_id", "Service Id", "id"]).text() {

@@ -134,7 +134,6 @@ fn a_repair_leaves_kept_copies_and_half_done_changes() {
         &mut namespace,
         "set_properties",
         growing,
-        "",
         r#"{"system":{"sys.peers":"a:1,b:1,c:1,d:1"}}"#,
     );
     add_stray(&mut namespace, kept);

@@ -29,7 +29,10 @@ fn bare_host_names_can_be_taken_as_hosts() {
 fn one_volume_of_every_host_can_be_named() {
     let (folder, path) = folder_with("s.json", &list(|host, volume| format!("n{host}.d{volume}")));
     let command = "bootstrap --services s.json --digits 1 -o m.json --drain";
-    assert!(complaint(meta0(&format!("{command} d1")).current_dir(&folder), 2).contains("'*.d1'"));
+    assert!(
+        complaint(meta0(&format!("{command} d1")).current_dir(&folder), 2)
+            .contains("put *. before")
+    );
     answer(meta0(&format!("{command} *.d1")).current_dir(&folder), 0);
     let mapping = fs::read_to_string(path.with_file_name("m.json")).unwrap();
     assert!(mapping.contains(":6000") && !mapping.contains(":6001"));

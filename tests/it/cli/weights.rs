@@ -131,7 +131,7 @@ fn what_is_no_weight_is_refused() {
         ),
         (
             "--weight-from tag.bytes --weight c:1=4 --weight d:1=4",
-            "--weight c:1=4: this is less than a thousandth of every value in the list",
+            "--weight: c:1=4 is less than a thousandth of every value in the list",
         ),
         ("--weight-from bytes", "hint: the list has these numbers: tag.bytes"),
         (

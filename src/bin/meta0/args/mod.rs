@@ -3,6 +3,7 @@
 //! Doc comments of arguments are the texts of the help. Options that OpenIO has too have the same
 //! names.
 
+mod fetch;
 mod given;
 mod help;
 mod imagined;

@@ -1,14 +1,10 @@
-//! The arguments that name a running namespace, and the input that it gives in place of files.
+//! The arguments that name a running namespace.
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::args::RuleArgs;
 use crate::failure::Failure;
-use crate::input::Input;
 use crate::live::{Namespace, Proxy};
-use crate::report::name_source;
-use crate::shown::Shown;
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct NamespaceArgs {
@@ -24,7 +20,7 @@ pub(crate) struct NamespaceArgs {
 }
 
 impl NamespaceArgs {
-    const fn is_given(&self) -> bool {
+    pub(super) const fn is_given(&self) -> bool {
         self.namespace.is_some() || !self.proxy.is_empty()
     }
 
@@ -53,56 +49,6 @@ impl NamespaceArgs {
 
 /// The failure for an input that is neither a file nor from a namespace.
 pub(crate) fn not_given(option: &str) -> Failure {
-    Failure::new(format!("{option} FILE is missing"))
+    Failure::new(format!("{option} <FILE> is missing"))
         .hint("name this file, or a running namespace with --namespace NS and --proxy HOST:PORT")
-}
-
-impl RuleArgs {
-    /// Contacts the namespace, and takes its digits.
-    pub(crate) fn connect(&mut self, user: &str) -> Result<Namespace, Failure> {
-        let namespace = self.named.find(user)?;
-        let digits = namespace.digits()?;
-        if let Some(given) = self.digits.filter(|&given| given != digits) {
-            let name = Shown(&namespace.name);
-            return Err(Failure::new(format!(
-                "the namespace {name} has {digits} digits, not {given}"
-            ))
-            .hint("leave out --digits, and `digits` in the rules file"));
-        }
-        self.digits = Some(digits);
-        Ok(namespace)
-    }
-
-    /// Fetches those of the services and the mapping that a command needs and has no file for, if a
-    /// namespace is named.
-    pub(crate) fn fetch(
-        &mut self,
-        services: Option<&mut Option<Input>>,
-        mapping: Option<&mut Option<Input>>,
-    ) -> Result<(), Failure> {
-        let [services, mapping] = [services, mapping].map(|it| it.filter(|it| it.is_none()));
-        let what = match (&services, &mapping) {
-            _ if !self.named.is_given() => return Ok(()),
-            (None, None) => return Ok(()),
-            (Some(_), None) => "services",
-            (None, Some(_)) => "mapping",
-            (Some(_), Some(_)) => "services, mapping",
-        };
-        let namespace = self.connect("this command")?;
-        let name = Shown(&namespace.name);
-        if let Some(services) = services {
-            *services = Some(namespace.services()?);
-        }
-        if let Some(mapping) = mapping {
-            *mapping = Some(namespace.mapping()?.ok_or_else(|| {
-                Failure::new(format!("the namespace {name} has no mapping yet"))
-                    .hint("`meta0 bootstrap --upload` gives it one")
-            })?);
-        }
-        let proxies: Vec<_> = namespace.proxies.iter().map(ToString::to_string).collect();
-        let conf = if namespace.is_of_conf { " (from sds.conf)" } else { "" };
-        let proxies = proxies.join(", ");
-        name_source(format!("{what} and digits of the namespace {name}, through {proxies}{conf}"));
-        Ok(())
-    }
 }

@@ -140,19 +140,19 @@ impl RuleArgs {
 
     /// Converts the names of an option to those that the library accepts, without those that have
     /// gone.
-    pub(crate) fn present(
+    fn present(
         &self,
         naming: Naming<'_>,
         option: &'static str,
         names: &[String],
     ) -> Result<Vec<String>, Failure> {
         let names: Vec<_> = names.iter().filter(|it| !self.is_gone(naming, it)).cloned().collect();
-        naming.all(&self.source(option), &names)
+        Ok(naming.all(&self.source(option), &names)?)
     }
 
     /// Whether only the rules file has this name, and the cluster no longer has it. A host that
     /// has left the list must not stop the repair of its bases.
-    fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
+    pub(super) fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
         naming.mapping.is_some()
             && self.kept.as_ref().is_some_and(|kept| kept.names.contains(name))
             && naming.is_gone(name)
@@ -222,8 +222,8 @@ impl RuleArgs {
         mapping: Option<&PrefixMapping>,
     ) -> Result<(Vec<ServiceIndex>, Vec<ServiceIndex>), Failure> {
         let naming = Naming { cluster, mapping };
-        let drained = naming.select(&self.drained(naming)?);
-        let held = naming.select(&self.held(naming)?);
+        let drained = naming.services("", &self.drained(naming)?)?;
+        let held = naming.services("", &self.held(naming)?)?;
         refuse_both(cluster, &drained, &held)?;
         Ok((held, drained))
     }

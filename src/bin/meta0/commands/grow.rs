@@ -3,15 +3,16 @@
 use std::iter;
 
 use clap::Args;
-use meta0::{ExpectedOutcome, Round};
+use meta0::{Naming, RoundFile, RoundRebalance};
 
 use crate::args::{FormatArgs, GivenArgs, Locations, PageArgs, order};
 use crate::failure::Failure;
 use crate::likely_mistakes;
 use crate::note::Note;
 use crate::output::distinct;
+use crate::questions::examine;
 use crate::report::Verdict;
-use crate::rounds::{Start, play};
+use crate::rounds::{play, prepare};
 
 const HELP: &str = "\
 Example: add a rack, then a second one:
@@ -43,21 +44,25 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     args.given.open()?;
     distinct(&args.given.inputs(), &args.page.outputs())?;
     args.given.cluster.add(&args.steps);
-    let (cluster, mapping, doubts) = args.given.examine(&[])?;
+    let GivenArgs { rules, answers, .. } = &args.given;
+    let (cluster, mapping) = args.given.cluster.read_with(args.given.mapping()?, rules.digits())?;
+    let doubts = examine(*answers, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
+    // These errors name options, and those of the library name keys.
+    rules.get()?;
+    rules.held_and_drained(&cluster.topology, Some(&mapping))?;
     let mut doubts = doubts.notes;
     let mistakes = likely_mistakes::in_locations(&cluster.topology).into_iter();
     doubts.extend(mistakes.map(|text| Note::new("location", text)));
-    let steps = args.steps.iter().map(|step| (format!("+ {step}"), step.locations.clone()));
+    let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
     // Nothing joins in the first round.
-    let steps = iter::once(("now".to_owned(), Vec::new())).chain(steps);
-    let (names, joins): (Vec<_>, Vec<_>) = steps.unzip();
-    let given = &args.given;
-    let start = Start::new(&cluster.topology, &joins, mapping, &given.rules, given.answers.dead)?;
-    let rounds = names.into_iter().enumerate().map(|(place, name)| {
-        (name, start.join(place, Round::new()).rebalance(), ExpectedOutcome::default())
+    let rounds = iter::once(("now".to_owned(), Vec::new())).chain(steps).map(|(name, add)| {
+        let mut round = RoundFile::default();
+        (round.name, round.add, round.rebalance) = (name, add, Some(RoundRebalance::All(true)));
+        round
     });
-    let rounds = rounds.collect();
-    let mut scenario = start.scenario;
+    let file = rules.to_file_for(Naming { cluster: &cluster.topology, mapping: Some(&mapping) });
+    let (mut scenario, rounds) =
+        prepare(&file, &rounds.collect::<Vec<_>>(), &cluster, Some(mapping), answers.dead)?;
     let played = play(&mut scenario, rounds)?;
     played.report("grow", &doubts, &scenario, &args.page, args.shape.format)
 }

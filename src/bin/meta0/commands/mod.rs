@@ -54,6 +54,7 @@ Names of services:
   par1.r01       all services at this location
   r01            the same, if only one location ends so
   *.d2           all locations that end so
+  meta1-ssd      all services in this slot
 
 Input files are JSON in UTF-8 or UTF-16. Maximum sizes:
   services 100 MB, mapping 200 MB, rules 10 MB, scenario 300 MB, plan 1000 MB

@@ -3,22 +3,18 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
-use meta0::{
-    BootstrapOptions, FilePart, Location, PrefixMapping, RoundFile, RulesFile, Scenario,
-    ScenarioFile, Topology,
-};
+use meta0::{FilePart, RulesFile, Scenario, ScenarioFile};
 
 use crate::args::{
-    AnswerArgs, FormatArgs, Hidden, LocationArgs, Locations, PageArgs, RuleArgs, ServicesArgs,
-    order,
+    AnswerArgs, FormatArgs, Hidden, LocationArgs, PageArgs, RuleArgs, ServicesArgs, order,
 };
 use crate::failure::Failure;
-use crate::input::{Cluster, Input, Kind, Naming};
+use crate::input::{Input, Kind};
 use crate::note::Note;
 use crate::output::{distinct, write_new};
 use crate::questions::{Doubts, examine};
 use crate::report::Verdict;
-use crate::rounds::{NamedRound, PlayedRounds, Start, divide, play};
+use crate::rounds::{NamedRound, PlayedRounds, play, prepare};
 
 const HELP: &str = "\
 Example:
@@ -143,81 +139,14 @@ fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Doubts), Fail
         ("its rules", rules.as_ref()),
     ];
     distinct(&inputs, &args.page.outputs())?;
-    let invalid = |error: &dyn std::error::Error, key: &str| {
-        Failure::because(format_args!("{input}: {key}"), error)
-    };
     let rules = rules.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
     let cluster = services.read_cluster(without_location)?;
-    let joins = joins(input, &file.rounds)?;
-    let topology = cluster.topology.imagine(joins.iter().flatten().cloned());
-    let topology = topology.map_err(|error| invalid(&error, "rounds"))?;
-    let all = rules.weigh(&Cluster { topology, ..cluster }, None)?;
-    let digits = rules.digits();
-    let (topology, _) = divide(&all, &joins);
-    let (mapping, doubts) = if let Some(mapping) = mapping {
-        let mapping = mapping.read_mapping(digits, Some(&topology))?;
-        let doubts = examine(args.answers, &rules, &topology, &mapping, &[])?;
-        (mapping, doubts)
-    } else {
-        let options = BootstrapOptions::new(rules.get()?);
-        let (topology, _) = divide(&rules.restrict(&all, None)?, &joins);
-        let mapping = PrefixMapping::bootstrap(&topology, digits, &options);
-        (mapping.map_err(|error| invalid(&error, "rules"))?, Doubts::default())
-    };
-    let start = Start::new(&all, &joins, mapping, &rules, args.answers.dead)?;
-    let rounds = prepare(input, file.rounds, &start, rules.to_file())?;
-    Ok((start.scenario, rounds, doubts))
-}
-
-fn name_of(place: usize, round: &RoundFile) -> String {
-    if round.name.is_empty() { format!("round {}", place + 1) } else { round.name.clone() }
-}
-
-/// The locations of the services that join in each round.
-fn joins(input: &Input, rounds: &[RoundFile]) -> Result<Vec<Vec<Location>>, Failure> {
-    let joins = |(place, round): (usize, &RoundFile)| {
-        let patterns = round.add.iter().map(|pattern| pattern.parse::<Locations>());
-        let patterns = patterns.collect::<Result<Vec<_>, _>>().map_err(|error| {
-            Failure::new(format!("{input}: {}: add: {error}", name_of(place, round)))
-        })?;
-        Ok(patterns.into_iter().flat_map(|pattern| pattern.locations).collect())
-    };
-    rounds.iter().enumerate().map(joins).collect()
-}
-
-/// Converts the rounds of a file, with names that the library accepts. They can be names of
-/// services that earlier rounds add.
-fn prepare(
-    input: &Input,
-    rounds: Vec<RoundFile>,
-    start: &Start,
-    mut rules: RulesFile,
-) -> Result<Vec<NamedRound>, Failure> {
-    let mut cluster = start.scenario.topology().clone();
-    let prepare = |(place, mut file): (usize, RoundFile)| {
-        let name = name_of(place, &file);
-        let services = cluster.services().iter().chain(&start.joining[place]).cloned();
-        cluster = Topology::new(services).expect("some services of a topology");
-        let naming = Naming { cluster: &cluster, mapping: Some(start.scenario.mapping()) };
-        let of = |key| format!("{input}: {name}: {key}");
-        for (key, names) in [
-            ("return", &mut file.returns),
-            ("lose", &mut file.lose),
-            ("drain", &mut file.drain),
-            ("decommission", &mut file.decommission),
-        ] {
-            *names = naming.all(&of(key), names)?;
-        }
-        for name in file.replace.as_flattened_mut() {
-            *name = naming.one(name).map_err(|failure| failure.of_option(&of("replace")))?;
-        }
-        let mut round = start.join(place, file.to_round([]));
-        if let Some(changed) = &file.rules {
-            rules.change_rules(changed);
-            let changed = rules.rules();
-            round = round.rules(changed.map_err(|error| Failure::because(of("rules"), &error))?);
-        }
-        Ok((name, round, file.expect))
-    };
-    rounds.into_iter().enumerate().map(prepare).collect()
+    let mapping = mapping.map(|it| it.read_mapping(rules.digits(), Some(&cluster.topology)));
+    let (has_mapping, dead) = (mapping.is_some(), args.answers.dead);
+    let (scenario, rounds) =
+        prepare(&rules.to_file(), &file.rounds, &cluster, mapping.transpose()?, dead)
+            .map_err(|error| Failure::from(error).of_option(&input.to_string()))?;
+    let examine = || examine(args.answers, &rules, scenario.topology(), scenario.mapping(), &[]);
+    let doubts = has_mapping.then(examine).transpose()?.unwrap_or_default();
+    Ok((scenario, rounds, doubts))
 }

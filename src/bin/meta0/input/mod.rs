@@ -7,7 +7,6 @@ mod byte_offset;
 mod kind;
 mod naming;
 mod not_json;
-mod numbers;
 mod text;
 
 use std::collections::BTreeMap;
@@ -25,14 +24,14 @@ use meta0::{
 use serde::de::{DeserializeOwned, Error as _};
 
 pub(crate) use self::kind::{Kind, Mistake, first_line, shortened};
-pub(crate) use self::naming::{Naming, bases, take_domains};
+pub(crate) use self::naming::{bases, take_domains};
 pub(crate) use self::not_json::Extent;
-pub(crate) use self::numbers::{Numbers, numbers};
 pub(crate) use self::text::{Pieces, Text, Unread};
 use crate::failure::Failure;
 use crate::note::Note;
 use crate::shown::Shown;
 use crate::words::first_names;
+pub(crate) use meta0::Naming;
 
 /// A mapping, and the cluster that it is for.
 pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);

@@ -203,7 +203,7 @@ pub(crate) fn of_refill(
     if emptied.is_empty() {
         return Ok(None);
     }
-    let drained = naming.select(&rules.drained(naming)?);
+    let drained = naming.services("", &rules.drained(naming)?)?;
     let mut names = Vec::new();
     for name in emptied {
         let services = naming.services("", slice::from_ref(name))?;

@@ -260,9 +260,8 @@ fn print_summary(report: &Report<'_>, format: Format, to_stderr: bool) -> Result
         let is_found = |kind| report.judged.state.count(kind) > 0;
         let is_repeated = |note: &&Note| note.about.parse().is_ok_and(is_found);
         let others = report.doubts.iter().filter(|note| !is_repeated(note));
-        let hints = report.hints().into_iter().map(|hint| format!("hint: {hint}"));
-        let lines: Vec<_> = report.problems().into_iter().chain(hints).collect();
-        lines.join("\n") + "\n" + &to_text(others)
+        let hints = report.hints().into_iter().map(|hint| format!("hint: {hint}\n"));
+        report.problems().join("\n") + "\n" + &to_text(others) + &hints.collect::<Vec<_>>().concat()
     };
     let notes = [report.doubts, &report.notes].concat();
     let found = Object::of(report);

@@ -1,22 +1,23 @@
-//! Reads a number of each service from a list, such as a capacity, which the library doesn't read.
+//! Reads a number of each service from a list, such as a capacity.
 
 use std::collections::BTreeMap;
 
-use meta0::DecimalWeight;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
+use crate::nouns::DecimalWeight;
+
 /// The numbers by the address of the service. A value that isn't a number above 0 is an error with
 /// its JSON.
-pub(crate) type Numbers = BTreeMap<String, Result<DecimalWeight, String>>;
+pub(super) type Numbers = BTreeMap<String, Result<DecimalWeight, String>>;
 
 /// Reads the numbers of all services for a tag, such as `tag.capacity`. If there are none, also
 /// returns the names of the numbers that the first service has.
 ///
 /// The conscience has them in `tags`. `openio cluster list` has them in its columns `Tags`
 /// (`--tags`) and `Stats` (`--stats`), as `tag.capacity=4`.
-pub(crate) fn numbers(list: &str, name: &str) -> (Numbers, Vec<String>) {
-    // The library has read the list before, and reported its errors.
+pub(super) fn numbers(list: &str, name: &str) -> (Numbers, Vec<String>) {
+    // `read_services` reports the errors of a list.
     let entries: Vec<Map<String, Value>> =
         serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default();
     let number = |entry: &Map<String, Value>| {
