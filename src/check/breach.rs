@@ -310,9 +310,12 @@ impl fmt::Display for Breach {
             }
             BrokenRule::Degradation(OverCap { level, domain, cap })
             | BrokenRule::Crowded(OverCap { level, domain, cap }) => {
-                let domain = Shown(domain);
-                write!(f, "has {count} replicas in {level} {domain}, at most {cap} allowed, ")?;
-                write!(f, "on {services}")
+                write!(f, "has {count} replicas ")?;
+                match &**domain {
+                    "-" => write!(f, "on services without a {level}")?,
+                    name => write!(f, "in {level} {}", Shown(name))?,
+                }
+                write!(f, ", at most {cap} allowed, on {services}")
             }
         }
     }

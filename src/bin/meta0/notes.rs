@@ -7,6 +7,7 @@ use meta0::{CheckReport, Level, Rules, Service, Topology};
 use crate::input::{Cluster, take_domains};
 use crate::likely_mistakes::{self, ALL_LOCKED, UNLOCK, UNLOCK_SOME};
 use crate::note::Note;
+use crate::report::named_levels;
 use crate::unequal_loads;
 use crate::words::{agree, first_names, plural, sorted_names};
 
@@ -89,8 +90,7 @@ fn single_domain(cluster: &Topology, rules: Rules) -> Option<String> {
     }
     if services.iter().all(has_one_part) {
         return Some(format!(
-            "locations have one part, like {}: all services count as volumes of one host, whose \
-             loss stops every base",
+            "locations have one part, like {}: they don't say which services fail together",
             services[0].location(),
         ));
     }
@@ -98,5 +98,9 @@ fn single_domain(cluster: &Topology, rules: Rules) -> Option<String> {
     let mut levels = levels.filter(|&level| level < Level::Volume);
     let level = levels.find(|&level| cluster.domains(level).len() == 1)?;
     let name = cluster.domains(level)[0].name();
-    Some(format!("every service is in {level} {name}, whose loss stops every base"))
+    if named_levels(cluster).any(|named| named == level) {
+        return Some(format!("every service is in {level} {name}, whose loss stops every base"));
+    }
+    let is_asked = !rules.is_cluster_level();
+    is_asked.then(|| format!("no location has a {level}, so this level is the whole cluster"))
 }

@@ -101,7 +101,11 @@ fn limit(cluster: &Topology, rules: Rules, shares: &Shares, service: ServiceInde
         let most = Ratio::whole(Digits::MAX.count() as u64 * u64::from(cap));
         let name = cluster.domains(level)[place].name();
         (cap < rules.replicas() && shares.domains(level)[place] == most).then(|| {
-            format!("{level} {name} can hold only {} of each base", plural(cap, "replica"))
+            let domain = match name {
+                "-" => format!("the services without a {level}"),
+                name => format!("{level} {name}"),
+            };
+            format!("{domain} can hold only {} of each base", plural(cap, "replica"))
         })
     });
     full.unwrap_or_else(|| "the rules leave no choice".to_owned())

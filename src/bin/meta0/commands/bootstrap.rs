@@ -14,7 +14,7 @@ use crate::note::Note;
 use crate::notes;
 use crate::output::{Output, Staged, distinct};
 use crate::page::Page;
-use crate::report::{Judged, Report, Verdict};
+use crate::report::{Judged, Report, Verdict, named_levels};
 use crate::shown::Shown;
 use crate::words::plural;
 
@@ -142,7 +142,8 @@ fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Fai
 /// if as many domains fail as the replicas allow.
 fn degradation_note(placement: Placement<'_>, rules: Rules, state: &CheckReport) -> Option<Note> {
     let (level, losses) = (rules.get_level(), u32::from(rules.replicas() - rules.quorum()));
-    if state.tolerated(level) >= Some(losses) {
+    let is_named = named_levels(placement.1).any(|named| named == level);
+    if !is_named || state.tolerated(level) >= Some(losses) {
         return None;
     }
     let worst = worst_loss(placement, level, losses, STEPS);

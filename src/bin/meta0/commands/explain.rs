@@ -14,7 +14,7 @@ use crate::args::{GivenArgs, ReportArgs, name, order};
 use crate::failure::Failure;
 use crate::input::{Naming, take_domains};
 use crate::questions::DIGITS;
-use crate::report::{Answer, Cell, Fact, Table, Verdict, WIDE};
+use crate::report::{Answer, Cell, Fact, Table, Verdict, WIDE, named_levels};
 use crate::shown::Shown;
 use crate::styles::{BAD, PLAIN};
 use crate::words::{first_bases, if_any, plural};
@@ -112,7 +112,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
             error => refused(error),
         })?;
         let answer = Answer::new("explain", Verdict::DONE, &explained).doubts(&doubts.notes);
-        answer.print(format, false, || load_text(&explained, all))
+        answer.print(format, false, || load_text(&explained, topology, all))
     }
 }
 
@@ -234,7 +234,7 @@ fn domains_of(others: &[&Alternative], explained: &ExplainedBase, topology: &Top
 }
 
 /// The report about the load of a service or location. `all` lists all bases and partners.
-fn load_text(explained: &ExplainedLoad, all: bool) -> String {
+fn load_text(explained: &ExplainedLoad, topology: &Topology, all: bool) -> String {
     let noun = match (explained.level(), explained.state()) {
         (Some(level), _) => level.to_string(),
         (None, Some(_)) => "service".to_owned(),
@@ -258,7 +258,10 @@ fn load_text(explained: &ExplainedLoad, all: bool) -> String {
         Fact::new(noun, format_args!("{name}{state}")),
         Fact::new("load", format_args!("{load}{}{unavailable}", band.unwrap_or_default())),
     ];
-    facts.extend(Fact::list("share", explained.portions()));
+    // A level that the locations lack divides nothing.
+    let is_named = |level| named_levels(topology).any(|named| named == level);
+    let portions = explained.portions().iter().filter(|it| it.level().is_none_or(is_named));
+    facts.extend(Fact::list("share", portions));
     let bases = explained.bases();
     if !bases.is_empty() {
         let names = bases.iter().map(|base| base.first_prefix().to_string());
