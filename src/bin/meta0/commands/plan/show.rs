@@ -1,14 +1,17 @@
 //! `meta0 plan show`: the goal, the changes and the claims of a plan.
 
+use std::collections::BTreeMap;
+use std::fmt::Display;
+
 use clap::{Args, ValueHint};
-use meta0::{Goal, Plan, Strategy};
+use meta0::{Base, Goal, Plan};
 use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, ListArgs, RuleArgs};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::report::{Answer, Verdict, minimum};
-use crate::words::{first_bases, first_names, if_any, plural};
+use crate::words::{agree, first_of, if_any, plural};
 
 const HELP: &str = "\
 Example:
@@ -32,9 +35,16 @@ pub(crate) struct ShowArgs {
 
     #[command(flatten)]
     shape: FormatArgs,
+
+    /// Show all services, bases and waves
+    #[arg(long, help_heading = "Output")]
+    all: bool,
 }
 
-const WAVES: usize = 16;
+/// The number of names in a list, and of waves, that are shown without `--all`.
+const SHOWN: usize = 16;
+
+const MORE: &str = " (--all shows them)";
 
 pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
     #[derive(Serialize)]
@@ -44,57 +54,64 @@ pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
     let plan = args.plan.read_plan()?;
     let found = Object { plan: plan.summary() };
     let answer = Answer::new("plan show", Verdict::DONE, &found);
-    answer.print(args.shape.format, false, || text(&plan))
+    let most = if args.all { usize::MAX } else { SHOWN };
+    answer.print(args.shape.format, false, || text(&plan, most))
 }
 
-fn text(plan: &Plan) -> String {
+fn text(plan: &Plan, most: usize) -> String {
     let claim = match minimum(plan) {
         Some(minimum) => format!("claim: {minimum}"),
         None => "no claim about the minimum number of moves".to_owned(),
     };
     let mut lines = vec![
+        ("namespace", names(plan.namespace(), most)),
         ("from", format!("mapping {:016x}", plan.digest())),
         ("to", format!("mapping {:016x}", plan.digest_afterwards())),
         ("digits", plan.digits().to_string()),
     ];
-    lines.extend(plan.goal().into_iter().flat_map(of_goal));
+    // Only the summary has the origin of a plan without a goal, and a custom strategy.
+    let summary = serde_json::to_value(plan.summary()).unwrap_or_default();
+    let word = |key: &str| summary[key].as_str().unwrap_or_default();
+    match plan.goal() {
+        Some(goal) => lines.extend(of_goal(goal, most)),
+        None => lines.push(("made by", origin(word("command")).to_owned())),
+    }
+    lines.push(("strategy", word("strategy").to_owned()));
+    lines.extend(weights(plan, most).into_iter().map(|text| ("weight", text)));
+    lines.extend(of_changes(plan, most));
     let lines = lines.into_iter().map(|(name, value)| (name.to_owned(), value));
-    let waves = plan.waves().enumerate().take(WAVES);
+    let waves = plan.waves().enumerate().take(most);
     let waves =
         waves.map(|(place, wave)| (format!("wave {}", place + 1), plural(wave.len(), "change")));
-    let more = plan.waves().len().saturating_sub(WAVES);
-    let more = ("…".to_owned(), if_any(more, |more| plural(more, "more wave")));
+    let more = plan.waves().len().saturating_sub(most);
+    let more = ("…".to_owned(), if_any(more, |more| plural(more, "more wave") + MORE));
     let lines = lines.chain(waves).chain([more]).filter(|(_, value)| !value.is_empty());
     let lines = lines.map(|(name, value)| format!("{name:<10} {value}\n"));
     format!("{plan}\n{claim}\n\n{}", lines.collect::<String>())
 }
 
 /// The names and values of a goal. A value can be empty.
-fn of_goal(goal: &Goal) -> Vec<(&'static str, String)> {
+fn of_goal(goal: &Goal, most: usize) -> Vec<(&'static str, String)> {
     let moves =
-        |most: Option<usize>, of| most.map(|most| plural(most, "move") + of).unwrap_or_default();
+        |limit: Option<usize>, of| limit.map(|it| plural(it, "move") + of).unwrap_or_default();
+    let bases = |bases: &[Base]| names(bases.iter().map(|base| base.first_prefix()), most);
     let (name, options) = match goal {
         Goal::Rebalance(options) => {
             let options = vec![
-                ("drained", first_names(options.get_drain())),
-                ("held", first_names(options.get_hold())),
-                ("held bases", first_bases(options.get_hold_bases())),
+                ("drained", names(options.get_drain(), most)),
+                ("held", names(options.get_hold(), most)),
+                ("held bases", bases(options.get_hold_bases())),
                 ("at most", moves(options.get_max_moves(), "")),
                 ("at most", moves(options.get_max_moves_per_base(), " of each base")),
             ];
             ("rebalance", options)
         }
         Goal::Decommission { services, options } => {
-            let strategy = match options.get_strategy() {
-                Strategy::FewestBases => "fewest bases",
-                Strategy::MostAvailability => "most availability",
-                _ => "",
-            };
             let options = vec![
-                ("leaving", first_names(services)),
-                ("drained", first_names(options.get_drain())),
-                ("bases", first_bases(options.get_bases().unwrap_or_default())),
-                ("strategy", strategy.to_owned()),
+                ("leaving", names(services, most)),
+                ("drained", names(options.get_drain(), most)),
+                ("held", names(options.get_hold(), most)),
+                ("bases", bases(options.get_bases().unwrap_or_default())),
             ];
             ("decommission", options)
         }
@@ -106,4 +123,51 @@ fn of_goal(goal: &Goal) -> Vec<(&'static str, String)> {
         ("tolerance", goal.tolerance().to_string()),
     ];
     rules.into_iter().chain(options).collect()
+}
+
+/// What made a plan without a goal, by the `command` of its file.
+fn origin(command: &str) -> &str {
+    match command {
+        "diff" => "comparing two mappings",
+        "undo" => "undoing another plan",
+        "part" => "taking a part of another plan",
+        other => other,
+    }
+}
+
+/// A text for each weight other than 1, with its services.
+fn weights(plan: &Plan, most: usize) -> Vec<String> {
+    let mut services = BTreeMap::<_, Vec<_>>::new();
+    for (address, weight) in plan.weights() {
+        services.entry(weight).or_default().push(address);
+    }
+    let more = services.len().saturating_sub(most);
+    let text = |(weight, services)| format!("{weight} for {}", names(services, most));
+    let texts = services.into_iter().take(most).map(text);
+    texts.chain([if_any(more, |more| plural(more, "more weight") + MORE)]).collect()
+}
+
+/// What is special about the changes of a plan. A value can be empty.
+fn of_changes(plan: &Plan, most: usize) -> [(&'static str, String); 3] {
+    let renamed = plan.replaced_names().map(|(name, address)| format!("{name} is {address}"));
+    let copies = if plan.has_copies() { "" } else { "none: services only get new addresses" };
+    let empty = plan.starting_empty();
+    let empty = if_any(empty.len(), |count| {
+        let bases = names(empty.map(Base::first_prefix), most);
+        format!(
+            "{} empty, without the old data: {bases}",
+            agree(count, "base starts", "bases start")
+        )
+    });
+    [("IDs", names(renamed, most)), ("copies", copies.to_owned()), ("dead", empty)]
+}
+
+/// Up to `most` names of a list.
+fn names(
+    names: impl IntoIterator<Item: Display, IntoIter: ExactSizeIterator>,
+    most: usize,
+) -> String {
+    let names = names.into_iter();
+    let more = if names.len() > most { MORE } else { "" };
+    first_of(most, names) + more
 }
