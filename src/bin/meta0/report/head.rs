@@ -96,7 +96,7 @@ impl Report<'_> {
         lines
     }
 
-    /// The services that a check finds down. Other reports are about a new mapping.
+    /// The services that a check finds down or unlisted. Other reports are about a new mapping.
     fn outage(&self) -> Option<Outage> {
         (self.command == "check").then(|| Outage::of(self.judged)).flatten()
     }

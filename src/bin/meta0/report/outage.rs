@@ -1,29 +1,34 @@
-//! The hosts and services that are down and hold replicas, and the command that repairs this.
+//! The hosts and services that hold replicas and are down or missing from the list, and the command
+//! that repairs this.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::{env, fmt};
 
 use clap::{Arg, Args, Command};
-use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad};
+use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad, Topology};
 
 use crate::args::GivenArgs;
 use crate::note::Note;
 use crate::report::Judged;
-use crate::words::{first_names, natural, quoted};
+use crate::words::{first_names, natural, quoted, sorted_names};
 
 /// Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
 pub(super) struct Outage {
     /// The largest domains that are down, then single services. Each name begins with its kind.
     names: Vec<String>,
+    /// The hosts and services that only the mapping has, named in the same way.
+    unlisted: Vec<String>,
 }
 
 impl Outage {
-    /// `None` if no service that is down holds a replica.
+    /// `None` if no service that is down or missing from the list holds a replica.
     pub(super) fn of(Judged { topology, state, .. }: Judged<'_>) -> Option<Self> {
         let down = state.loads().iter().filter(|load| !load.is_up() && load.load() > 0);
         let mut left: BTreeSet<_> = down.filter_map(ServiceLoad::service).collect();
-        if left.is_empty() {
+        let unlisted = unlisted(topology, state);
+        if left.is_empty() && unlisted.is_empty() {
             return None;
         }
         let is_up = |index: &ServiceIndex| topology.service(*index).is_some_and(Service::is_up);
@@ -51,31 +56,65 @@ impl Outage {
         let services = left.into_iter().filter_map(|index| topology.service(index));
         names.extend(services.map(|service| format!("service {}", service.address())));
         names[first..].sort_by_cached_key(|name| natural(name));
-        Some(Self { names })
+        Some(Self { names, unlisted })
     }
 
     /// What repairs the mapping. A rebalance rejects an input with `doubts`.
     pub(super) fn hint(&self, state: &CheckReport, doubts: &[Note]) -> String {
-        let (them, they_stay) =
-            if self.names.len() == 1 { ("it", "it stays") } else { ("them", "they stay") };
+        let is_one = self.names.len() + self.unlisted.len() == 1;
+        let (them, they_stay) = if is_one { ("it", "it stays") } else { ("them", "they stay") };
+        let down = if self.unlisted.is_empty() { "down" } else { "away" };
         if state.unsatisfiable().is_some() {
             return format!("bring {them} back or add services: no plan can keep the rules");
         }
-        let input = input_options();
+        let mut input = input_options();
+        let is_unknown = |note: &Note| note.about == "unknown";
+        // The option can't be given twice.
+        let confirms =
+            doubts.iter().any(is_unknown) && !input.iter().any(|word| is_option(word, "--unknown"));
+        input.extend(confirms.then(|| "--unknown evacuate".to_owned()));
+        let is_settled = doubts.iter().all(|note| confirms && is_unknown(note));
         // Planned services have no addresses for a plan file.
-        let is_planned = input.iter().any(|word| word.trim_matches('\'').starts_with("--add"));
+        let is_planned = input.iter().any(|word| is_option(word, "--add"));
         let plan = if is_planned { "" } else { " --plan repair.json" };
-        let first = if doubts.is_empty() { "" } else { "follow the hints above. Then " };
+        let first = if is_settled { "" } else { "follow the hints above. Then " };
         let command = [vec!["meta0 rebalance".to_owned()], input].concat().join(" ");
-        format!("if {they_stay} down, {first}`{command}{plan}` plans the repair")
+        format!("if {they_stay} {down}, {first}`{command}{plan}` plans the repair")
     }
 }
 
 impl fmt::Display for Outage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let are = if self.names.len() == 1 { "is" } else { "are" };
-        write!(f, "{} {are} down", first_names(&self.names))
+        let groups = [(&self.names, "down"), (&self.unlisted, "missing from the list")];
+        let groups = groups.into_iter().filter(|(names, _)| !names.is_empty());
+        let phrases = groups.map(|(names, state)| {
+            let are = if names.len() == 1 { "is" } else { "are" };
+            format!("{} {are} {state}", first_names(names))
+        });
+        f.write_str(&phrases.collect::<Vec<_>>().join("; "))
     }
+}
+
+/// The services with replicas that the list lacks. They have no location, so several on an IP
+/// address that the list lacks too are named as a host.
+fn unlisted(topology: &Topology, state: &CheckReport) -> Vec<String> {
+    let ip = |address: &str| address.parse().ok().map(|address: SocketAddr| address.ip());
+    let listed: BTreeSet<_> =
+        topology.services().iter().filter_map(|it| ip(it.address())).collect();
+    let mut by_host = BTreeMap::<_, Vec<_>>::new();
+    for load in state.loads().iter().filter(|load| load.service().is_none() && load.load() > 0) {
+        let host = ip(load.name()).filter(|host| !listed.contains(host));
+        by_host.entry(host).or_default().push(load.name());
+    }
+    sorted_names(by_host.into_iter().flat_map(|(host, services)| match host {
+        Some(host) if services.len() > 1 => vec![format!("host {host}")],
+        _ => services.iter().map(|name| format!("service {name}")).collect(),
+    }))
+}
+
+/// Whether a word of [`input_options`] is this option.
+fn is_option(word: &str, option: &str) -> bool {
+    word.trim_matches('\'').starts_with(option)
 }
 
 /// The words of the command line that give the cluster, the mapping and the rules, quoted for a
