@@ -10,6 +10,7 @@ mod diff;
 mod expected;
 mod explain;
 mod files;
+mod guidance;
 mod help;
 #[cfg(unix)]
 mod hints;

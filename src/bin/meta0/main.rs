@@ -15,6 +15,7 @@ mod input;
 mod likely_mistakes;
 mod live;
 mod losses;
+mod meant;
 mod note;
 mod notes;
 mod openio_words;
@@ -56,7 +57,7 @@ fn main() -> ExitCode {
     } else {
         terminal::start_progress();
     }
-    run().map_or_else(|failure| failure.print(), Verdict::status)
+    run().map_or_else(|failure| meant::with_hint(failure, &arguments).print(), Verdict::status)
 }
 
 /// Prints an error of clap, which can also be the help or the version.
@@ -64,9 +65,11 @@ fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
     use clap::error::ErrorKind::{InvalidSubcommand, UnknownArgument};
     // If this fails, the error can't be reported anywhere.
     let _ = error.print();
-    if matches!(error.kind(), InvalidSubcommand | UnknownArgument)
-        && let Some(hint) = openio_words::hint(arguments)
-    {
+    let hint = match error.kind() {
+        InvalidSubcommand | UnknownArgument => openio_words::hint(arguments).map(str::to_owned),
+        _ => meant::of_usage(error, arguments),
+    };
+    if let Some(hint) = hint {
         let _ = writeln!(anstream::stderr(), "\n{STRONG}hint:{STRONG:#} {hint}");
     }
     // For a plugin of Nagios, status 2 would mean that data is at risk.
