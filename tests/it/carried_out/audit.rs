@@ -27,7 +27,9 @@ fn send(namespace: &mut Namespace, route: &str, base: Base, body: &str) {
 /// Bases on the first three services, of which some are used.
 fn namespace(settings: Settings, used: &[usize]) -> Namespace {
     let mut namespace = Namespace::new(SERVICES, &filled(1, &SERVICES[..3], ""), settings);
-    used.iter().for_each(|&index| _ = namespace.write(0, base(index)));
+    for &index in used {
+        _ = namespace.write(0, base(index));
+    }
     namespace
 }
 
@@ -70,7 +72,7 @@ proptest! {
     #[test]
     fn an_audit_sees_the_disks_and_its_repair_loses_nothing(
         (seed, release) in (any::<u64>(), select(&Release::SUPPORTED[..])),
-        used in subsequence(Vec::from_iter(0..16), 1..12),
+        used in subsequence((0..16).collect::<Vec<_>>(), 1..12),
         strays in prop::collection::vec(0..12_usize, 0..4),
         deleted in prop::collection::vec((0..12_usize, 0..3_usize), 0..14),
         behind in prop::option::of(0..3_usize),
@@ -78,18 +80,28 @@ proptest! {
     ) {
         let mut namespace = namespace(Settings { seed, release, ..Settings::default() }, &used);
         let pick = |at: usize| base(used[at % used.len()]);
-        strays.iter().for_each(|&at| add_stray(&mut namespace, pick(at)));
+        for &at in &strays {
+            add_stray(&mut namespace, pick(at));
+        }
         if let Some(service) = behind {
             namespace.stop(SERVICES[service]);
-            used.iter().for_each(|&index| _ = namespace.write(0, base(index)));
+            for &index in &used {
+                _ = namespace.write(0, base(index));
+            }
             namespace.start(SERVICES[service]);
         }
         // Otherwise the elections would replace the files at once.
-        used.iter().for_each(|&index| send(&mut namespace, "leave", base(index), ""));
-        deleted.iter().for_each(|&(at, service)| namespace.delete_file(pick(at), SERVICES[service]));
-        down.iter().for_each(|&service| namespace.stop(SERVICES[service]));
+        for &index in &used {
+            send(&mut namespace, "leave", base(index), "");
+        }
+        for &(at, service) in &deleted {
+            namespace.delete_file(pick(at), SERVICES[service]);
+        }
+        if let Some(service) = down {
+            namespace.stop(SERVICES[service]);
+        }
         namespace.settings.faults = Faults { failed_fetches: 10, ..Faults::default() };
-        let state = |it: &Namespace| Vec::from_iter(digits(1).bases().map(|base| it.describe(base)));
+        let state = |it: &Namespace| digits(1).bases().map(|base| it.describe(base)).collect::<Vec<_>>();
         let before = namespace.clone();
 
         let mut run = Run::audit(digits(1), SERVICES, &RunOptions::new("NS"));

@@ -18,7 +18,7 @@ fn list(down: usize) -> String {
         });
         json!({"addr": format!("10.0.0.{host}:600{volume}"), "score": 9, "tags": tags})
     };
-    Value::from_iter((0..12).map(|at| service((at / 2, at % 2)))).to_string()
+    (0..12).map(|at| service((at / 2, at % 2))).collect::<Value>().to_string()
 }
 
 fn mapping() -> PrefixMapping {

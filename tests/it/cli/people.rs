@@ -11,7 +11,7 @@ fn list(location: impl Fn(usize, usize) -> String) -> String {
     let services = (0..8).map(|at| (at / 2, at % 2)).map(|(host, volume)| {
         json!({"Addr": format!("10.0.0.{host}:600{volume}"), "Location": location(host, volume), "Score": 9})
     });
-    Value::from_iter(services).to_string()
+    services.collect::<Value>().to_string()
 }
 
 #[test]
