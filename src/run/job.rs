@@ -351,6 +351,11 @@ impl Job {
             && !is_restored
             && extra.is_disjoint(&view.properties.kept)
         {
+            // A peer that missed a whole move can return, and elect the service that was dropped.
+            if stored == row && view.is_overtaken(&self.replicas).await? {
+                view.elect(&self.replicas, view.members(|peers| peers != row), row).await;
+                return Ok(Flow::Again);
+            }
             // One service was replaced in one step. The list with both is adjacent to the others.
             self.wait_for(&all)?;
             if extra.iter().all(|service| view.is_up(service)) {

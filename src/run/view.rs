@@ -79,6 +79,19 @@ impl View {
         Ok(is_current)
     }
 
+    /// Whether a service of the row to which the master doesn't write has writes that it lacks.
+    pub(super) async fn is_overtaken(&self, replicas: &Replicas) -> Result<bool, Hindrance> {
+        for service in self.row.difference(&self.cached).filter(|service| self.is_up(service)) {
+            let own = replicas.properties(service).await?;
+            // Clients may have written since the look.
+            let master = replicas.properties(&self.master).await?;
+            if own.has_all_of(&master) && !master.has_all_of(&own) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Checks that a majority of `peers` has the writes of the master. With `all_up`, each one that
     /// answers must have them.
     pub(super) async fn compare(
