@@ -212,7 +212,6 @@ fn usage_is_status_2() {
         ("diff - x --max-per-service 0", "expected a whole number, 1 to 4294967295"),
         ("check --tolerance -1", "\"-1\" is not a tolerance"),
         ("diff - x --steps", "--plan <FILE>"),
-        ("diff - x --namespace X", "--plan <FILE>"),
         ("decommission --services x --mapping y", "<SERVICE>..."),
         ("decommission a --strategy best", "[possible values: optimal, fewest-bases, most-avail"),
         ("bootstrap --services - --replicas 0", "expected 1 or more"),

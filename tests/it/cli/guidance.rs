@@ -123,7 +123,7 @@ fn a_rejected_value_leads_to_the_option_that_was_meant() {
         ("rebalance --max-moves 10%", "--tolerance 10%"),
         ("rebalance --drain 0A", "--base 0A"),
         ("rebalance --drain h1,h2", "repeat --drain"),
-        ("rebalance --drain d1", "'*.d1'"),
+        ("rebalance --drain d1", "put *. before"),
         ("rebalance --hold A000", "`--hold-base A000`"),
         ("rebalance --hold-base h1", "--hold takes"),
         ("decommission h1 --base h2", "without --base"),
