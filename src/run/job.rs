@@ -18,6 +18,7 @@
 
 use std::time::Duration;
 
+use super::link::notice_predecessor;
 use super::replicas::{Files, Replicas, only};
 use super::report::{Hindrance, Retention};
 use super::state::{GRACE, Line, Link, Outcome, pause};
@@ -263,7 +264,9 @@ impl Job {
         }
         if view.stored != *row || !is_adjacent(&view.cached, row) {
             self.outcome.is_half_changed = true;
-            self.line().with(|state| state.has_predecessor = true);
+            if notice_predecessor(self.line()).await {
+                return Ok(Flow::Again);
+            }
             return self.reconcile(&view, &target, files).await;
         }
         let stale = view.members(|peers| peers != row);

@@ -53,6 +53,9 @@ pub(super) async fn list(line: &Line) -> Result<(), Hindrance> {
 
 /// Reads the mapping if somebody else may have changed it.
 pub(super) async fn refresh(line: &Line) -> Result<(), Hindrance> {
+    if line.with(|state| state.has_predecessor) {
+        outwait_predecessor(line).await?;
+    }
     let is_old = line.both(|exchange, state| exchange.now.saturating_sub(state.listed) >= MAX_AGE);
     if is_old { list(line).await } else { Ok(()) }
 }
@@ -66,13 +69,22 @@ pub(super) async fn outwait_predecessor(line: &Line) -> Result<(), Hindrance> {
     list(line).await
 }
 
+/// Says that an earlier run has left a base half changed. Its last link may still arrive, so this
+/// waits until the main task has read the mapping again. Returns whether it had to wait.
+pub(super) async fn notice_predecessor(line: &Line) -> bool {
+    line.with(|state| state.has_predecessor = true);
+    let mut has_waited = false;
+    while line.with(|state| state.listed < LINK_TIME && !state.is_mapping_unknown) {
+        line.sleep(pause(1)).await;
+        has_waited = true;
+    }
+    has_waited
+}
+
 /// Links bases, unless somebody else has changed them. The run gives up if that fails.
 pub(super) async fn link(line: &Line, mut links: Vec<Link>) -> Result<(), Hindrance> {
     if let Some(message) = line.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
-    }
-    if line.with(|state| state.has_predecessor) {
-        outwait_predecessor(line).await?;
     }
     refresh(line).await?;
     line.with(|state| links.retain(|link| state.row(link.base) == link.old));
