@@ -152,7 +152,9 @@ impl Scenario {
             plans.push(plan);
         }
         let options = CheckOptions::new(next.rules).tolerance(next.tolerance);
-        let topology = next.topology.drained_named(&next.drained)?;
+        // In the report of a round, a drained service has the score 0, not that of its list.
+        let drained = next.topology.select_all(&next.drained)?;
+        let topology = next.topology.with_each(&drained, |service| service.with_score(0));
         let report = next.mapping.check(&topology, &options);
         *self = next;
         Ok(Outcome { plans, report })

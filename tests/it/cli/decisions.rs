@@ -74,13 +74,13 @@ fn a_comparison_names_the_rules_that_are_not_repeated() {
     let folder = balanced("a=h1.v b=h1.w c=h2.v d=h2.w e=h3.v f=h3.w");
     fs::write(folder.path().join("r.json"), r#"{"min_dist": 2}"#).unwrap();
     let report = json(&folder, "compare --from-rules r.json", 0);
-    assert_eq!(report["verdict"], "ok_but");
+    assert_eq!(report["finding"], "ok_but");
     assert!(report["notes"][0]["text"].as_str().unwrap().contains("min_dist is 1 instead of 2"));
     let report = text(&folder, "compare --from-rules r.json", 0);
     assert!(report.contains("\nold rules 3 replicas on different hosts"), "{report}");
     assert!(report.contains("\nnew rules 3 replicas on different volumes"), "{report}");
     let report = json(&folder, "compare --from-rules r.json --rules r.json", 0);
-    assert!(report["verdict"] == "ok" && report["notes"].is_null(), "{report}");
+    assert!(report["finding"] == "ok" && report["notes"].is_null(), "{report}");
 }
 
 #[test]
@@ -93,8 +93,8 @@ fn pages_of_questions_begin_with_the_risk() {
         let (_, risk) = page.split_once("<h1").unwrap().0.split_once("risk stopped").unwrap();
         assert!(risk.contains("losing one site stops 50 % of the containers"), "{risk}");
     }
-    assert_eq!(json(&folder, "outlive 1 site", 0)["verdict"], "at_risk");
-    assert_eq!(json(&folder, "outlive 1 host", 0)["verdict"], "ok");
+    assert_eq!(json(&folder, "outlive 1 site", 0)["finding"], "at_risk");
+    assert_eq!(json(&folder, "outlive 1 host", 0)["finding"], "ok");
 }
 
 #[test]

@@ -93,7 +93,8 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     };
     doubts.notes.extend(of_restrictions(&args.from_rules, &from, &to));
     let notes = &Vec::from_iter(compared.of_omissions(&args.from_rules));
-    let answer = Answer::new("compare", compared.verdict(), &compared).doubts(&doubts.notes);
+    let answer =
+        Answer::new("compare", compared.verdict().as_finding(), &compared).doubts(&doubts.notes);
     let (page, text) = (|| compared.page(&after, notes), || compared.text(notes));
     args.page.report(&Answer { notes, ..answer }, args.shape.format, page, text)
 }

@@ -64,7 +64,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
         page.add_cluster("now", &state, (&mapping, cluster));
         page
     };
-    let answer = Answer::new("outlive", found.verdict(), &found).doubts(&doubts.notes);
+    let answer = Answer::new("outlive", found.verdict().as_finding(), &found).doubts(&doubts.notes);
     args.page.report(&answer, args.shape.format, page, || found.text(rules))
 }
 

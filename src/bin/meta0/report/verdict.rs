@@ -17,6 +17,9 @@ pub(crate) struct Verdict {
     ok: bool,
     #[serde(rename = "verdict")]
     name: &'static str,
+    /// The name of the word, if `verdict` only says that a question was answered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    finding: Option<&'static str>,
     #[serde(skip)]
     pub(crate) word: &'static str,
     /// [`BAD`] for problems.
@@ -46,7 +49,13 @@ impl Verdict {
     const FOREIGN: Self = Self::new(false, "foreign", "FOREIGN", BAD).with_status(2);
 
     const fn new(ok: bool, name: &'static str, word: &'static str, style: Style) -> Self {
-        Self { ok, name, word, style, status: None }
+        Self { ok, name, finding: None, word, style, status: None }
+    }
+
+    /// The same word as the answer to a question. Programs get the verdict `done`, and the word as
+    /// `finding`.
+    pub(crate) const fn as_finding(self) -> Self {
+        Self { name: Self::DONE.name, finding: Some(self.name), ..self }
     }
 
     pub(crate) const fn with_status(self, status: u8) -> Self {
