@@ -108,7 +108,7 @@ struct Keys {
     min_dist: Option<MinDist>,
     #[serde(skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
-    #[serde(alias = "proxy", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
+    #[serde(alias = "proxy", skip_serializing_if = "Vec::is_empty", deserialize_with = "proxies")]
     proxies: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "replicas")]
     replicas: Option<u16>,
@@ -432,6 +432,14 @@ fn replicas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u16>, D
 pub(crate) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     let names = Vec::<String>::deserialize(deserializer)?;
     Ok(names.iter().map(|name| name.trim().to_owned()).collect())
+}
+
+/// Reads a list of proxies, or one text with commas, as the option takes it.
+fn proxies<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    match Value::deserialize(deserializer)? {
+        Value::String(text) => Ok(text.split(',').map(|proxy| proxy.trim().to_owned()).collect()),
+        list => names(list).map_err(|_| D::Error::custom("proxies: expected a list of HOST:PORT")),
+    }
 }
 
 fn caps<'de, D: Deserializer<'de>>(

@@ -47,3 +47,14 @@ fn a_number_can_be_a_text_and_a_wrong_one_names_its_key() {
     let error = complaint(meta0("rules --rules r.json").current_dir(&folder), 2);
     assert!(error.contains("replicas is 2.5: expected a whole number"), "{error}");
 }
+
+#[test]
+fn proxies_can_be_one_text() {
+    let (folder, path) = folder_with("r.json", r#"{"proxy": "p1:6006, p2:6006"}"#);
+    let rules = answer(meta0("rules --rules r.json").current_dir(&folder), 0);
+    let expected = json!({"proxies": ["http://p1:6006", "http://p2:6006"]});
+    assert_eq!(serde_json::from_str::<Value>(&rules).unwrap(), expected);
+    fs::write(path, r#"{"proxies": 6006}"#).unwrap();
+    let error = complaint(meta0("rules --rules r.json").current_dir(&folder), 2);
+    assert!(error.contains("proxies: expected a list of HOST:PORT"), "{error}");
+}
