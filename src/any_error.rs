@@ -3,11 +3,11 @@
 use std::error::Error;
 use std::{fmt, io};
 
-use crate::mapping::{AssignError, JsonError};
-use crate::nouns::{
+use crate::cluster::{
     DecimalWeightError, InputError, LocationError, PrefixError, RatioError, RulesError,
     ServiceListError, ToleranceError, TopologyError,
 };
+use crate::mapping::{AssignError, JsonError};
 use crate::operations::{
     BootstrapError, DecommissionError, ReaddressError, ReplaceError, RulesFileError,
 };

@@ -142,10 +142,10 @@
 mod any_error;
 mod check;
 // The guide is text, for the documentation and its tests only.
+mod cluster;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod mapping;
-mod nouns;
 mod operations;
 mod placement;
 mod plan;
@@ -161,15 +161,15 @@ pub use check::{
     Breach, BreachKind, BrokenRule, CheckOptions, CheckReport, CheckSummary, DomainLoad, OverCap,
     ServiceLoad, Spread,
 };
-pub use mapping::{
-    AssignError, JsonError, PrefixMapping, Rows, ServicesOf, SyntaxError, with_digits,
-};
-pub use nouns::{
+pub use cluster::{
     Base, DecimalWeight, DecimalWeightError, Digits, Domain, InputError, Level, Location,
     LocationError, MinDist, MissingLocation, PREFIXES, Prefix, PrefixError, Ratio, RatioError,
     Rules, RulesError, Service, ServiceIndex, ServiceList, ServiceListError, Tolerance,
     ToleranceError, Topology, TopologyError, count_prefixes, generate_prefixes,
     generate_short_prefixes, prefix_siblings, prefix_to_base, read_services,
+};
+pub use mapping::{
+    AssignError, JsonError, PrefixMapping, Rows, ServicesOf, SyntaxError, with_digits,
 };
 pub use operations::{
     BootstrapError, BootstrapOptions, DecommissionError, Degradation, Naming, Prepared,

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::nouns::{Base, Level, MinDist};
+use crate::cluster::{Base, Level, MinDist};
 use crate::util::{Listed, Shown, WordError, read_word};
 
 /// A kind of problem that a base can have.

@@ -9,8 +9,8 @@ use super::shape::{SHAPE_WIDTH, Shape, Shapes, Spot};
 use super::spread::Seats;
 use super::tally::Tally;
 use super::wide::WideBases;
+use crate::cluster::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::util::Name;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use crate::nouns::{Domain, Level, Location, Ratio, Service, ServiceIndex};
+use crate::cluster::{Domain, Level, Location, Ratio, Service, ServiceIndex};
 use crate::placement::Band;
 use crate::util::{Shown, padded, serialize_object};
 

@@ -1,7 +1,7 @@
 //! How many domains can fail while every base keeps its quorum.
 
+use crate::cluster::{Base, Level, Topology};
 use crate::mapping::{PrefixMapping, distinct};
-use crate::nouns::{Base, Level, Topology};
 use crate::util::Place;
 
 impl PrefixMapping {

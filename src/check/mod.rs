@@ -53,8 +53,8 @@ pub use summary::CheckSummary;
 
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::{Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Rules, Tolerance, Topology};
 use crate::placement::Shares;
 use inspection::Inspection;
 

@@ -1,6 +1,6 @@
 //! Limits that make sure that a base keeps every rule and need not be examined.
 
-use crate::nouns::{Level, Rules};
+use crate::cluster::{Level, Rules};
 
 /// Limits for the replicas of a base. Within them, it keeps every cap, and can lose as many domains
 /// as the bases before it.

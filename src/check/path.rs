@@ -1,6 +1,6 @@
 //! The location of a service in one integer, for fast comparisons.
 
-use crate::nouns::{Level, ServiceIndex, Topology};
+use crate::cluster::{Level, ServiceIndex, Topology};
 
 /// The domains of a service: 16 bits for each level, with the coarsest on top.
 ///
@@ -36,7 +36,7 @@ pub(super) fn by_domain<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::nouns::Service;
+    use crate::cluster::Service;
 
     #[test]
     fn depth_is_four_less_the_distance() {

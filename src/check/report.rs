@@ -9,7 +9,7 @@ use super::breach::{Breach, BreachKind, Breaches};
 use super::inspection::Findings;
 use super::load::{DomainLoad, ServiceLoad};
 use super::summary::CheckSummary;
-use crate::nouns::{Level, ServiceIndex, Topology};
+use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::placement::{Band, Shares, Unsatisfiable};
 use crate::util::{plural, serialize_object};
 

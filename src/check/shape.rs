@@ -5,7 +5,7 @@
 //! been examined before, and the base is only counted.
 
 use super::breach::{BaseBreaches, Breaches};
-use crate::nouns::{Level, Service, ServiceIndex, Topology};
+use crate::cluster::{Level, Service, ServiceIndex, Topology};
 use crate::util::Name;
 
 /// The maximum number of replicas of a base with a shape.

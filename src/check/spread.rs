@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::path::Path;
+use crate::cluster::{Base, Level, Rules, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Level, Rules, Topology};
 use crate::placement::Shares;
 use crate::util::{Name, Place, serialize_object};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::breach::BreachKind;
-use crate::nouns::Level;
+use crate::cluster::Level;
 
 /// A [`CheckReport`] in a few numbers: the breaches, the loads outside their bands, and how many
 /// domains can fail.

@@ -9,8 +9,8 @@
 
 use super::pass_limits::PassLimits;
 use super::shape::{SHAPE_WIDTH, Shape, Shapes, Spot};
+use crate::cluster::Level;
 use crate::mapping::{PrefixMapping, by_width};
-use crate::nouns::Level;
 use crate::util::Name;
 
 /// The data of a name. One load reads it, and one store counts a base.

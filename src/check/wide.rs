@@ -5,7 +5,7 @@
 //! their domain. Then `k` domains have at most `k * most` replicas, and at most `k + repeats`.
 
 use super::lost::Tolerated;
-use crate::nouns::{Level, Rules, ServiceIndex, Topology};
+use crate::cluster::{Level, Rules, ServiceIndex, Topology};
 use crate::util::Name;
 
 pub(super) struct WideBases {

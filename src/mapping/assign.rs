@@ -12,7 +12,7 @@ use std::error::Error;
 use std::fmt;
 
 use super::{PrefixMapping, TABLE_LIMIT, write_other_digits};
-use crate::nouns::{Base, Digits};
+use crate::cluster::{Base, Digits};
 use crate::util::{LIMIT, Name, Shown, renumbered};
 
 /// Up to this number of new names, one pass for each is faster than one pass for all.

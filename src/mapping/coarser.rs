@@ -5,7 +5,7 @@
 //! finds the second mistake.
 
 use super::PrefixMapping;
-use crate::nouns::Digits;
+use crate::cluster::Digits;
 
 impl PrefixMapping {
     /// The smallest number of digits with which all prefixes of each base have the same services.

@@ -8,7 +8,7 @@
 use super::PrefixMapping;
 use super::change::RawChange;
 use super::rows::by_width;
-use crate::nouns::Digits;
+use crate::cluster::Digits;
 use crate::util::{Name, PlanName, renumbered};
 
 impl PrefixMapping {

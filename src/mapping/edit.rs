@@ -5,7 +5,7 @@
 
 use super::change::RawChange;
 use super::{PrefixMapping, TABLE_LIMIT, by_width};
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::util::{LIMIT, Name, PlanName, renumbered};
 
 impl PrefixMapping {
@@ -128,7 +128,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::nouns::Digits;
+    use crate::cluster::Digits;
 
     #[test]
     fn what_a_base_does_not_have_is_not_taken_from_a_hole() {

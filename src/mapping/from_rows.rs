@@ -7,7 +7,7 @@
 use super::{
     AssignError, Declined, GatheredRows, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT,
 };
-use crate::nouns::{Base, Digits};
+use crate::cluster::{Base, Digits};
 use crate::util::{LIMIT, Name};
 
 impl PrefixMapping {

@@ -5,7 +5,7 @@ use std::iter::FusedIterator;
 use std::ops::Range;
 
 use super::PrefixMapping;
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::util::Name;
 
 impl PrefixMapping {

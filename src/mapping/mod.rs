@@ -37,8 +37,8 @@ pub(crate) use up::{is_to_revive, least_up, moves_to_quorum};
 use std::sync::OnceLock;
 use std::{fmt, mem};
 
+use crate::cluster::{Base, Digits};
 use crate::mapping::rows::{sort_rows, without_holes};
-use crate::nouns::{Base, Digits};
 use crate::util::{Name, renumbered};
 
 /// The maximum number of cells of a table, including empty ones: 2^28, which take 512 MiB.

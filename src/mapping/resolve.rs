@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use super::PrefixMapping;
-use crate::nouns::Topology;
+use crate::cluster::Topology;
 use crate::util::{Name, Place, distinct_sorted, renumbered};
 
 /// A name, and the address of its service.

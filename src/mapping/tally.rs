@@ -58,7 +58,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::nouns::Digits;
+    use crate::cluster::Digits;
 
     proptest! {
         #[test]

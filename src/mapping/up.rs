@@ -1,7 +1,7 @@
 //! Finds bases without a quorum, and bases that can't be copied, from the services that are up.
 
 use super::{PrefixMapping, distinct};
-use crate::nouns::{Base, Topology};
+use crate::cluster::{Base, Topology};
 use crate::util::Name;
 
 /// Whether a base has no quorum, but still has a replica up from which the others can be copied.

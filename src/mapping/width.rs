@@ -50,7 +50,7 @@ impl PrefixMapping {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::nouns::Digits;
+    use crate::cluster::Digits;
 
     #[test]
     fn a_table_is_narrow_again_after_an_undone_plan() {

@@ -33,8 +33,8 @@ use std::collections::BTreeMap;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Digits, Prefix};
 use crate::util::distinct;
 
 /// Writes a mapping with its digits.

@@ -59,8 +59,8 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 use rand_xoshiro::rand_core::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, TABLE_LIMIT, by_width, write_too_many_replicas};
-use crate::nouns::{Digits, Level, Ratio, Rules, ServiceIndex, Topology};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::util::Name;
 

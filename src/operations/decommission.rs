@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt;
 
+use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits, write_too_many_replicas};
-use crate::nouns::{Base, Digits, Topology};
 use crate::placement::{Band, Unsatisfiable};
 use crate::plan::Plan;
 use crate::planner::{

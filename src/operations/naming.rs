@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
+use crate::cluster::{Domain, InputError, Level, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Domain, InputError, Level, Service, ServiceIndex, Topology};
 use crate::util::{first_few, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.

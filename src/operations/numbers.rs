@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::nouns::DecimalWeight;
+use crate::cluster::DecimalWeight;
 
 /// The numbers by the address of the service. A value that isn't a number above 0 is an error with
 /// its JSON.

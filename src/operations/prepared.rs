@@ -1,7 +1,7 @@
 //! A mapping prepared for many plans.
 
+use crate::cluster::{Rules, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Rules, Topology};
 use crate::plan::Plan;
 use crate::planner::{Baseline, RebalanceError, Task};
 use crate::proof::{Goal, RebalanceOptions};

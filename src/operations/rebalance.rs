@@ -1,8 +1,8 @@
 //! Rebalance: the plan with the fewest moves to a valid and balanced mapping.
 
 use crate::check::CheckOptions;
+use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
-use crate::nouns::Topology;
 use crate::plan::{Plan, Shortfall};
 use crate::planner::{MoveLimits, RebalanceError, Task, Whole};
 use crate::proof::{Goal, RebalanceOptions};

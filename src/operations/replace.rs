@@ -21,8 +21,8 @@
 use std::error::Error;
 use std::fmt;
 
+use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{ServiceIndex, Topology};
 use crate::plan::{Origin, Plan};
 use crate::planner::{RebalanceError, Role, Selection, Task, count_moves};
 use crate::proof::{Goal, RebalanceOptions};

@@ -11,7 +11,7 @@ use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
-use crate::nouns::{
+use crate::cluster::{
     Base, DecimalWeight, Digits, Level, LoadLevel, MinDist, PrefixError, Rules, RulesError,
     RulesObject, Tolerance, Topology, TopologyError,
 };

@@ -2,8 +2,8 @@
 
 use super::naming::Naming;
 use super::rules_file::RulesFile;
+use crate::cluster::{Base, InputError, MissingLocation, Topology, read_services};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, InputError, MissingLocation, Topology, read_services};
 use crate::proof::RebalanceOptions;
 
 /// All that a rebalance needs. [`RulesFile::apply`] has an example.

@@ -7,7 +7,7 @@ use std::slice;
 use super::naming::Naming;
 use super::numbers::{Numbers, numbers};
 use super::rules_file::RulesFile;
-use crate::nouns::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
+use crate::cluster::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
 use crate::util::{first_few, grouped, plural};
 
 impl Naming<'_> {

@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use super::share::{NO_CAP, Shares};
-use crate::nouns::{Cap, CapRule, Level, Rules, Topology};
+use crate::cluster::{Cap, CapRule, Level, Rules, Topology};
 
 /// The caps that one rule sets at one level.
 #[derive(Debug, Clone)]
@@ -128,7 +128,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::nouns::{Digits, Service};
+    use crate::cluster::{Digits, Service};
 
     proptest! {
         #[test]

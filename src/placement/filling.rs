@@ -67,7 +67,7 @@
 use std::cmp::Ordering;
 use std::ops::Range;
 
-use crate::nouns::{Digits, Domain, Level, Ratio, Rules, Topology};
+use crate::cluster::{Digits, Domain, Level, Ratio, Rules, Topology};
 use crate::placement::room::Room;
 
 /// Computes the share of every service.

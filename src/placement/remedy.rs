@@ -20,7 +20,7 @@ use std::fmt::{self, Write};
 
 use serde::Serialize;
 
-use crate::nouns::{Level, Location, MinDist, Rules, Topology};
+use crate::cluster::{Level, Location, MinDist, Rules, Topology};
 use crate::placement::room::Room;
 
 /// A remedy for rules that a cluster can't satisfy: looser rules, or more services.

@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use crate::nouns::{Domain, Level, Rules, Topology};
+use crate::cluster::{Domain, Level, Rules, Topology};
 
 pub(crate) struct Room {
     /// By level and domain.
@@ -79,7 +79,7 @@ impl Room {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::nouns::Service;
+    use crate::cluster::Service;
 
     #[test]
     fn a_domain_has_the_room_of_its_parts_up_to_its_cap() {

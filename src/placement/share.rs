@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::nouns::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
+use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
 use crate::placement::filling::fair_shares;
 use crate::placement::room::Room;
 use crate::placement::unsatisfiable::Unsatisfiable;

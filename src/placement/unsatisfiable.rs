@@ -10,7 +10,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::nouns::{CapRule, Level, Rules, Topology};
+use crate::cluster::{CapRule, Level, Rules, Topology};
 use crate::placement::room::Room;
 use crate::util::{Shown, first_few, padded, plural};
 

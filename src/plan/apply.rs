@@ -8,9 +8,9 @@ use std::borrow::Cow;
 use std::error::Error;
 use std::fmt;
 
+use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::Topology;
 use crate::plan::{Origin, Plan};
 use crate::util::PlanName;
 

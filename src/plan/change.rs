@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::util::{Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.

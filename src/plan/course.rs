@@ -6,8 +6,8 @@ use std::fmt;
 
 use serde::Serialize;
 
+use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Topology};
 use crate::plan::senders::Senders;
 use crate::plan::{ApplyError, Origin, Plan};
 use crate::util::Shown;

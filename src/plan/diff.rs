@@ -9,9 +9,9 @@ use std::error::Error;
 use std::fmt;
 use std::ops::Range;
 
+use crate::cluster::Digits;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::Digits;
 use crate::plan::Plan;
 use crate::util::{LIMIT, Name, PlanName, renumbered};
 

@@ -41,9 +41,9 @@ pub(crate) use weights::Weights;
 
 use std::fmt;
 
+use crate::cluster::{Base, Digits};
 use crate::mapping::change::RawChange;
 use crate::mapping::{Alias, PrefixMapping};
-use crate::nouns::{Base, Digits};
 use crate::proof::{Certificate, Goal};
 use crate::util::{PlanName, distinct_sorted, padded, plural};
 

@@ -4,8 +4,8 @@
 //! bases that the plan changes. Concurrent changes of other bases are kept, and an empty plan
 //! writes nothing.
 
+use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::nouns::Base;
 use crate::plan::rows::{Object, Rows, quoted};
 use crate::plan::{ApplyError, Plan};
 

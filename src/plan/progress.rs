@@ -4,8 +4,8 @@ use std::fmt;
 
 use serde::Serialize;
 
+use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::nouns::Base;
 use crate::plan::Plan;
 use crate::plan::position::{Position, Stage};
 use crate::util::{first_few, grouped, plural};

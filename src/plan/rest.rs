@@ -25,9 +25,9 @@
 use std::error::Error;
 use std::fmt;
 
+use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::{Base, Digits, Topology};
 use crate::plan::position::Position;
 use crate::plan::progress::{CHANGED_ELSEWHERE, write_foreign};
 use crate::plan::{ApplyError, Change, Origin, Plan};

@@ -4,9 +4,9 @@ use std::fmt::Write;
 
 use serde_json::Value;
 
+use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::Base;
 use crate::plan::Plan;
 use crate::util::{PlanName, distinct_sorted};
 

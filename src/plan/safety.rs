@@ -15,9 +15,9 @@
 //! counted.
 
 use super::{Plan, VerifyError};
+use crate::cluster::{Rules, Topology};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::{Rules, Topology};
 use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::proof::Goal;
 use crate::util::{Lists, Name, Place, PlanName};

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::check::CheckReport;
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::proof::Budget;
 use crate::util::{Shown, first_few, plural};
 

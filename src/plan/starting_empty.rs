@@ -3,8 +3,8 @@
 //! Their old copies have the data. So a way back leaves them out: it would copy the new database
 //! over the old one.
 
+use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Topology};
 use crate::plan::Plan;
 
 impl Plan {

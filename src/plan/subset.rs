@@ -1,8 +1,8 @@
 //! Some changes of a plan as a plan of their own.
 
+use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::Base;
 use crate::plan::{ApplyError, Origin, Plan};
 use crate::util::{PlanName, distinct_sorted, renumbered};
 

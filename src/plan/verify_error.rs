@@ -6,7 +6,7 @@ use std::num::NonZeroU16;
 
 use super::ApplyError;
 use crate::check::CheckReport;
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::proof::{CertificateError, WrongResult};
 use crate::util::Shown;
 

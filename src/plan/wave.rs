@@ -4,9 +4,9 @@
 //! other. So a wave has at most one change per base, and no more per service than the caller
 //! allows.
 
+use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::{Base, Topology};
 use crate::plan::senders::Senders;
 use crate::plan::turns::{AllTurns, arrange};
 use crate::plan::{Change, Plan};

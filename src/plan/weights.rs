@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::num::NonZeroU16;
 
-use crate::nouns::{Service, Topology};
+use crate::cluster::{Service, Topology};
 use crate::plan::{Plan, VerifyError};
 
 /// The services with a weight other than 1, by address, ascending. Empty if all services have the

@@ -128,7 +128,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::nouns::Level;
+    use crate::cluster::Level;
     use crate::planner::caps::tests::{caps_of, twelve};
     use crate::planner::tests::capped;
 

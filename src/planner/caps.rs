@@ -10,7 +10,7 @@
 
 use std::cmp::{Ordering, Reverse};
 
-use crate::nouns::{CapRule, Topology};
+use crate::cluster::{CapRule, Topology};
 use crate::placement::{DomainCaps, Tile};
 use crate::util::{Id, Place};
 
@@ -217,7 +217,7 @@ impl Caps {
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::nouns::{Level, Rules};
+    use crate::cluster::{Level, Rules};
     use crate::planner::tests::{caps_in, cluster};
 
     /// 12 services: 2 sites of 2 racks of 3 hosts.

@@ -3,8 +3,8 @@
 use std::error::Error;
 use std::fmt;
 
+use crate::cluster::{Base, Digits, ServiceIndex};
 use crate::mapping::{write_other_digits, write_too_many_replicas};
-use crate::nouns::{Base, Digits, ServiceIndex};
 use crate::placement::Unsatisfiable;
 use crate::util::Shown;
 

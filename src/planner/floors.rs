@@ -6,7 +6,7 @@
 //! So direct moves prefer to keep the floors. This is no guarantee.
 
 use super::caps::{Around, Tier};
-use crate::nouns::{Level, Topology};
+use crate::cluster::{Level, Topology};
 use crate::placement::{Shares, Tile};
 use crate::util::Place;
 

@@ -3,7 +3,7 @@
 //! The ID of a service in the topology is its place in location order. Names that only the mapping
 //! has follow.
 
-use crate::nouns::{ServiceIndex, Topology};
+use crate::cluster::{ServiceIndex, Topology};
 use crate::util::{Id, LIMIT, Name, Place};
 
 /// The IDs for a mapping and a topology.

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use super::caps::Caps;
 use super::flow::{Node, NodeSpec};
-use crate::nouns::{Domain, Level, Topology};
+use crate::cluster::{Domain, Level, Topology};
 use crate::placement::{Band, Shares};
 use crate::proof::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
 

@@ -46,9 +46,9 @@ use load_nodes::Network;
 use sequence::Sequencer;
 use survey::Intact;
 
+use crate::cluster::{Rules, ServiceIndex};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::nouns::{Rules, ServiceIndex};
 use crate::plan::Proof;
 use crate::proof::{Certificate, Terms};
 use crate::util::{Id, Name};
@@ -195,8 +195,8 @@ pub(crate) mod tests {
     use proptest::prelude::*;
 
     use super::caps::Caps;
+    use crate::cluster::{Base, Digits, Level, Rules, Service, Topology};
     use crate::mapping::PrefixMapping;
-    use crate::nouns::{Base, Digits, Level, Rules, Service, Topology};
     use crate::placement::DomainCaps;
     use crate::proof::RebalanceOptions;
 

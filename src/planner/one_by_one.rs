@@ -8,8 +8,8 @@ use super::blocked::Blocked;
 use super::roles::Role;
 use super::survey::{Broken, Survey};
 use super::task::Task;
+use crate::cluster::{Base, Service};
 use crate::mapping::change::RawChange;
-use crate::nouns::{Base, Service};
 use crate::placement::Band;
 use crate::util::{Id, Place};
 

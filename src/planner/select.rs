@@ -11,8 +11,8 @@ use std::borrow::Cow;
 
 use super::error::RebalanceError;
 use super::ids::Ids;
+use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{ServiceIndex, Topology};
 use crate::util::{Id, Name};
 
 /// The services that some names stand for.

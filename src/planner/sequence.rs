@@ -291,7 +291,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::nouns::{Level, Rules, Service, Topology};
+    use crate::cluster::{Level, Rules, Service, Topology};
     use crate::planner::tests::caps_in;
     use crate::planner::tests::{cluster, rules};
 

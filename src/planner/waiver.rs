@@ -6,7 +6,7 @@
 //! those of other bases. The [`survey`](super::survey) chooses the rules, and describes the problem.
 
 use super::caps::{Caps, Tier};
-use crate::nouns::{CapRule, RuleSet};
+use crate::cluster::{CapRule, RuleSet};
 use crate::util::Place;
 
 /// The rules that these places break: some domain has more replicas than its cap.

@@ -7,7 +7,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::nouns::{Base, Rules, Tolerance, short_names};
+use crate::cluster::{Base, Rules, Tolerance, short_names};
 use crate::util::{WordError, read_word};
 
 /// The goal of a plan: the operation that made it, with its options.

@@ -7,8 +7,8 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::directory::LinkedService;
+use crate::cluster::ServiceList;
 use crate::mapping::PrefixMapping;
-use crate::nouns::ServiceList;
 use crate::util::Shown;
 
 /// The maximum number of characters of a message.

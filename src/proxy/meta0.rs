@@ -1,8 +1,8 @@
 //! The requests for the mapping of a namespace, and for the services that it can name.
 
 use super::route::{Form, Query, Route};
+use crate::cluster::{Digits, MissingLocation};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Digits, MissingLocation};
 
 /// A request for the mapping or the meta1 services. Send it as a [`Request`](crate::Request).
 ///

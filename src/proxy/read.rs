@@ -12,8 +12,8 @@ use super::directory::LinkedService;
 use super::request::Request;
 use super::route::Form;
 use super::status::{NO_CONTAINER, OK, SLAVE};
+use crate::cluster::read_services;
 use crate::mapping::PrefixMapping;
-use crate::nouns::read_services;
 
 impl Request {
     /// Reads the answer to this request from its HTTP status and its body.

@@ -7,8 +7,8 @@ use super::directory::DirectoryRequest;
 use super::meta0::Meta0Request;
 use super::route::{Form, Route, path_of, percent_encode};
 use super::{KEPT_KEY, PEERS_KEY};
+use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Digits};
 
 /// A request to a proxy of a namespace. Services are named by their address.
 ///

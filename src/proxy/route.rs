@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::nouns::{Digits, MissingLocation};
+use crate::cluster::{Digits, MissingLocation};
 
 /// A row in a table of requests.
 #[derive(Clone, Copy)]

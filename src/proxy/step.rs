@@ -8,7 +8,7 @@ use serde::ser::{Serialize, SerializeMap, Serializer};
 
 use super::request::Request;
 use super::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::util::{WordError, read_word};
 
 /// The kind of a step. Prints, and reads and writes with serde, as words, such as `set peers`.

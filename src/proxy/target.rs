@@ -1,7 +1,7 @@
 //! What a request is about: a reference, or a database.
 
 use super::route::Query;
-use crate::nouns::Base;
+use crate::cluster::Base;
 
 /// An entry of the directory, such as a container.
 /// [`DirectoryRequest`](crate::DirectoryRequest) has an example.

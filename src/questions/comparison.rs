@@ -21,8 +21,8 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use crate::check::{CheckOptions, CheckReport};
+use crate::cluster::{Level, Rules, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Level, Rules, Topology};
 use crate::operations::BootstrapOptions;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;

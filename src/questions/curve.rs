@@ -7,8 +7,8 @@ use std::fmt;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
-use crate::nouns::Topology;
 use crate::planner::{Milestone, RebalanceError, Task};
 use crate::proof::{Certificate, Goal, RebalanceOptions};
 use crate::util::{distinct_sorted, plural};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::nouns::{Location, Service, Topology, TopologyError};
+use crate::cluster::{Location, Service, Topology, TopologyError};
 
 /// The prefix of the address of a planned service.
 const IMAGINED: &str = "imagined:";

@@ -27,8 +27,8 @@ use std::fmt;
 
 use serde::Serialize;
 
+use crate::cluster::{Level, Rules, Service, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Level, Rules, Service, Topology};
 use crate::placement::{Addition, Remedy};
 use crate::planner::RebalanceError;
 use crate::proof::{Goal, RebalanceOptions};

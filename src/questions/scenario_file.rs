@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use crate::nouns::{Level, Location};
+use crate::cluster::{Level, Location};
 use crate::operations::{RulesFile, names, whole};
 use crate::questions::scenario::{Outcome, Round};
 use crate::util::distinct;

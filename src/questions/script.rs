@@ -5,8 +5,8 @@ use std::io;
 
 use super::scenario::{Outcome, Round, Scenario, ScenarioError};
 use super::scenario_file::{FilePart, RoundFile, ScenarioFile};
+use crate::cluster::{Base, InputError, Location, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, InputError, Location, Service, ServiceIndex, Topology};
 use crate::operations::{
     BootstrapOptions, DecommissionError, Naming, ReplaceError, RulesFile, read_cluster,
 };

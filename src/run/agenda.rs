@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::report::{Preview, RunError};
 use super::state::{Link, State};
+use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::nouns::Base;
 use crate::plan::{Course, Courses, Method, Peers, Plan, Station};
 
 /// A job that has not begun.

@@ -18,7 +18,7 @@ use super::replicas::{Files, Replicas};
 use super::report::{Hindrance, Preview, Retention, RunError, RunReport};
 use super::state::{Line, Outcome, pause};
 use super::view::View;
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::plan::{Peers, has_quorum};
 
 /// The maximum number of services in one request. A proxy asks them one after the other.

@@ -13,7 +13,7 @@ use super::job::{Aim, Job, PARTS};
 use super::link;
 use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 use super::state::{Line, Outcome, State};
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::{Answer, Request};
 

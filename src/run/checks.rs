@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::report::RunError;
 use super::state::{Line, pause};
+use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Digits, Prefix};
 use crate::plan::{Peers, Plan};
 use crate::proxy::status::{BAD_REQUEST, is_silence};
 use crate::proxy::{Answer, Request};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::nouns::Base;
+use crate::cluster::Base;
 
 /// How the files on the services differ from the mapping. Bases are ascending.
 ///

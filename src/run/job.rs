@@ -23,7 +23,7 @@ use super::replicas::{Files, Replicas, only};
 use super::report::{Hindrance, Retention};
 use super::state::{GRACE, Line, Link, Outcome, pause};
 use super::view::View;
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::plan::{Course, Peers, Station, has_quorum};
 
 /// The number of looks after which a base that gets nowhere counts as failing.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::report::Hindrance;
 use super::state::{Line, Link, pause};
+use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::nouns::Base;
 use crate::proxy::{Answer, Request};
 
 /// The time after which a link without an answer has ended. Links that overlap lose updates.

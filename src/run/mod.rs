@@ -44,7 +44,7 @@ pub use report::{
 };
 use state::{Line, State};
 
-use crate::nouns::Digits;
+use crate::cluster::Digits;
 use crate::plan::Plan;
 use crate::proxy::{Answer, Step};
 

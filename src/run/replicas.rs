@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::report::Hindrance;
 use super::state::Line;
-use crate::nouns::Base;
+use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, Request};

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::findings::Audit;
-use crate::nouns::{Base, Digits};
+use crate::cluster::{Base, Digits};
 use crate::plan::WithoutSteps;
 use crate::proxy::{Answer, Request};
 use crate::util::{Shown, first_few, plural};

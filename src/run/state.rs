@@ -7,8 +7,8 @@ use super::exchange::MAIN;
 use super::findings::Audit;
 use super::options::RunOptions;
 use super::report::{Hindrance, Preview, Retention, RunProgress, RunReport};
+use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Digits};
 use crate::plan::Peers;
 
 pub(super) type Line = super::exchange::Line<State>;

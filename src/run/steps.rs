@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::agenda::Agenda;
 use super::{Next, Run, RunOptions, batches};
+use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Topology};
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError, has_quorum};
 use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
 use crate::proxy::{Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, Request, Step, percent_encode};

@@ -3,8 +3,8 @@
 //! Each method returns `None` for any other token, and if the text ends too early. The usual form
 //! is tried first, without looking for white space.
 
+use crate::cluster::Prefix;
 use crate::mapping::PackedName;
-use crate::nouns::Prefix;
 
 const BYTE_ORDER_MARK: &[u8] = "\u{FEFF}".as_bytes();
 

@@ -6,8 +6,8 @@
 //! once, before the rows of a base are compared.
 
 use super::JsonError;
+use crate::cluster::{Base, Digits, PREFIXES, Topology};
 use crate::mapping::{Alias, GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT, merge};
-use crate::nouns::{Base, Digits, PREFIXES, Topology};
 use crate::util::Name;
 
 /// A document after reading.

@@ -4,8 +4,8 @@ use std::error::Error;
 use std::fmt;
 use std::io;
 
+use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::TABLE_LIMIT;
-use crate::nouns::{Base, Digits, Prefix};
 use crate::util::{LIMIT, Shown};
 
 /// Why a text can't be read as a mapping.

@@ -39,8 +39,8 @@ pub use error::{JsonError, SyntaxError};
 use quick::QuickReader;
 use seen_keys::SeenKeys;
 
+use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Digits, Topology};
 use crate::util::distinct_sorted;
 
 /// The number of bytes that are read or written at once.

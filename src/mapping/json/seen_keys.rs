@@ -3,7 +3,7 @@
 //! The thorough reader continues where the quick one stopped, without the text before. An error may
 //! have to name the first of two keys for a prefix, or the last key before invalid JSON.
 
-use crate::nouns::{PREFIXES, Prefix};
+use crate::cluster::{PREFIXES, Prefix};
 
 /// The keys of the entries that were read, or none if they are not needed.
 pub(super) struct SeenKeys {

@@ -73,8 +73,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::cluster::Digits;
     use crate::mapping::PrefixMapping;
-    use crate::nouns::Digits;
 
     /// An input that returns at most this number of bytes at a time.
     struct Slow<'a>(Cursor<&'a [u8]>, usize);

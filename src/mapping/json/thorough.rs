@@ -15,8 +15,8 @@ use super::entries::Document;
 use super::error::{JsonError, SyntaxError};
 use super::quick::{Part, QuickReader};
 use super::seen_keys::SeenKeys;
+use crate::cluster::{PREFIXES, Prefix};
 use crate::mapping::{Declined, PackedName};
-use crate::nouns::{PREFIXES, Prefix};
 use crate::util::{Name, byte_offset};
 
 const BYTE_ORDER_MARK: char = '\u{FEFF}';

@@ -6,8 +6,8 @@
 
 use std::io;
 
+use crate::cluster::{Base, Prefix};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Prefix};
 use crate::util::Name;
 
 /// Up to 31 bytes, padded, and their number. [`TOO_LONG`] instead of the number if the name has

@@ -10,7 +10,7 @@ use serde::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, SeqAcce
 use serde::ser::{Serialize, Serializer};
 
 use super::waves::{BaseName, TextVisitor, Waves};
-use crate::nouns::{AtMost, Digits, LoadLevel, MinDist, Tolerance, weight};
+use crate::cluster::{AtMost, Digits, LoadLevel, MinDist, Tolerance, weight};
 use crate::proof::Certificate;
 use crate::util::{Shown, distinct};
 

@@ -6,9 +6,9 @@ use std::fmt;
 
 use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
+use crate::cluster::Prefix;
 use crate::mapping::change::RawChange;
 use crate::mapping::{KnownNames, PackedName};
-use crate::nouns::Prefix;
 use crate::util::{LIMIT, PlanName, renumbered};
 
 pub(super) struct Waves {

@@ -13,7 +13,7 @@ use super::object::{
     ByName, Command, Digest, List, Name, Nullable, Object, OfObject, StrategyName,
 };
 use super::waves::BaseName;
-use crate::nouns::{Base, Rules, RulesObject};
+use crate::cluster::{Base, Rules, RulesObject};
 use crate::plan::{Origin, Plan, Wave};
 use crate::proof::{Certificate, DecommissionOptions, Goal, RebalanceOptions, Strategy};
 use crate::proxy::Step;

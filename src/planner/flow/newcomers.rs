@@ -4,7 +4,7 @@ use super::layer::Layer;
 use super::repairs::{Choices, Repair, Repairs, Wanted};
 use super::solve::{Keeping, Solver};
 use super::unreached::{Key, SortedServices};
-use crate::nouns::RuleSet;
+use crate::cluster::RuleSet;
 use crate::planner::waiver::Waiver;
 use crate::util::Place;
 

@@ -104,7 +104,7 @@ impl Solver<'_> {
 mod tests {
     use super::super::{Bases, Before, LoadTree, Node, NodeSpec, Random, Ties};
     use super::*;
-    use crate::nouns::Rules;
+    use crate::cluster::Rules;
     use crate::planner::tests::{caps_in, cluster};
     use crate::util::Name;
 

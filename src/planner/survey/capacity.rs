@@ -49,7 +49,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::nouns::RuleSet;
+    use crate::cluster::RuleSet;
     use crate::planner::tests::{capped, caps_in, cluster};
 
     const PLACES: usize = 12;

@@ -40,8 +40,8 @@
 //! independent sets of several matroids don't form a matroid together.
 
 use super::broken::{BrokenBases, Part};
+use crate::cluster::RuleSet;
 use crate::mapping::distinct;
-use crate::nouns::RuleSet;
 use crate::planner::roles::{Counts, Role};
 use crate::planner::waiver::{Waiver, broken_by};
 use crate::util::{Name, Place};

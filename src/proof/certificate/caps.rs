@@ -1,6 +1,6 @@
 //! The caps of the rules by place, and the sets of services that they allow a base.
 
-use crate::nouns::{Level, Topology};
+use crate::cluster::{Level, Topology};
 use crate::placement::{DomainCaps, Tile};
 use crate::util::Place;
 

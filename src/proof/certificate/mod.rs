@@ -65,8 +65,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::{Base, Digits, Level, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Digits, Level, Topology};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
 use crate::util::Shown;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Certificate, CertificateError};
-use crate::nouns::{Domain, Level, Topology};
+use crate::cluster::{Domain, Level, Topology};
 
 /// A number for each service, each domain and the root of a topology.
 #[derive(Debug, Clone, PartialEq, Eq)]

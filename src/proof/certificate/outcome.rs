@@ -8,8 +8,8 @@ use super::greed::Greed;
 use super::parts::{NameParts, Part, Split};
 use super::terms::Terms;
 use super::waiver::Waivers;
+use crate::cluster::Base;
 use crate::mapping::{PrefixMapping, distinct};
-use crate::nouns::Base;
 use crate::util::Name;
 
 impl Terms<'_> {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::CertificateError;
+use crate::cluster::{Base, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
-use crate::nouns::{Base, Service, ServiceIndex, Topology};
 use crate::proof::goal::Goal;
 use crate::util::{Name, Place};
 

@@ -30,7 +30,7 @@ use super::caps::domains;
 use super::greed::Priced;
 use super::parts::Split;
 use super::terms::Terms;
-use crate::nouns::{Level, RuleSet};
+use crate::cluster::{Level, RuleSet};
 use crate::placement::RuleCaps;
 use crate::util::Place;
 

@@ -10,8 +10,8 @@ use serde::Serialize;
 use super::ground::Ground;
 use super::replica::Replica;
 use super::state::ServiceState;
+use crate::cluster::{Level, Location, ServiceIndex};
 use crate::mapping::least_up;
-use crate::nouns::{Level, Location, ServiceIndex};
 use crate::placement::{Band, FullDomain};
 use crate::util::Shown;
 

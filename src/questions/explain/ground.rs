@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use super::state::ServiceState;
 use crate::check::{CheckOptions, CheckReport, DomainLoad};
+use crate::cluster::{Base, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Level, Rules, ServiceIndex, Topology};
 use crate::placement::{Band, DomainCaps, Shares};
 use crate::planner::{RebalanceError, Task};
 use crate::proof::{Goal, RebalanceOptions};
@@ -104,7 +104,7 @@ fn has(names: &[String], name: &str) -> bool {
 
 /// The state of every service. All names in the options must be addresses.
 fn states(topology: &Topology, named: &RebalanceOptions) -> Vec<ServiceState> {
-    let state = |service: &crate::nouns::Service| match service.address() {
+    let state = |service: &crate::cluster::Service| match service.address() {
         _ if !service.is_up() => ServiceState::Down,
         address if has(&named.drain, address) => ServiceState::Drained,
         _ if service.is_put_locked() => ServiceState::PutLocked,

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::ground::Ground;
 use super::state::ServiceState;
-use crate::nouns::{Location, ServiceIndex};
+use crate::cluster::{Location, ServiceIndex};
 use crate::util::Shown;
 
 /// A service of a base.

@@ -12,7 +12,7 @@ use std::num::NonZeroU16;
 use serde::Serialize;
 
 use super::ground::Ground;
-use crate::nouns::{Domain, Level, Ratio, ServiceIndex};
+use crate::cluster::{Domain, Level, Ratio, ServiceIndex};
 use crate::placement::{FullDomain, Room};
 
 /// A step in the computation of a fair share: replicas that are divided, and the part of one domain

@@ -10,8 +10,8 @@ use std::mem;
 use std::ops::AddAssign;
 
 use super::Harm;
+use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
-use crate::nouns::{ServiceIndex, Topology};
 use crate::util::{Lists, Name, Place, Unit};
 
 /// The number of replicas of a base in a unit.

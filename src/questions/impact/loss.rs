@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::Harm;
 use crate::check::{CheckOptions, CheckReport};
+use crate::cluster::{Base, Rules, ServiceIndex, Tolerance, Topology, short_names};
 use crate::mapping::{PrefixMapping, distinct};
-use crate::nouns::{Base, Rules, ServiceIndex, Tolerance, Topology, short_names};
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::exposure::Exposure;
 use super::schedule::Schedule;
 use super::{DomainsLost, Harm};
+use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Level, ServiceIndex, Topology};
 use crate::util::{Shown, Unit};
 
 /// The rounds in which services can restart while every base keeps its quorum.

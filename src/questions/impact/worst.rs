@@ -10,8 +10,8 @@ use super::cores;
 use super::exposure::{Exposure, single_losses};
 use super::ranked::{Ranked, Ranking};
 use super::search;
+use crate::cluster::{Level, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Level, Topology};
 use crate::util::{Listed, Unit, padded};
 
 /// The options of [`PrefixMapping::worst_losses`]: which losses to compare, and which harm counts.

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::fmt;
 
-use crate::nouns::TopologyError;
+use crate::cluster::TopologyError;
 use crate::operations::{DecommissionError, ReplaceError};
 use crate::planner::RebalanceError;
 

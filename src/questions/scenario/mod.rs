@@ -22,8 +22,8 @@ pub use outcome::Outcome;
 pub use round::Round;
 
 use crate::check::CheckOptions;
+use crate::cluster::{Base, Rules, Service, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
-use crate::nouns::{Base, Rules, Service, Tolerance, Topology};
 use crate::plan::Plan;
 use crate::proof::{DecommissionOptions, RebalanceOptions};
 use round::Operation;

@@ -1,6 +1,6 @@
 //! The events and plans of a round.
 
-use crate::nouns::{Location, Rules, Service};
+use crate::cluster::{Location, Rules, Service};
 
 /// The events and plans of a round of a [`Scenario`](crate::Scenario), which has an example.
 ///

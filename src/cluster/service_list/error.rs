@@ -4,7 +4,7 @@ use std::error::Error;
 use std::fmt;
 use std::str::Utf8Error;
 
-use crate::nouns::location::LocationError;
+use crate::cluster::location::LocationError;
 use crate::util::Shown;
 
 /// Why a list of services can't be read.

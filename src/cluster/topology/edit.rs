@@ -1,7 +1,7 @@
 //! Edits of a topology. Each returns a new one.
 
 use super::{Topology, TopologyError};
-use crate::nouns::service::{Service, ServiceIndex};
+use crate::cluster::service::{Service, ServiceIndex};
 
 impl Topology {
     /// The same topology with some services drained.

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::nouns::ratio::{Ratio, whole};
+use crate::cluster::ratio::{Ratio, whole};
 
 /// How far a load may be outside its fair share, as a fraction of the share. Defaults to 0.
 ///

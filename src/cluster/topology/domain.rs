@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::nouns::location::Level;
+use crate::cluster::location::Level;
 use crate::util::Shown;
 
 /// A site, a rack, a host or a volume: all services with the same location down to a level.

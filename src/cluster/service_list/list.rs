@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::ServiceListError;
-use crate::nouns::service::Service;
+use crate::cluster::service::Service;
 
 /// The services of a list, in its order, with the numbers of skipped services and of missing
 /// scores.

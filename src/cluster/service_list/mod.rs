@@ -17,8 +17,8 @@ use fields::{Fields, other_type};
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde_json::Value;
 
-use crate::nouns::location::Location;
-use crate::nouns::service::Service;
+use crate::cluster::location::Location;
+use crate::cluster::service::Service;
 use crate::util::byte_offset;
 
 /// What to do with a service that has no location. [`read_services`] has an example.

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::fmt;
 
-use crate::nouns::location::Level;
+use crate::cluster::location::Level;
 use crate::util::plural;
 
 /// The reason why no base could satisfy the rules, on any topology.

@@ -13,7 +13,7 @@ use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
 
-use crate::nouns::location::{Level, MinDist};
+use crate::cluster::location::{Level, MinDist};
 use crate::util::padded;
 
 pub(crate) use caps::{Cap, CapRule};

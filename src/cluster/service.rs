@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde::de::{Deserializer, Error, Unexpected, Visitor};
 use serde::{Deserialize, Serialize};
 
-use crate::nouns::location::Location;
+use crate::cluster::location::Location;
 use crate::util::{Shown, padded};
 
 /// A meta1 server: its address, location, score and state.

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::fmt;
 
-use crate::nouns::service::ServiceIndex;
+use crate::cluster::service::ServiceIndex;
 use crate::util::Shown;
 
 /// Why services can't form a topology, or why a topology can't be edited.

@@ -7,7 +7,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{Rules, RulesError};
-use crate::nouns::location::{Level, LocationError, MinDist};
+use crate::cluster::location::{Level, LocationError, MinDist};
 
 /// The object that serde reads and writes.
 #[derive(Debug, Serialize, Deserialize)]

@@ -15,8 +15,8 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use crate::nouns::location::Level;
-use crate::nouns::service::{Service, ServiceIndex};
+use crate::cluster::location::Level;
+use crate::cluster::service::{Service, ServiceIndex};
 use crate::util::{Place, distinct_sorted};
 
 /// The services of a cluster, by address and by location.

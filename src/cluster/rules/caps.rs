@@ -1,7 +1,7 @@
 //! The caps of all rules, each with the rule that sets it.
 
 use super::Rules;
-use crate::nouns::location::Level;
+use crate::cluster::location::Level;
 
 /// A rule that sets caps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,9 +7,9 @@ use bracoxide::ExpansionError;
 use bracoxide::parser::parse;
 use bracoxide::tokenizer::{TokenizationError, tokenize};
 
-use crate::nouns::input_error::InputError;
-use crate::nouns::location::Location;
-use crate::nouns::service::ServiceIndex;
+use crate::cluster::input_error::InputError;
+use crate::cluster::location::Location;
+use crate::cluster::service::ServiceIndex;
 
 impl Location {
     /// The locations of a pattern with ranges and lists in braces, as a shell expands it.
