@@ -11,7 +11,7 @@ use crate::plan::{Course, Courses, Method, Peers, Plan, Station};
 
 /// A job that has not begun.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Item {
+pub(super) struct PendingJob {
     pub(super) base: Base,
     /// The number of changes after which the base is to be.
     pub(super) goal: usize,
@@ -116,16 +116,16 @@ impl Agenda {
     }
 
     /// The changes of a base that the run has yet to make.
-    fn open(&self, standing: &Standing) -> impl Iterator<Item = Item> {
+    fn open(&self, standing: &Standing) -> impl Iterator<Item = PendingJob> {
         let Standing { base, course, station, .. } = standing;
         let count = if self.is_settling { usize::from(station.is_joined) } else { usize::MAX };
         let changes = course.waves.iter().enumerate().skip(station.done).take(count);
         let changes = changes.filter(|(_, wave)| self.covers(**wave));
-        changes.map(|(done, &wave)| Item { base: *base, goal: done + 1, wave: Some(wave) })
+        changes.map(|(done, &wave)| PendingJob { base: *base, goal: done + 1, wave: Some(wave) })
     }
 
     /// The changes that the run has yet to make, in their order.
-    pub(super) fn changes(&self, mapping: &PrefixMapping) -> Vec<Item> {
+    pub(super) fn changes(&self, mapping: &PrefixMapping) -> Vec<PendingJob> {
         let mut changes = Vec::new();
         self.standings(mapping).for_each(|standing| changes.extend(self.open(&standing)));
         changes.sort_by_key(|item| item.wave);
@@ -134,7 +134,7 @@ impl Agenda {
 
     /// All jobs in their order. An interrupted run leaves up to `recent` bases half changed, next
     /// to the first open change. They are checked first, and the other finished bases last.
-    pub(super) fn items(&self, mapping: &PrefixMapping, recent: usize) -> VecDeque<Item> {
+    pub(super) fn items(&self, mapping: &PrefixMapping, recent: usize) -> VecDeque<PendingJob> {
         let mut checks = Vec::new();
         for Standing { base, course, station: Station { done, is_joined }, .. } in
             self.standings(mapping)
@@ -142,7 +142,7 @@ impl Agenda {
             let seen = if self.is_settling { &course.waves[..] } else { &course.waves[..done] };
             if let Some(&wave) = seen.iter().rfind(|wave| !is_joined && self.covers(**wave)) {
                 let order = if self.is_back { base.number() } else { !base.number() };
-                checks.push((Reverse(wave), order, Item { base, goal: 0, wave: None }));
+                checks.push((Reverse(wave), order, PendingJob { base, goal: 0, wave: None }));
             }
         }
         checks.sort_unstable_by_key(|&(wave, order, _)| (wave, order));
@@ -160,8 +160,8 @@ impl Agenda {
         links.filter(|link| !link.new.is_empty()).collect()
     }
 
-    /// Stands for the last link of an earlier run, which may not have announced it. For each
-    /// service, it has the last base that the service has received.
+    /// The links to announce again, since an earlier run may have stopped before that. For each
+    /// service, they have the last base that it received.
     pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<Link> {
         let (mut links, mut last) = (Vec::new(), BTreeMap::new());
         for Standing { base, row, course, station } in self.standings(mapping) {

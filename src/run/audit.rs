@@ -12,11 +12,10 @@ use std::collections::BTreeMap;
 use super::batches::{record, with_outcomes};
 use super::checks::check_cluster;
 use super::exchange::Task;
-use super::findings::Audit;
 use super::link;
 use super::replicas::{Files, Replicas};
-use super::report::{Hindrance, Preview, Retention, RunError, RunReport};
-use super::state::{Line, Outcome, pause};
+use super::report::{Audit, Hindrance, Preview, Retention, RunError, RunReport};
+use super::state::{Handle, Outcome, pause};
 use super::view::View;
 use crate::cluster::Base;
 use crate::plan::{Peers, has_quorum};
@@ -60,9 +59,9 @@ impl Audit {
 }
 
 /// Looks at all bases, shows the result, and repairs them if the caller goes on.
-pub(super) async fn audit(line: &Line, services: Peers) -> Result<RunReport, RunError> {
-    let services = check_cluster(line, services).await?;
-    let audit = survey(line, &services).await?;
+pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport, RunError> {
+    let services = check_cluster(handle, services).await?;
+    let audit = survey(handle, &services).await?;
     let mut strays: BTreeMap<_, _> =
         audit.differing().into_iter().map(|base| (base, Peers::new())).collect();
     for (service, bases) in &audit.stray {
@@ -71,62 +70,66 @@ pub(super) async fn audit(line: &Line, services: Peers) -> Result<RunReport, Run
         }
     }
     let changes = strays.len();
-    line.with(|state| {
+    handle.with(|state| {
         let down = state.silent().into_iter().collect();
         state.preview = Some(Preview { changes, down, audit: Some(audit), ..Preview::default() });
     });
-    line.until(|_, state| state.preview.is_none().then_some(())).await;
-    for_each(line, strays.keys().copied().collect(), |replicas| {
+    handle.until(|_, state| state.preview.is_none().then_some(())).await;
+    for_each(handle, strays.keys().copied().collect(), |replicas| {
         let strays = strays[&replicas.base].clone();
         Box::pin(async move { repair(&replicas, &strays).await })
     })
     .await;
-    Ok(line.with(|state| {
+    Ok(handle.with(|state| {
         let done = state.progress.done - state.outcomes.len();
         with_outcomes(RunReport { done, left: changes - done, ..state.report.clone() }, state)
     }))
 }
 
 /// Runs a task for each base, a few at a time, until the run stops.
-async fn for_each(line: &Line, bases: Vec<Base>, task: impl Fn(Replicas) -> Task<Outcome> + Send) {
-    line.with(|state| {
+async fn for_each(
+    handle: &Handle,
+    bases: Vec<Base>,
+    task: impl Fn(Replicas) -> Task<Outcome> + Send,
+) {
+    handle.with(|state| {
         let progress = &mut state.progress;
         (progress.changes, progress.parts) = (bases.len(), bases.len());
         (progress.begun, progress.done, progress.parts_done) = (0, 0, 0);
     });
     for base in bases {
-        line.until(|_, state| (state.active.len() < state.options.jobs).then_some(())).await;
-        _ = link::refresh(line).await;
-        if line.with(|state| state.stop.is_some()) {
-            line.with(|state| state.report.stopped = true);
+        handle.until(|_, state| (state.active.len() < state.options.jobs).then_some(())).await;
+        _ = link::refresh(handle).await;
+        if handle.with(|state| state.stop.is_some()) {
+            handle.with(|state| state.report.stopped = true);
             break;
         }
-        line.with(|state| {
+        handle.with(|state| {
             state.active.insert(base);
             state.progress.begun += 1;
         });
-        line.start(0, |line| {
-            let task = task(Replicas { line: line.copy(), base });
+        handle.start(0, |handle| {
+            let task = task(Replicas { handle: handle.copy(), base });
             Box::pin(async move {
-                record(&line, base, Some(task.await));
-                line.with(|state| {
+                record(&handle, base, Some(task.await));
+                handle.with(|state| {
                     state.progress.done += 1;
                     state.progress.parts_done += 1;
                 });
             })
         });
     }
-    line.until(|_, state| state.active.is_empty().then_some(())).await;
+    handle.until(|_, state| state.active.is_empty().then_some(())).await;
 }
 
 /// Asks all services for their files. This changes nothing, and starts no election.
-async fn survey(line: &Line, services: &Peers) -> Result<Audit, RunError> {
-    let bases: Vec<_> = line.with(|state| {
+async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
+    let bases: Vec<_> = handle.with(|state| {
         let bases = state.mapping.digits().bases();
         bases.filter(|&base| state.mapping.services_of(base).len() > 0).collect()
     });
-    for_each(line, bases.clone(), |replicas| {
-        let services = replicas.line.both(|exchange, state| {
+    for_each(handle, bases.clone(), |replicas| {
+        let services = replicas.handle.lock(|exchange, state| {
             let is_asked =
                 |it: &&String| !state.is_silent(it) || state.is_awaited(it, exchange.now);
             services.iter().filter(is_asked).cloned().collect()
@@ -134,7 +137,7 @@ async fn survey(line: &Line, services: &Peers) -> Result<Audit, RunError> {
         Box::pin(async move { look(&replicas, &services).await })
     })
     .await;
-    line.with(|state| {
+    handle.with(|state| {
         if let Some(message) = state.report.failure.take() {
             return Err(RunError::Proxy { proxy: 0, message });
         }
@@ -149,19 +152,19 @@ async fn survey(line: &Line, services: &Peers) -> Result<Audit, RunError> {
 
 /// Adds one base to the audit.
 async fn look(replicas: &Replicas, services: &Peers) -> Outcome {
-    let Replicas { line, base } = replicas;
-    let row = line.with(|state| state.row(*base));
+    let Replicas { handle, base } = replicas;
+    let row = handle.with(|state| state.row(*base));
     let mut files = all_files(replicas, services).await;
     for failures in 1..LOOKS {
         // A client may be creating the base, so that only some services have it yet.
         let is_settled =
             |it: &Files| row.is_disjoint(&it.held) || (&row & &it.up).is_subset(&it.held);
         if !files.as_ref().is_ok_and(is_settled) {
-            line.sleep(pause(failures - 1)).await;
+            handle.sleep(pause(failures - 1)).await;
             files = all_files(replicas, services).await;
         }
     }
-    line.with(|state| state.audit.add(*base, &row, files.as_ref().unwrap_or(&Files::default())));
+    handle.with(|state| state.audit.add(*base, &row, files.as_ref().unwrap_or(&Files::default())));
     Outcome { hindrance: files.err(), ..Outcome::default() }
 }
 
@@ -185,7 +188,7 @@ async fn repair(replicas: &Replicas, strays: &Peers) -> Outcome {
             Err(NoMaster | Behind { .. } | Failed { .. }) if failures + 1 < ATTEMPTS => {}
             Err(hindrance) => return Outcome { hindrance: Some(hindrance), ..Outcome::default() },
         }
-        replicas.line.sleep(pause(failures)).await;
+        replicas.handle.sleep(pause(failures)).await;
         failures += 1;
     }
 }
@@ -195,7 +198,7 @@ async fn try_repair(
     replicas: &Replicas,
     strays: &Peers,
 ) -> Result<Vec<(String, Retention)>, Hindrance> {
-    let row = &replicas.line.with(|state| state.row(replicas.base));
+    let row = &replicas.handle.with(|state| state.row(replicas.base));
     let (strays, services) = (strays - row, row | strays);
     let files = replicas.files(&services).await?;
     if let Some(service) = row.difference(&files.up).next() {

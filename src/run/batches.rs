@@ -7,12 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use super::agenda::{Agenda, Item};
+use super::agenda::{Agenda, PendingJob};
 use super::exchange::MAIN;
 use super::job::{Aim, Job, PARTS};
 use super::link;
 use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
-use super::state::{Line, Outcome, State};
+use super::state::{Handle, Outcome, State};
 use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::{Answer, Request};
@@ -20,7 +20,7 @@ use crate::proxy::{Answer, Request};
 /// The number of batches that can be under way: adding, dropping, and removing.
 const OPEN_BATCHES: usize = 3;
 
-/// The time without progress after which a link goes without the bases that are late.
+/// The time without progress after which a link is sent without the bases that are late.
 const LULL: Duration = Duration::from_secs(2);
 
 /// The maximum time that a base waits for the others of its link.
@@ -33,38 +33,42 @@ const RETURNS: usize = 2;
 const MAX_FAILURES: usize = 200;
 
 /// Carries out an agenda on a namespace that has passed the checks.
-pub(super) async fn carry_out(line: &Line, agenda: &Agenda) -> RunReport {
-    let changes = line.with(|state| agenda.changes(&state.mapping).len());
-    line.with(|state| state.progress.changes = changes);
-    if prepare(line, agenda).await.is_ok() {
+pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
+    let changes = handle.with(|state| agenda.changes(&state.mapping).len());
+    handle.with(|state| state.progress.changes = changes);
+    if prepare(handle, agenda).await.is_ok() {
         let mut only = None;
         for _ in 0..=RETURNS {
-            work(line, agenda, only.as_ref()).await;
-            only = unfinished(line, agenda).await;
+            work(handle, agenda, only.as_ref()).await;
+            only = unfinished(handle, agenda).await;
             if only.is_none() {
                 break;
             }
         }
     }
-    if line.with(|state| !state.report.unflushed.is_empty()) {
-        link::flush(line).await;
+    if handle.with(|state| !state.report.unflushed.is_empty()) {
+        link::flush(handle).await;
     }
-    report(line, agenda, changes)
+    report(handle, agenda, changes)
 }
 
 /// Ends what an earlier run may have left of a link, and links the missing bases.
-async fn prepare(line: &Line, agenda: &Agenda) -> Result<(), Hindrance> {
+async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     if agenda.is_resumed {
-        link::outwait_predecessor(line).await?;
-        link::announce(line, &line.with(|state| agenda.last_links(&state.mapping))).await;
+        link::outwait_predecessor(handle).await?;
+        link::announce(handle, &handle.with(|state| agenda.last_links(&state.mapping))).await;
     }
-    let missing = line.with(|state| agenda.missing(&state.mapping));
-    if line.with(|state| state.stop.is_some()) { Ok(()) } else { link::link(line, missing).await }
+    let missing = handle.with(|state| agenda.missing(&state.mapping));
+    if handle.with(|state| state.stop.is_some()) {
+        Ok(())
+    } else {
+        link::link(handle, missing).await
+    }
 }
 
 /// Does the jobs of all bases, or of `only` some.
-async fn work(line: &Line, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
-    let items = line.with(|state| {
+async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
+    let items = handle.with(|state| {
         let mut items =
             agenda.items(&state.mapping, state.options.batch.saturating_mul(OPEN_BATCHES));
         items.retain(|item| only.is_none_or(|bases| bases.contains(&item.base)));
@@ -79,54 +83,55 @@ async fn work(line: &Line, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
     });
     let mut queue = Queue { items, begun: BTreeSet::new() };
     loop {
-        let links = line.with(|state| std::mem::take(&mut state.links));
+        let links = handle.with(|state| std::mem::take(&mut state.links));
         if links.is_empty() {
-            _ = link::refresh(line).await;
+            _ = link::refresh(handle).await;
         }
-        queue.start_batch(line, agenda);
+        queue.start_batch(handle, agenda);
         if !links.is_empty() {
             let tasks: Vec<_> = links.iter().map(|link| link.task).collect();
-            let result = link::link(line, links).await;
-            line.both(|exchange, state| {
+            let result = link::link(handle, links).await;
+            handle.lock(|exchange, state| {
                 state.linked.extend(tasks.iter().map(|&task| (task, result.clone())));
                 exchange.woken.extend(tasks);
                 state.last_event = exchange.now;
             });
         }
-        if line.with(|state| {
+        if handle.with(|state| {
             state.active.is_empty() && (queue.items.is_empty() || state.stop.is_some())
         }) {
-            return line.with(|state| state.report.stopped |= !queue.items.is_empty());
+            return handle.with(|state| state.report.stopped |= !queue.items.is_empty());
         }
-        wait_for_jobs(line).await;
+        wait_for_jobs(handle).await;
     }
 }
 
-const fn parts(item: &Item) -> usize {
+const fn parts(item: &PendingJob) -> usize {
     if item.wave.is_some() { PARTS } else { 1 }
 }
 
 /// Waits until all jobs wait for a link, or until the others are late.
-async fn wait_for_jobs(line: &Line) {
-    let (start, mut alarm) = (line.now(), Duration::ZERO);
-    line.until(|exchange, state| {
-        let now = exchange.now;
-        let is_lull =
-            !exchange.has_unsent() && now >= state.last_event.max(start).saturating_add(LULL);
-        let is_overdue =
-            !state.links.is_empty() && now >= state.first_link.saturating_add(MAX_WAIT);
-        if now >= alarm {
-            alarm = now.saturating_add(LULL / 4);
-            exchange.set_alarm(alarm, MAIN);
-        }
-        (state.links.len() == state.active.len() || is_lull || is_overdue).then_some(())
-    })
-    .await;
+async fn wait_for_jobs(handle: &Handle) {
+    let (start, mut alarm) = (handle.now(), Duration::ZERO);
+    handle
+        .until(|exchange, state| {
+            let now = exchange.now;
+            let is_lull =
+                !exchange.has_unsent() && now >= state.last_event.max(start).saturating_add(LULL);
+            let is_overdue =
+                !state.links.is_empty() && now >= state.first_link.saturating_add(MAX_WAIT);
+            if now >= alarm {
+                alarm = now.saturating_add(LULL / 4);
+                exchange.set_alarm(alarm, MAIN);
+            }
+            (state.links.len() == state.active.len() || is_lull || is_overdue).then_some(())
+        })
+        .await;
 }
 
 /// The jobs that have not begun.
 struct Queue {
-    items: VecDeque<Item>,
+    items: VecDeque<PendingJob>,
     /// The bases of which a change has begun.
     begun: BTreeSet<Base>,
 }
@@ -140,8 +145,8 @@ impl Queue {
     }
 
     /// Starts the next jobs of one wave. Those of bases that are still changing wait.
-    fn start_batch(&mut self, line: &Line, agenda: &Agenda) {
-        let mut room = line.both(|exchange, state| {
+    fn start_batch(&mut self, handle: &Handle, agenda: &Agenda) {
+        let mut room = handle.lock(|exchange, state| {
             let batch = state.options.batch;
             let is_full =
                 exchange.has_unsent() || state.active.len() > batch.saturating_mul(OPEN_BATCHES);
@@ -151,9 +156,9 @@ impl Queue {
         while room > 0
             && let Some(item) = self.items.pop_front_if(|item| Some(item.wave) == wave)
         {
-            if line.with(|state| state.active.contains(&item.base)) {
+            if handle.with(|state| state.active.contains(&item.base)) {
                 waiting.push(item);
-            } else if self.start(line, agenda, item) {
+            } else if self.start(handle, agenda, item) {
                 room -= 1;
             }
         }
@@ -161,10 +166,10 @@ impl Queue {
     }
 
     /// Starts a job, unless an earlier one has done its work or is stuck.
-    fn start(&mut self, line: &Line, agenda: &Agenda, item: Item) -> bool {
-        let Item { base, goal, wave } = item;
+    fn start(&mut self, handle: &Handle, agenda: &Agenda, item: PendingJob) -> bool {
+        let PendingJob { base, goal, wave } = item;
         let course = agenda.courses.get(base);
-        let is_needed = line.both(|exchange, state| {
+        let is_needed = handle.lock(|exchange, state| {
             let is_stuck = state.outcomes.get(&base).is_some_and(|it| it.hindrance.is_some());
             let is_done = course.station(&state.row(base)).is_some_and(|it| it.done >= goal);
             if self.begun.contains(&base) && (is_stuck || is_done) {
@@ -179,16 +184,16 @@ impl Queue {
         if is_needed {
             self.begun.extend(wave.map(|_| base));
             let starts_empty = agenda.starts_empty(base);
-            line.start(wave.unwrap_or(0), |line| {
+            handle.start(wave.unwrap_or(0), |handle| {
                 let job = Job::new(
-                    line.copy(),
+                    handle.copy(),
                     base,
                     course,
                     Aim::Forward(goal),
                     starts_empty,
                     parts(&item),
                 );
-                Box::pin(async move { record(&line, base, job.carry_out().await) })
+                Box::pin(async move { record(&handle, base, job.carry_out().await) })
             });
         }
         is_needed
@@ -196,8 +201,8 @@ impl Queue {
 }
 
 /// Records the end of a job. It has no outcome if the run stopped before it began.
-pub(super) fn record(line: &Line, base: Base, outcome: Option<Outcome>) {
-    line.both(|exchange, state| {
+pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
+    handle.lock(|exchange, state| {
         state.active.remove(&base);
         state.last_event = exchange.now;
         let Some(outcome) = outcome else { return state.report.stopped = true };
@@ -224,16 +229,16 @@ pub(super) fn record(line: &Line, base: Base, outcome: Option<Outcome>) {
 
 /// The bases for which another attempt makes sense: a service that they lacked is back, or an
 /// overlapping link has undone their change. `None` if there are none.
-async fn unfinished(line: &Line, agenda: &Agenda) -> Option<BTreeSet<Base>> {
-    if line.with(|state| state.stop.is_some()) {
+async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> {
+    if handle.with(|state| state.stop.is_some()) {
         return None;
     }
-    let silent = line.with(|state| state.silent());
-    let silent = if line.with(|state| state.outcomes.is_empty()) { Peers::new() } else { silent };
+    let silent = handle.with(|state| state.silent());
+    let silent = if handle.with(|state| state.outcomes.is_empty()) { Peers::new() } else { silent };
     let info = |service: &String| (None, Request::Info { service: service.clone() });
-    let answers = line.send_all(silent.iter().map(info).collect()).await;
-    link::list(line).await.ok()?;
-    let bases = line.both(|exchange, state| {
+    let answers = handle.send_all(silent.iter().map(info).collect()).await;
+    link::list(handle).await.ok()?;
+    let bases = handle.lock(|exchange, state| {
         for (service, _) in
             silent.iter().zip(answers).filter(|(_, it)| matches!(it, Answer::Info { .. }))
         {
@@ -252,8 +257,8 @@ async fn unfinished(line: &Line, agenda: &Agenda) -> Option<BTreeSet<Base>> {
 }
 
 /// `changes` is the number of changes that the run was to make.
-fn report(line: &Line, agenda: &Agenda, changes: usize) -> RunReport {
-    line.with(|state| {
+fn report(handle: &Handle, agenda: &Agenda, changes: usize) -> RunReport {
+    handle.with(|state| {
         for base in agenda.foreign(state) {
             state.outcomes.insert(
                 base,

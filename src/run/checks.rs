@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::report::RunError;
-use super::state::{Line, pause};
+use super::state::{Handle, pause};
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
@@ -18,8 +18,8 @@ const PROBES: usize = 8;
 
 /// Checks the proxies and the services of a plan. Records the mapping, the services that are down,
 /// and whether loads are direct.
-pub(super) async fn check(line: &Line, plan: &Plan) -> Result<(), RunError> {
-    let (mapping, listed) = check_proxies(line).await?;
+pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<(), RunError> {
+    let (mapping, listed) = check_proxies(handle).await?;
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
     let in_changes = plan.changes().flat_map(|change| change.from.into_iter().chain(change.to));
     let mut services = Peers::new();
@@ -28,29 +28,29 @@ pub(super) async fn check(line: &Line, plan: &Plan) -> Result<(), RunError> {
             services.insert(service.to_owned());
         }
     }
-    let down = check_services(line, &services).await?;
+    let down = check_services(handle, &services).await?;
     if let (Some(base), Some(service)) =
         (plan.changed_bases().next(), services.difference(&down).next())
     {
-        check_namespace(line, base, service).await?;
+        check_namespace(handle, base, service).await?;
         // Only a proxy that reads the name of the service rejects two of them.
         let load = Request::Load { base, service: format!("{service},{service}") };
-        let is_direct = ask(line, 0, &load).await.error() == Some(BAD_REQUEST);
-        line.with(|state| state.has_direct_loads = is_direct);
+        let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
+        handle.with(|state| state.has_direct_loads = is_direct);
     }
-    line.both(|exchange, state| {
+    handle.lock(|exchange, state| {
         state.set_dead(down, exchange.now);
         (state.mapping, state.listed) = (mapping, listed);
     });
     Ok(())
 }
 
-/// The same for some services and those of the mapping. Returns all of them.
-pub(super) async fn check_cluster(line: &Line, mut services: Peers) -> Result<Peers, RunError> {
-    let (mapping, listed) = check_proxies(line).await?;
+/// Checks the proxies, `services`, and the services of the mapping. Returns all these services.
+pub(super) async fn check_cluster(handle: &Handle, mut services: Peers) -> Result<Peers, RunError> {
+    let (mapping, listed) = check_proxies(handle).await?;
     services.extend(mapping.names().map(str::to_owned));
-    let down = check_services(line, &services).await?;
-    line.both(|exchange, state| {
+    let down = check_services(handle, &services).await?;
+    handle.lock(|exchange, state| {
         state.set_dead(down, exchange.now);
         (state.mapping, state.listed) = (mapping, listed);
     });
@@ -58,32 +58,32 @@ pub(super) async fn check_cluster(line: &Line, mut services: Peers) -> Result<Pe
 }
 
 /// Checks the digits of each proxy. Returns the mapping, and the time at which it was asked for.
-async fn check_proxies(line: &Line) -> Result<(PrefixMapping, Duration), RunError> {
-    let (proxies, digits) = line.with(|state| (state.options.proxies, state.mapping.digits()));
+async fn check_proxies(handle: &Handle) -> Result<(PrefixMapping, Duration), RunError> {
+    let (proxies, digits) = handle.with(|state| (state.options.proxies, state.mapping.digits()));
     for proxy in 0..proxies {
-        check_digits(line, proxy, digits).await?;
+        check_digits(handle, proxy, digits).await?;
     }
-    let listed = line.now();
-    Ok((read_mapping(line, digits).await?, listed))
+    let listed = handle.now();
+    Ok((read_mapping(handle, digits).await?, listed))
 }
 
 /// Sends a request to one proxy, and again if there is no answer or the proxy is busy.
-async fn ask(line: &Line, proxy: usize, request: &Request) -> Answer {
+async fn ask(handle: &Handle, proxy: usize, request: &Request) -> Answer {
     let mut failures = 0;
     loop {
-        let answer = line.send_to(proxy, request.clone()).await;
+        let answer = handle.send_to(proxy, request.clone()).await;
         failures += 1;
         if failures == ATTEMPTS
             || !matches!(answer, Answer::None { .. } | Answer::Error { status: 500.., .. })
         {
             return answer;
         }
-        line.sleep(pause(failures)).await;
+        handle.sleep(pause(failures)).await;
     }
 }
 
-async fn check_digits(line: &Line, proxy: usize, plan: Digits) -> Result<(), RunError> {
-    let answer = ask(line, proxy, &Request::Config).await;
+async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(), RunError> {
+    let answer = ask(handle, proxy, &Request::Config).await;
     let digits = match &answer {
         Answer::Properties(settings) => settings.get("ns.meta1_digits"),
         _ => None,
@@ -96,10 +96,10 @@ async fn check_digits(line: &Line, proxy: usize, plan: Digits) -> Result<(), Run
 }
 
 /// Checks that the other proxies serve the namespace too.
-async fn check_namespace(line: &Line, base: Base, service: &str) -> Result<(), RunError> {
+async fn check_namespace(handle: &Handle, base: Base, service: &str) -> Result<(), RunError> {
     let request = Request::Has { base, services: vec![service.to_owned()] };
-    for proxy in 1..line.with(|state| state.options.proxies) {
-        match ask(line, proxy, &request).await {
+    for proxy in 1..handle.with(|state| state.options.proxies) {
+        match ask(handle, proxy, &request).await {
             Answer::Peers(_) => {}
             answer => return Err(RunError::proxy(proxy, &request, &answer)),
         }
@@ -107,20 +107,20 @@ async fn check_namespace(line: &Line, base: Base, service: &str) -> Result<(), R
     Ok(())
 }
 
-async fn read_mapping(line: &Line, digits: Digits) -> Result<PrefixMapping, RunError> {
+async fn read_mapping(handle: &Handle, digits: Digits) -> Result<PrefixMapping, RunError> {
     let request = Request::List { digits };
-    match ask(line, 0, &request).await {
+    match ask(handle, 0, &request).await {
         Answer::Mapping(mapping) if digits == Digits::MAX => {
-            check_keys(line, &mapping).await.map(|()| mapping)
+            check_keys(handle, &mapping).await.map(|()| mapping)
         }
         // With fewer digits, swapped keys give the prefixes of a base different services.
         Answer::Mapping(mapping) => Ok(mapping),
         answer => {
             if matches!(answer, Answer::Unreadable { .. })
                 && let Answer::Mapping(all) =
-                    ask(line, 0, &Request::List { digits: Digits::MAX }).await
+                    ask(handle, 0, &Request::List { digits: Digits::MAX }).await
             {
-                check_keys(line, &all).await?;
+                check_keys(handle, &all).await?;
             }
             Err(RunError::proxy(0, &request, &answer))
         }
@@ -128,14 +128,14 @@ async fn read_mapping(line: &Line, digits: Digits) -> Result<PrefixMapping, RunE
 }
 
 /// Compares a mapping of 4 digits with the services that the proxy asks for some prefixes.
-async fn check_keys(line: &Line, mapping: &PrefixMapping) -> Result<(), RunError> {
+async fn check_keys(handle: &Handle, mapping: &PrefixMapping) -> Result<(), RunError> {
     let swapped =
         |base: Base| Base::of(Prefix::new(base.first_prefix().get().swap_bytes()), Digits::MAX);
     let differs = |base: &Base| !mapping.services_of(*base).eq(mapping.services_of(swapped(*base)));
     let (mut right, mut wrong) = (0, 0);
     for base in Digits::MAX.bases().filter(differs).take(PROBES) {
         let request = Request::Has { base, services: Vec::new() };
-        match ask(line, 0, &request).await {
+        match ask(handle, 0, &request).await {
             Answer::Peers(peers) => {
                 right += usize::from(peers.keys().eq(mapping.services_of(base)));
                 wrong += usize::from(peers.keys().eq(mapping.services_of(swapped(base))));
@@ -149,20 +149,20 @@ async fn check_keys(line: &Line, mapping: &PrefixMapping) -> Result<(), RunError
 }
 
 /// Checks the replication and the version of each service that answers. Returns the others.
-async fn check_services(line: &Line, services: &Peers) -> Result<Peers, RunError> {
+async fn check_services(handle: &Handle, services: &Peers) -> Result<Peers, RunError> {
     let info = |service: &String| Request::Info { service: service.clone() };
-    let answers = line.send_all(services.iter().map(|it| (Some(0), info(it))).collect()).await;
+    let answers = handle.send_all(services.iter().map(|it| (Some(0), info(it))).collect()).await;
     let mut down = Peers::new();
     for (service, mut answer) in services.iter().cloned().zip(answers) {
         if matches!(answer, Answer::None { .. }) {
-            answer = ask(line, 0, &info(&service)).await;
+            answer = ask(handle, 0, &info(&service)).await;
         }
         let version = match answer {
             Answer::Info { replication: Some(mode), .. } if mode == "NONE" => {
                 return Err(RunError::NoReplication { service });
             }
             Answer::Info { version: None, .. } => {
-                match ask(line, 0, &Request::Version { service: service.clone() }).await {
+                match ask(handle, 0, &Request::Version { service: service.clone() }).await {
                     Answer::Info { version, .. } => version,
                     _ => None,
                 }

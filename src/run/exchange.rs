@@ -164,45 +164,46 @@ impl Exchange {
 }
 
 /// What one task uses to send requests, to wait, and to reach the `S` that all tasks share.
-pub(super) struct Line<S> {
+pub(super) struct Handle<S> {
     shared: Arc<Mutex<(Exchange, S)>>,
     pub(super) task: usize,
     wave: usize,
 }
 
-impl<S: Send> Line<S> {
-    /// The line of the main task.
+impl<S: Send> Handle<S> {
+    /// The handle of the main task.
     pub(super) fn new(exchange: Exchange, state: S) -> Self {
         Self { shared: Arc::new(Mutex::new((exchange, state))), task: MAIN, wave: 0 }
     }
 
-    /// Another line of the same task.
+    /// Another handle of the same task.
     pub(super) fn copy(&self) -> Self {
         Self { shared: Arc::clone(&self.shared), ..*self }
     }
 
-    /// The lock only makes a run `Send`: tasks never run at the same time.
-    pub(super) fn both<T>(&self, access: impl FnOnce(&mut Exchange, &mut S) -> T) -> T {
+    /// Gives access to the exchange and the state. The lock only makes a run `Send`: tasks never run
+    /// at the same time.
+    pub(super) fn lock<T>(&self, access: impl FnOnce(&mut Exchange, &mut S) -> T) -> T {
         let (exchange, state) = &mut *self.shared.lock().unwrap_or_else(PoisonError::into_inner);
         access(exchange, state)
     }
 
     pub(super) fn with<T>(&self, access: impl FnOnce(&mut S) -> T) -> T {
-        self.both(|_, state| access(state))
+        self.lock(|_, state| access(state))
     }
 
     pub(super) fn now(&self) -> Duration {
-        self.both(|exchange, _| exchange.now)
+        self.lock(|exchange, _| exchange.now)
     }
 
     /// Starts a task for a change of a wave.
     pub(super) fn start(&self, wave: usize, task: impl FnOnce(Self) -> Task<()>) {
-        let number = self.both(|exchange, _| {
+        let number = self.lock(|exchange, _| {
             exchange.tasks += 1;
             exchange.tasks
         });
         let task = task(Self { shared: Arc::clone(&self.shared), task: number, wave });
-        self.both(|exchange, _| {
+        self.lock(|exchange, _| {
             exchange.started.push((number, task));
             exchange.woken.insert(number);
         });
@@ -214,12 +215,12 @@ impl<S: Send> Line<S> {
         &self,
         mut find: impl FnMut(&mut Exchange, &mut S) -> Option<T>,
     ) -> T {
-        poll_fn(|_| self.both(&mut find).map_or(Poll::Pending, Poll::Ready)).await
+        poll_fn(|_| self.lock(&mut find).map_or(Poll::Pending, Poll::Ready)).await
     }
 
     pub(super) async fn sleep(&self, time: Duration) {
         let end = self.now().saturating_add(time);
-        self.both(|exchange, _| exchange.set_alarm(end, self.task));
+        self.lock(|exchange, _| exchange.set_alarm(end, self.task));
         self.until(|exchange, _| (exchange.now >= end).then_some(())).await;
     }
 
@@ -249,7 +250,7 @@ impl<S: Send> Line<S> {
             Request::Leave { .. } => Urgency::Leave,
             _ => Urgency::Other,
         };
-        self.both(|exchange, _| {
+        self.lock(|exchange, _| {
             exchange.next_id += 1;
             let unsent = Unsent { request, wave: self.wave, proxy };
             exchange.unsent.insert((urgency, self.task, exchange.next_id), unsent);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::report::Hindrance;
-use super::state::{Line, Link, pause};
+use super::state::{Handle, Link, pause};
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::proxy::{Answer, Request};
@@ -23,14 +23,14 @@ const ATTEMPTS: u32 = 3;
 const BLIND_LOADS: usize = 14;
 
 /// Reads the mapping. The run gives up if that fails for too long.
-pub(super) async fn list(line: &Line) -> Result<(), Hindrance> {
-    let (digits, patience) = line.with(|state| (state.mapping.digits(), state.options.patience));
-    let (request, end) = (Request::List { digits }, line.now().saturating_add(patience));
+pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
+    let (digits, patience) = handle.with(|state| (state.mapping.digits(), state.options.patience));
+    let (request, end) = (Request::List { digits }, handle.now().saturating_add(patience));
     let mut failures = 0;
     loop {
-        let asked = line.now();
-        let answer = line.send(request.clone()).await;
-        let result = line.both(|exchange, state| match answer {
+        let asked = handle.now();
+        let answer = handle.send(request.clone()).await;
+        let result = handle.lock(|exchange, state| match answer {
             Answer::Mapping(mapping) if mapping.digits() == digits => {
                 (state.mapping, state.listed) = (mapping, asked);
                 Some(Ok(()))
@@ -45,85 +45,87 @@ pub(super) async fn list(line: &Line) -> Result<(), Hindrance> {
         });
         match result {
             Some(result) => return result,
-            None => line.sleep(pause(failures)).await,
+            None => handle.sleep(pause(failures)).await,
         }
         failures += 1;
     }
 }
 
 /// Reads the mapping if somebody else may have changed it.
-pub(super) async fn refresh(line: &Line) -> Result<(), Hindrance> {
-    if line.with(|state| state.has_predecessor) {
-        outwait_predecessor(line).await?;
+pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
+    if handle.with(|state| state.has_predecessor) {
+        outwait_predecessor(handle).await?;
     }
-    let is_old = line.both(|exchange, state| exchange.now.saturating_sub(state.listed) >= MAX_AGE);
-    if is_old { list(line).await } else { Ok(()) }
+    let is_old =
+        handle.lock(|exchange, state| exchange.now.saturating_sub(state.listed) >= MAX_AGE);
+    if is_old { list(handle).await } else { Ok(()) }
 }
 
 /// Reads the mapping once the last link of an earlier run has ended.
-pub(super) async fn outwait_predecessor(line: &Line) -> Result<(), Hindrance> {
-    if line.with(|state| state.listed >= LINK_TIME) {
+pub(super) async fn outwait_predecessor(handle: &Handle) -> Result<(), Hindrance> {
+    if handle.with(|state| state.listed >= LINK_TIME) {
         return Ok(());
     }
-    line.sleep(LINK_TIME.saturating_sub(line.now())).await;
-    list(line).await
+    handle.sleep(LINK_TIME.saturating_sub(handle.now())).await;
+    list(handle).await
 }
 
-/// Says that an earlier run has left a base half changed. Its last link may still arrive, so this
+/// Records that an earlier run has left a base half changed. Its last link may still arrive, so this
 /// waits until the main task has read the mapping again. Returns whether it had to wait.
-pub(super) async fn notice_predecessor(line: &Line) -> bool {
-    line.with(|state| state.has_predecessor = true);
+pub(super) async fn notice_predecessor(handle: &Handle) -> bool {
+    handle.with(|state| state.has_predecessor = true);
     let mut has_waited = false;
-    while line.with(|state| state.listed < LINK_TIME && !state.is_mapping_unknown) {
-        line.sleep(pause(1)).await;
+    while handle.with(|state| state.listed < LINK_TIME && !state.is_mapping_unknown) {
+        handle.sleep(pause(1)).await;
         has_waited = true;
     }
     has_waited
 }
 
 /// Links bases, unless somebody else has changed them. The run gives up if that fails.
-pub(super) async fn link(line: &Line, mut links: Vec<Link>) -> Result<(), Hindrance> {
-    if let Some(message) = line.with(|state| state.report.failure.clone()) {
+pub(super) async fn link(handle: &Handle, mut links: Vec<Link>) -> Result<(), Hindrance> {
+    if let Some(message) = handle.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
     }
-    refresh(line).await?;
-    line.with(|state| links.retain(|link| state.row(link.base) == link.old));
+    refresh(handle).await?;
+    handle.with(|state| links.retain(|link| state.row(link.base) == link.old));
     if links.is_empty() {
         return Ok(());
     }
-    let result = force(line, &links).await;
-    result
-        .inspect_err(|it| line.both(|exchange, state| state.give_up(it.to_string(), exchange.now)))
+    let result = force(handle, &links).await;
+    result.inspect_err(|it| {
+        handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now))
+    })
 }
 
 /// Sends a link until the mapping shows it, and announces it.
-async fn force(line: &Line, links: &[Link]) -> Result<(), Hindrance> {
-    let (digits, patience) = line.with(|state| (state.mapping.digits(), state.options.patience));
+async fn force(handle: &Handle, links: &[Link]) -> Result<(), Hindrance> {
+    let (digits, patience) = handle.with(|state| (state.mapping.digits(), state.options.patience));
     let rows = PrefixMapping::from_rows(digits, links.iter().map(|link| (link.base, &link.new)));
     let rows = rows.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
-    let (request, end) = (Request::Link { rows }, line.now().saturating_add(patience));
+    let (request, end) = (Request::Link { rows }, handle.now().saturating_add(patience));
     loop {
-        let answer = line.send(request.clone()).await;
+        let answer = handle.send(request.clone()).await;
         if answer == Answer::Done {
             // Until a receiver has loaded its bases, it refuses the clients that reach it.
-            announce(line, links).await;
+            announce(handle, links).await;
         } else {
-            line.sleep(LINK_TIME).await;
+            handle.sleep(LINK_TIME).await;
         }
         // Only the master of meta0 is sure to have the link, and any of its services may answer.
         for failures in 0..ATTEMPTS {
-            list(line).await?;
-            if line.with(|state| links.iter().all(|link| state.row(link.base) == link.new)) {
+            list(handle).await?;
+            if handle.with(|state| links.iter().all(|link| state.row(link.base) == link.new)) {
                 if answer != Answer::Done || failures > 0 {
-                    announce(line, links).await;
+                    announce(handle, links).await;
                 }
                 return Ok(());
             }
-            line.sleep(pause(failures)).await;
+            handle.sleep(pause(failures)).await;
         }
-        if !line.both(|exchange, state| state.is_before(end, exchange.now)) {
+        if !handle.lock(|exchange, state| state.is_before(end, exchange.now)) {
             // After a clear refusal, the bases can go back to the rows that meta0 has.
-            line.with(|state| state.is_mapping_unknown |= answer.error().is_none());
+            handle.with(|state| state.is_mapping_unknown |= answer.error().is_none());
             return Err(match answer {
                 Answer::Done => Hindrance::failed(&request, "meta0 doesn't list the new services"),
                 answer => Hindrance::failed(&request, answer),
@@ -134,7 +136,7 @@ async fn force(line: &Line, links: &[Link]) -> Result<(), Hindrance> {
 
 /// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
 /// a service also loads its bases when it starts, when a client reads one, and every minute.
-pub(super) async fn announce(line: &Line, links: &[Link]) {
+pub(super) async fn announce(handle: &Handle, links: &[Link]) {
     // The master leaves last. Otherwise a candidate follows it, and the new services get its file.
     for is_master in [false, true] {
         let leave = |link: &Link| {
@@ -145,42 +147,42 @@ pub(super) async fn announce(line: &Line, links: &[Link]) {
         };
         let mut leaves: Vec<_> = links.iter().filter_map(leave).collect();
         for _ in 0..ATTEMPTS {
-            let mut answers = line.send_all(leaves.clone()).await.into_iter();
+            let mut answers = handle.send_all(leaves.clone()).await.into_iter();
             leaves.retain(|_| !matches!(answers.next(), Some(Answer::Peers(_))));
         }
     }
     // One load is enough for all bases of a service.
     let mut receivers = BTreeMap::<&str, (Base, usize)>::new();
-    let silent = line.with(|state| state.silent());
+    let silent = handle.with(|state| state.silent());
     for link in links {
         let new = link.new.difference(&link.old).filter(|service| !silent.contains(*service));
         receivers.extend(new.map(|service| (&**service, (link.base, link.new.len()))));
     }
-    let is_direct = line.with(|state| state.has_direct_loads);
+    let is_direct = handle.with(|state| state.has_direct_loads);
     let loads = receivers.into_iter().flat_map(|(service, (base, peers))| {
         let load = (None, Request::Load { base, service: service.to_owned() });
         vec![load; if is_direct { 1 } else { BLIND_LOADS * peers }]
     });
     let loads = loads.collect();
     if is_direct {
-        line.send_all(loads).await;
-        flush(line).await;
+        handle.send_all(loads).await;
+        flush(handle).await;
     } else {
-        flush(line).await;
-        line.send_all(loads).await;
+        flush(handle).await;
+        handle.send_all(loads).await;
     }
 }
 
 /// Flushes all proxies, and records those that fail. Their clients get errors, and lose nothing.
-pub(super) async fn flush(line: &Line) {
-    let mut proxies: Vec<_> = (0..line.with(|state| state.options.proxies)).collect();
+pub(super) async fn flush(handle: &Handle) {
+    let mut proxies: Vec<_> = (0..handle.with(|state| state.options.proxies)).collect();
     for failures in 0..ATTEMPTS {
         if failures > 0 && !proxies.is_empty() {
-            line.sleep(pause(failures)).await;
+            handle.sleep(pause(failures)).await;
         }
         let flushes = proxies.iter().map(|&proxy| (Some(proxy), Request::Flush));
-        let mut answers = line.send_all(flushes.collect()).await.into_iter();
+        let mut answers = handle.send_all(flushes.collect()).await.into_iter();
         proxies.retain(|_| answers.next() != Some(Answer::Done));
     }
-    line.with(|state| state.report.unflushed = proxies);
+    handle.with(|state| state.report.unflushed = proxies);
 }

@@ -5,23 +5,20 @@
 //! | `checks.rs` | the checks before the first change |
 //! | `agenda.rs` | the jobs that the plan and the present mapping leave |
 //! | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
-//! | `job.rs` | the procedure for one base, and why it loses no write |
+//! | `job/` | the procedure for one base, and why it loses no write |
 //! | `view.rs`, `replicas.rs` | what a job sees of its base, and the requests for that |
-//! | `damaged.rs`, `old_copies.rs` | the changes that no master can make; the end of a job |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
-//! | `audit.rs`, `findings.rs` | a run without a plan: it finds and repairs missing and stray files |
+//! | `options.rs`, `report.rs` | the input and the results of a run |
+//! | `audit.rs` | a run without a plan: it finds and repairs missing and stray files |
 //! | `steps.rs` | the requests of a run when all goes well |
 
 mod agenda;
 mod audit;
 mod batches;
 mod checks;
-mod damaged;
 mod exchange;
-mod findings;
 mod job;
 mod link;
-mod old_copies;
 mod options;
 mod replicas;
 mod report;
@@ -37,12 +34,11 @@ use std::time::Duration;
 use agenda::Agenda;
 pub use exchange::Call;
 use exchange::{Exchange, Task};
-pub use findings::Audit;
 pub use options::RunOptions;
 pub use report::{
-    Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
+    Audit, Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
 };
-use state::{Line, State};
+use state::{Handle, State};
 
 use crate::cluster::Digits;
 use crate::plan::Plan;
@@ -93,7 +89,7 @@ type Ending = Result<RunReport, RunError>;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub struct Run {
-    line: Line,
+    handle: Handle,
     main: Task<Ending>,
     jobs: BTreeMap<usize, Task<()>>,
     ending: Option<Ending>,
@@ -122,18 +118,18 @@ impl Run {
     #[must_use]
     pub fn new(plan: &Plan, options: &RunOptions) -> Self {
         let own = plan.clone();
-        let mut run = Self::with_main(options, plan.digits(), |line| {
+        let mut run = Self::with_main(options, plan.digits(), |handle| {
             Box::pin(async move {
-                checks::check(&line, &own).await?;
-                let agenda = line.with(|state| {
+                checks::check(&handle, &own).await?;
+                let agenda = handle.with(|state| {
                     let agenda = Agenda::new(own, state)?;
                     let preview = agenda.preview(state)?;
                     (state.restored, state.preview) =
                         (Some(preview.restored.clone()), Some(preview));
                     Ok(agenda)
                 })?;
-                line.until(|_, state| state.preview.is_none().then_some(())).await;
-                Ok(batches::carry_out(&line, &agenda).await)
+                handle.until(|_, state| state.preview.is_none().then_some(())).await;
+                Ok(batches::carry_out(&handle, &agenda).await)
             })
         });
         run.plan = Some(plan.clone());
@@ -182,29 +178,29 @@ impl Run {
         options: &RunOptions,
     ) -> Self {
         let services = services.into_iter().map(Into::into).collect();
-        Self::with_main(options, digits, |line| {
-            Box::pin(async move { audit::audit(&line, services).await })
+        Self::with_main(options, digits, |handle| {
+            Box::pin(async move { audit::audit(&handle, services).await })
         })
     }
 
     fn with_main(
         options: &RunOptions,
         digits: Digits,
-        main: impl FnOnce(Line) -> Task<Ending>,
+        main: impl FnOnce(Handle) -> Task<Ending>,
     ) -> Self {
         let exchange = Exchange::new(&options.namespace, options.proxies, options.jobs);
-        let line = Line::new(exchange, State::new(options.clone(), digits));
-        Self { main: main(line.copy()), line, jobs: BTreeMap::new(), ending: None, plan: None }
+        let handle = Handle::new(exchange, State::new(options.clone(), digits));
+        Self { main: main(handle.copy()), handle, jobs: BTreeMap::new(), ending: None, plan: None }
     }
 
     /// Returns what to do next. `now` is the time since the first call, from a monotonic clock.
     pub fn next(&mut self, now: Duration) -> Next {
-        self.line.both(|exchange, _| exchange.advance(now));
+        self.handle.lock(|exchange, _| exchange.advance(now));
         self.poll();
         if let Some(ending) = &self.ending {
             return Next::Done(ending.clone());
         }
-        self.line.both(|exchange, state| {
+        self.handle.lock(|exchange, state| {
             if let Some(preview) = state.preview.take() {
                 return Next::Confirm(preview);
             }
@@ -218,7 +214,7 @@ impl Run {
     fn poll(&mut self) {
         let context = &mut Context::from_waker(Waker::noop());
         while self.ending.is_none() {
-            while let Some(task) = self.line.both(|exchange, _| exchange.woken.pop_first()) {
+            while let Some(task) = self.handle.lock(|exchange, _| exchange.woken.pop_first()) {
                 if self.jobs.get_mut(&task).is_some_and(|job| job.as_mut().poll(context).is_ready())
                 {
                     self.jobs.remove(&task);
@@ -227,7 +223,7 @@ impl Run {
             if let Poll::Ready(ending) = self.main.as_mut().poll(context) {
                 self.ending = Some(ending);
             }
-            let is_idle = self.line.both(|exchange, _| {
+            let is_idle = self.handle.lock(|exchange, _| {
                 self.jobs.extend(exchange.started.drain(..));
                 exchange.woken.is_empty()
             });
@@ -240,25 +236,25 @@ impl Run {
     /// Takes the answer to a request: that of [`Request::answer`](crate::Request::answer), or
     /// [`Answer::none`]. A second answer to the same request is ignored.
     pub fn answer(&mut self, call: &Call, answer: Answer) {
-        self.line.both(|exchange, _| exchange.answer(call, answer));
+        self.handle.lock(|exchange, _| exchange.answer(call, answer));
     }
 
     /// Begins no further change. Those that have begun are finished or taken back, so go on with
     /// [`Run::next`] until the run ends.
     pub fn stop(&mut self) {
-        self.line.both(|exchange, state| _ = state.stop.get_or_insert(exchange.now));
+        self.handle.lock(|exchange, state| _ = state.stop.get_or_insert(exchange.now));
     }
 
     /// How far the run has come.
     #[must_use]
     pub fn progress(&self) -> RunProgress {
-        self.line.with(|state| state.progress)
+        self.handle.with(|state| state.progress)
     }
 
     /// The requests that the run sends when all goes well, as [`Plan::steps`] returns them. Call it
     /// after [`Next::Confirm`].
     pub fn steps(&self) -> impl Iterator<Item = Step> + use<> {
-        let steps = self.line.with(|state| {
+        let steps = self.handle.with(|state| {
             let agenda = Agenda::new(self.plan.clone()?, state).ok()?;
             let namespace = crate::proxy::percent_encode(&state.options.namespace);
             let (mapping, down) = (state.mapping.clone(), state.dead.clone());

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::report::Hindrance;
-use super::state::Line;
+use super::state::Handle;
 use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
@@ -55,7 +55,7 @@ impl Properties {
 }
 
 pub(super) struct Replicas {
-    pub(super) line: Line,
+    pub(super) handle: Handle,
     pub(super) base: Base,
 }
 
@@ -80,12 +80,12 @@ impl Replicas {
         if request.services().is_empty() {
             return Ok(BTreeMap::new());
         }
-        let mut peers = match self.line.send(request.clone()).await {
+        let mut peers = match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => peers,
             answer => return Err(Hindrance::failed(&request, answer)),
         };
         peers.retain(|name, peer| request.services().contains(name) && !is_silence(peer.status));
-        self.line.both(|exchange, state| {
+        self.handle.lock(|exchange, state| {
             for service in request.services() {
                 state.heard(service, peers.contains_key(service), exchange.now);
             }
@@ -157,7 +157,7 @@ impl Replicas {
 
     pub(super) async fn properties(&self, service: &str) -> Result<Properties, Hindrance> {
         let request = Request::Properties { base: self.base, service: service.to_owned() };
-        match self.line.send(request.clone()).await {
+        match self.handle.send(request.clone()).await {
             Answer::Properties(system) if system.is_empty() => {
                 Err(Hindrance::failed(&request, format!("{service} has no copy, or is down")))
             }
@@ -173,7 +173,7 @@ impl Replicas {
     ) -> Result<(), Hindrance> {
         let request =
             Request::SetPeers { base: self.base, peers: list(peers), kept: kept.map(list) };
-        match self.line.send(request.clone()).await {
+        match self.handle.send(request.clone()).await {
             Answer::Done => Ok(()),
             answer => Err(Hindrance::failed(&request, answer)),
         }
@@ -187,7 +187,7 @@ impl Replicas {
 
     /// Makes the only service of a base create its file, as any client that reads does.
     pub(super) async fn create(&self, service: &str) {
-        self.line.send(Request::Load { base: self.base, service: service.to_owned() }).await;
+        self.handle.send(Request::Load { base: self.base, service: service.to_owned() }).await;
     }
 
     /// Copies the base from the first of the sources that can send it. `overwrites` says whether
@@ -202,7 +202,7 @@ impl Replicas {
         let mut failure = Hindrance::NoQuorum;
         for from in sources {
             let request = Request::Copy { base: self.base, from, to: to.to_owned() };
-            let answer = self.line.send(request.clone()).await;
+            let answer = self.handle.send(request.clone()).await;
             failure = Hindrance::failed(&request, &answer);
             match answer {
                 Answer::Done => return Ok(true),
@@ -210,7 +210,7 @@ impl Replicas {
                     return Ok(false);
                 }
                 Answer::Error { status, message } if is_timeout(status, &message) => {
-                    self.line.with(|state| state.report.slow_copies += 1);
+                    self.handle.with(|state| state.report.slow_copies += 1);
                     failure = Hindrance::SlowCopy { service: to.to_owned() };
                 }
                 Answer::None { .. } => {}
@@ -218,7 +218,7 @@ impl Replicas {
             }
             // The copy may still arrive, and would then overwrite newer writes. A file at the
             // receiver doesn't show that it has ended: an election creates one too.
-            self.line.sleep(self.copy_time()).await;
+            self.handle.sleep(self.copy_time()).await;
             let has_arrived = !overwrites && !self.files(&only(to)).await?.held.is_empty();
             return if has_arrived { Ok(true) } else { Err(failure) };
         }
@@ -227,6 +227,6 @@ impl Replicas {
 
     /// The time after which a copy without an answer has ended.
     pub(super) fn copy_time(&self) -> Duration {
-        self.line.with(|state| state.options.patience.min(COPY_TIME))
+        self.handle.with(|state| state.options.patience.min(COPY_TIME))
     }
 }

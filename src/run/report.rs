@@ -1,11 +1,10 @@
 //! What a run tells its caller: before the first change, on the way, and at the end.
 
-use std::error::Error;
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::Serialize;
 
-use super::findings::Audit;
 use crate::cluster::{Base, Digits};
 use crate::plan::WithoutSteps;
 use crate::proxy::{Answer, Request};
@@ -37,6 +36,40 @@ pub struct Preview {
     /// The result of [`Run::audit`](crate::Run::audit). The changes are then the bases to repair.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audit: Option<Audit>,
+}
+
+/// How the files on the services differ from the mapping. Bases are ascending.
+///
+/// [`Run::audit`](crate::Run::audit) has an example.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Audit {
+    /// The number of bases in the mapping.
+    pub bases: usize,
+    /// For each service, the bases whose file it lacks although another of their services has one.
+    pub missing: BTreeMap<String, Vec<Base>>,
+    /// For each service, the bases of which it has a file although the mapping doesn't name it.
+    pub stray: BTreeMap<String, Vec<Base>>,
+    /// The bases with missing files, of which no majority of the services was seen with one.
+    pub endangered: Vec<Base>,
+    /// The bases that have only stray files. A repair leaves them alone.
+    pub stranded: Vec<Base>,
+    /// The bases without any file. A base gets its files with its first container.
+    pub unused: Vec<Base>,
+    /// The bases of which some service did not answer.
+    pub unseen: Vec<Base>,
+}
+
+impl Audit {
+    /// The bases with a missing or a stray file, ascending.
+    #[must_use]
+    pub fn differing(&self) -> Vec<Base> {
+        let mut bases: Vec<_> =
+            self.missing.values().chain(self.stray.values()).flatten().copied().collect();
+        bases.sort_unstable();
+        bases.dedup();
+        bases
+    }
 }
 
 /// How far a [`Run`](crate::Run), which has an example, has come.
@@ -231,10 +264,11 @@ pub enum Retention {
 }
 
 /// The reason why a run did not begin. It has changed nothing.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunError {
     /// A proxy doesn't answer, or doesn't serve the namespace.
+    #[error("proxy {proxy}: {}", Shown(.message))]
     Proxy {
         /// The proxy, counted from 0.
         proxy: usize,
@@ -242,6 +276,11 @@ pub enum RunError {
         message: String,
     },
     /// The namespace has other digits than the plan.
+    #[error(
+        "the plan has {}, but ns.meta1_digits is {}",
+        plural(.plan.get().into(), "digit"),
+        Shown(.namespace)
+    )]
     OtherDigits {
         /// The digits of the plan.
         plan: Digits,
@@ -249,11 +288,13 @@ pub enum RunError {
         namespace: String,
     },
     /// A service doesn't replicate its bases.
+    #[error("{} does not replicate its bases: it needs ZooKeeper", Shown(.service))]
     NoReplication {
         /// The service.
         service: String,
     },
     /// A service is older than the supported versions.
+    #[error("{} runs version {}: {SUPPORTED}", Shown(.service), Shown(.version))]
     OldVersion {
         /// The service.
         service: String,
@@ -261,19 +302,23 @@ pub enum RunError {
         version: String,
     },
     /// The proxy lists the prefix `ABCD` as `CDAB`, as versions before 4.8.0 and 5.2.3 do.
+    #[error("meta0_list has swapped keys, so the plan names the wrong bases: {SUPPORTED}")]
     SwappedKeys,
     /// The mapping is not that of the plan at any point.
+    #[error("the plan does not fit the mapping: {}", misfit(.foreign))]
     OtherMapping {
         /// The bases of the plan that are in none of its states, ascending. If there are none,
         /// other replicas have changed.
         foreign: Vec<Base>,
     },
     /// The plan doesn't have the wave.
+    #[error("the plan has only {}", plural(*.waves as u64, "wave"))]
     NoSuchWave {
         /// The number of waves of the plan.
         waves: usize,
     },
     /// Another wave has to come first.
+    #[error("wave {}, counted from 1, has to come first", .wave.saturating_add(1))]
     WaveOrder {
         /// This wave, counted from 0.
         wave: usize,
@@ -286,43 +331,10 @@ impl RunError {
     }
 }
 
-impl fmt::Display for RunError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Proxy { proxy, message } => write!(f, "proxy {proxy}: {}", Shown(message)),
-            Self::OtherDigits { plan, namespace } => write!(
-                f,
-                "the plan has {}, but ns.meta1_digits is {}",
-                plural(plan.get().into(), "digit"),
-                Shown(namespace)
-            ),
-            Self::NoReplication { service } => {
-                write!(f, "{} does not replicate its bases: it needs ZooKeeper", Shown(service))
-            }
-            Self::OldVersion { service, version } => {
-                write!(f, "{} runs version {}: {SUPPORTED}", Shown(service), Shown(version))
-            }
-            Self::SwappedKeys => write!(
-                f,
-                "meta0_list has swapped keys, so the plan names the wrong bases: {SUPPORTED}"
-            ),
-            Self::OtherMapping { foreign } if foreign.is_empty() => f.write_str(
-                "the plan does not fit the mapping: replicas outside the plan have changed",
-            ),
-            Self::OtherMapping { foreign } => write!(
-                f,
-                "the plan does not fit the mapping: somebody else changed {} of the plan ({})",
-                plural(foreign.len() as u64, "base"),
-                first_few(foreign.iter().map(|base| base.first_prefix()), 4)
-            ),
-            Self::NoSuchWave { waves } => {
-                write!(f, "the plan has only {}", plural(*waves as u64, "wave"))
-            }
-            Self::WaveOrder { wave } => {
-                write!(f, "wave {}, counted from 1, has to come first", wave.saturating_add(1))
-            }
-        }
+fn misfit(foreign: &[Base]) -> String {
+    if foreign.is_empty() {
+        return "replicas outside the plan have changed".to_owned();
     }
+    let first = first_few(foreign.iter().map(|base| base.first_prefix()), 4);
+    format!("somebody else changed {} of the plan ({first})", plural(foreign.len() as u64, "base"))
 }
-
-impl Error for RunError {}

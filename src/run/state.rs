@@ -4,19 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::exchange::MAIN;
-use super::findings::Audit;
 use super::options::RunOptions;
-use super::report::{Hindrance, Preview, Retention, RunProgress, RunReport};
+use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport};
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
 
-pub(super) type Line = super::exchange::Line<State>;
+pub(super) type Handle = super::exchange::Handle<State>;
 
 /// The maximum time for which a run that stops waits for anything that fails.
 pub(super) const GRACE: Duration = Duration::from_secs(10);
 
-/// The pause before the next attempt, after some that failed.
+/// The pause before the next attempt, after this number of failures.
 pub(super) fn pause(failures: u32) -> Duration {
     Duration::from_millis(125 << failures.min(4))
 }
@@ -79,7 +78,7 @@ impl Link {
     }
 }
 
-/// What is left to say of a base.
+/// The result of a job, for the report.
 #[derive(Default)]
 pub(super) struct Outcome {
     pub(super) hindrance: Option<Hindrance>,

@@ -166,12 +166,12 @@ impl Rehearsal {
     ) -> Self {
         let options = options.clone().proxies(1).patience(Duration::ZERO);
         let own = agenda.clone();
-        let run = Run::with_main(&options, mapping.digits(), |line| {
-            line.with(|state| {
+        let run = Run::with_main(&options, mapping.digits(), |handle| {
+            handle.with(|state| {
                 state.mapping = mapping.clone();
                 state.set_dead(down.clone(), Duration::ZERO);
             });
-            Box::pin(async move { Ok(batches::carry_out(&line, &own).await) })
+            Box::pin(async move { Ok(batches::carry_out(&handle, &own).await) })
         });
         let latest =
             agenda.courses.plan().changed_bases().find(|base| !agenda.left_out.contains(base));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::replicas::{Properties, Replicas, only};
-use super::report::Hindrance;
+use super::report::{Hindrance, Retention};
 use crate::plan::{Peers, has_quorum};
 
 /// A base with a master, as one look shows it.
@@ -124,5 +124,36 @@ impl View {
         let last = stale.take(last);
         replicas.leave(&stale).await;
         replicas.leave(&last.into_iter().collect()).await;
+    }
+
+    /// Removes the files of services outside the row, once its copies have been compared. Returns
+    /// those that stay. `kept` are to be kept besides those that the base names.
+    pub(super) async fn remove_others(
+        &self,
+        replicas: &Replicas,
+        others: &Peers,
+        kept: &Peers,
+    ) -> Result<Vec<(String, Retention)>, Hindrance> {
+        let files = replicas.files(others).await?;
+        let kept = &self.properties.kept | kept;
+        let remove_kept = replicas.handle.with(|state| state.options.remove_kept);
+        let mut old_copies = Vec::new();
+        for service in others - &(&files.up - &files.held) {
+            let retention = if kept.contains(&service) && !remove_kept {
+                Retention::Kept
+            } else if !self.row.iter().all(|peer| self.is_up(peer)) {
+                Retention::PeerDown
+            } else if files.up.contains(&service) && replicas.remove(&service).await? {
+                continue;
+            } else {
+                Retention::Down
+            };
+            old_copies.push((service, retention));
+        }
+        let kept = &kept & &old_copies.iter().map(|(service, _)| service.clone()).collect();
+        if kept != self.properties.kept {
+            replicas.set_peers(&self.row, Some(&kept)).await?;
+        }
+        Ok(old_copies)
     }
 }

@@ -7,6 +7,7 @@ mod audit;
 mod examples;
 mod judge;
 mod player;
+mod rare;
 mod schedule;
 mod stage;
 
@@ -222,23 +223,6 @@ fn missing_bases_are_placed() {
 #[test]
 fn moves_that_began_in_one_step_are_finished_or_taken_back() {
     holds(400, halfway());
-}
-
-/// The peer returns with its old peers while another one is down, and elects the dropped service.
-#[test]
-fn a_peer_that_missed_a_whole_move_brings_no_old_copy_back() {
-    let schedule = r#"{
-        "bases": [{"first": 2, "past": "Written"}, {"first": 3, "past": "Written"}],
-        "batch": 200, "digits": 2, "faults": {"writes_between_peers": 10}, "jobs": 1,
-        "legs": [
-            {"incidents": [[1, {"Down": 6}], [65, "Kill"]], "pause": 1, "scope": "Whole"},
-            {"scope": "Whole"},
-            {"incidents": [[3, {"Down": 6}], [0, {"Stall": 1}], [0, {"Down": 0}], [0, {"Down": 5}]],
-             "scope": "Whole"}
-        ],
-        "release": "V7", "replicas": 3, "seed": 894163, "state": "Healthy", "writes": 60
-    }"#;
-    assert_holds(&serde_json::from_str(schedule).unwrap());
 }
 
 #[test]

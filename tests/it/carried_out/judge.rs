@@ -164,12 +164,15 @@ impl Subject {
                 && (namespace.has_twins(self.base) || self.old.len().max(self.new.len()) > 3)
     }
 
+    fn moves(&self) -> usize {
+        (self.old - self.new).len().max((self.new - self.old).len())
+    }
+
     /// Whether a run can't know that the copies outside the row have no writes of their own.
     fn may_keep_copies(&self) -> bool {
-        let changes = (self.old - self.new).len().max((self.new - self.old).len());
         self.may_lose_writes()
             || self.kind == Kind::Restored
-            || self.kind == Kind::Halfway && changes > 1
+            || self.kind == Kind::Halfway && self.moves() > 1
     }
 
     /// The writes that the final peers must have.
@@ -200,6 +203,14 @@ pub(super) struct Way {
 fn on_disks(namespace: &Namespace, base: Base, services: Set) -> Writes {
     let files = services.iter().filter_map(|service| namespace.file(base, service));
     files.fold(0, |all, file| all | file.writes)
+}
+
+/// The services whose copies the peers of a base name as kept.
+fn named_as_kept(namespace: &Namespace, base: Base) -> Set {
+    let files = namespace.row(base).iter().filter_map(|peer| namespace.file(base, peer));
+    let kept = files.flat_map(|file| &file.keys).filter(|(key, _)| key == "sys.meta0.kept");
+    let names: Vec<_> = kept.flat_map(|(_, names)| names.split(',')).collect();
+    namespace.holders(base).iter().filter(|it| names.contains(&namespace.address(*it))).collect()
 }
 
 /// Judges a base that an undisturbed run reports as stuck. Only a damaged base has a reason.
@@ -271,6 +282,9 @@ pub(super) fn finished(namespace: &mut Namespace, subject: &Subject, way: Way) -
     works(namespace, base, up, of_each_peer)?;
     let kept = if subject.may_keep_copies() && !way.removes_kept {
         subject.old | subject.new
+    } else if subject.moves() > 1 && !way.removes_kept {
+        // A peer that missed two moves can return and elect services that were dropped.
+        named_as_kept(namespace, base)
     } else {
         Set::EMPTY
     };

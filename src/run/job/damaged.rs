@@ -1,13 +1,13 @@
 //! The changes that no master can make: of bases without a quorum, of dead bases, and to new
 //! addresses. Here the link comes first. The job then finds a master, and stores the peers.
 
-use super::job::Job;
-use super::replicas::{Files, only};
-use super::report::Hindrance;
+use super::Job;
 use crate::plan::{Method, Peers, Station, has_quorum};
+use crate::run::replicas::{Files, only};
+use crate::run::report::Hindrance;
 
 impl Job {
-    /// Gives the base a new row where its master can't do that. Returns false where it can.
+    /// Gives the base a new row if no master can do that. Returns false for a normal move.
     pub(super) async fn bypass_master(
         &mut self,
         row: &Peers,
@@ -25,7 +25,7 @@ impl Job {
             Method::Move => return Ok(false),
             Method::Restore(later) => {
                 let base = self.replicas.base;
-                if !self.line().with(|state| state.may_restore(base)) {
+                if !self.handle().with(|state| state.may_restore(base)) {
                     return Err(Hindrance::NoQuorum);
                 }
                 self.confirm_dead(&(row - &files.up))?;
@@ -56,10 +56,10 @@ impl Job {
         Ok(true)
     }
 
-    /// Fails unless services have been down since the start, and for long enough. The preview names
-    /// the bases that lose such services. Any others wait: these may only be restarting.
+    /// Fails unless the services have been down since the start, and for long enough. The preview
+    /// names the bases that lose them. A service that stopped later may only be restarting.
     fn confirm_dead(&self, services: &Peers) -> Result<(), Hindrance> {
-        let is_dead = self.line().both(|exchange, state| {
+        let is_dead = self.handle().lock(|exchange, state| {
             let is_dead =
                 |it: &String| state.dead.contains(it) && !state.is_awaited(it, exchange.now);
             state.stop.is_none() && services.iter().all(is_dead)

@@ -1,0 +1,92 @@
+//! Schedules that are too rare for the random ones of a normal test run.
+
+use super::assert_holds;
+
+#[track_caller]
+fn assert_all_hold(schedules: &[&str]) {
+    for schedule in schedules {
+        assert_holds(&serde_json::from_str(schedule).unwrap());
+    }
+}
+
+#[test]
+fn a_peer_that_missed_a_whole_move_brings_no_old_copy_back() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 2, "past": "Written"}, {"first": 3, "past": "Written"}], "batch":
+            200, "digits": 2, "faults": {"writes_between_peers": 10}, "jobs": 1, "legs":
+            [{"incidents": [[1, {"Down": 6}], [65, "Kill"]], "pause": 1, "scope": "Whole"},
+            {"scope": "Whole"}, {"incidents": [[3, {"Down": 6}], [0, {"Stall": 1}], [0, {"Down":
+            0}], [0, {"Down": 5}]], "scope": "Whole"}], "release": "V7", "replicas": 3, "seed":
+            894163, "state": "Healthy", "writes": 60}"#,
+    ]);
+}
+
+#[test]
+fn a_peer_that_missed_two_moves_leaves_only_copies_that_are_named_as_kept() {
+    assert_all_hold(&[
+        r#"{"bases": [{"more_moves": 2, "past": "Written"}], "batch": 200, "digits": 2, "jobs":
+            1, "legs": [{"incidents": [[2, {"Down": 3}], [21, "Up"], [0, {"Down": 8}]], "scope":
+            "Whole"}, {"incidents": [[35, "RequestLost"], [19, "ReplyLost"], [5, {"Down": 7}], [7,
+            "ReplyLost"]], "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 224182,
+            "state": "Healthy", "writes": 5}"#,
+        r#"{"bases": [{"more_moves": 2, "past": "Written"}], "batch": 200, "digits": 2, "jobs":
+            1, "legs": [{"incidents": [[24, "Up"], [25, "Up"], [7, "Up"], [5, "Up"], [21, {"Down":
+            3}]], "scope": "Whole"}, {"incidents": [[1, {"Down": 0}], [3, "Up"], [2, {"Down": 7}],
+            [13, {"Down": 3}], [0, {"Down": 4}]], "scope": "Whole"}], "release": "V7", "replicas":
+            3, "seed": 261489, "state": "Healthy"}"#,
+        r#"{"bases": [{"past": "Written"}, {"more_moves": 1, "past": "Written"}], "batch": 200,
+            "digits": 2, "faults": {"lag": 5}, "jobs": 1, "legs": [{"incidents": [[0, {"Down":
+            6}], [6, {"Down": 1}]], "scope": "Whole"}, {"incidents": [[0, {"Down": 3}], [2,
+            {"Down": 4}], [9, "Up"], [0, {"Down": 3}], [0, {"Down": 1}], [2, "Up"]], "scope":
+            "Whole"}], "release": "V7", "replicas": 3, "seed": 745122, "state": {"Missing": 1}}"#,
+    ]);
+}
+
+#[test]
+fn a_lost_request_on_the_way_back_spares_the_data_of_a_dead_base() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "past": "Written", "surplus": -1}, {"past": "Written"}],
+            "batch": 200, "digits": 2, "faults": {"lag": 5}, "jobs": 1, "legs": [{"scope":
+            "Whole"}, {"scope": "Whole"}, {"incidents": [[35, "RequestLost"]], "is_back": true,
+            "scope": {"Wave": 0}}], "release": "V7", "replicas": 3, "seed": 966809, "state":
+            {"Dead": {"legs": 2, "services": [2, 1]}}}"#,
+        r#"{"bases": [{"first": 1, "past": "Written"}, {"first": 1, "past": "Written"}, {"past":
+            "Written", "surplus": -1}], "batch": 200, "digits": 2, "ends_back": true, "jobs": 1,
+            "legs": [{"incidents": [[10, {"Stall": 9}]], "scope": "Whole"}, {"scope": "Whole"},
+            {"incidents": [[2, "RequestLost"], [26, "RequestLost"]], "is_back": true, "scope":
+            "Whole"}], "release": "V7", "replicas": 2, "seed": 280367, "state": {"Dead": {"legs":
+            2, "services": [1, 2]}}}"#,
+        r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 2, "jobs": 1, "legs":
+            [{"scope": "Whole"}, {"incidents": [[18, "RequestLost"]], "is_back": true, "scope":
+            "Whole"}], "release": "Master", "replicas": 3, "seed": 33345, "state": {"Dead":
+            {"legs": 1, "services": [0, 1, 2]}}}"#,
+    ]);
+}
+
+#[test]
+fn the_late_link_of_a_killed_run_is_awaited_before_a_removal() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 2, "past": "Written"}, {"first": 2, "past": "Written"}, {"first":
+            3, "past": "Unused"}], "batch": 1, "digits": 2, "jobs": 2, "legs": [{"incidents": [[2,
+            "Up"], [18, "Kill"]], "scope": "Whole"}, {"incidents": [[5, {"Down": 2}], [36, "Up"],
+            [4, {"Down": 3}], [1, {"Down": 1}], [19, {"Down": 2}]], "scope": "Whole"}], "release":
+            "V4_8", "replicas": 1, "seed": 175570, "state": "Healthy", "writes": 20}"#,
+        r#"{"bases": [{"first": 2, "past": "Written", "surplus": -1}, {"more_moves": 1, "past":
+            "Written"}], "batch": 200, "digits": 2, "faults": {"lag": 5}, "jobs": 8, "legs":
+            [{"incidents": [[2, {"Down": 6}], [3, {"Down": 1}], [2, "Up"], [2, "Up"], [0, {"Down":
+            6}], [26, {"Down": 8}], [6, "Kill"]], "scope": "Whole"}, {"scope": "Whole"}],
+            "release": "V4_8", "replicas": 3, "seed": 850189, "state": "Healthy", "wave": 1,
+            "writes": 5}"#,
+    ]);
+}
+
+#[test]
+fn a_new_address_is_stored_although_the_only_old_slave_is_behind() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "past": "Written", "surplus": -1}, {"past": "Written"}],
+            "batch": 200, "digits": 2, "faults": {"failed_fetches": 10, "races": 10,
+            "writes_between_peers": 10}, "jobs": 1, "legs": [{"incidents": [[3, {"Down": 0}], [17,
+            {"Down": 1}], [0, "Kill"]], "scope": "Whole"}], "release": "Master", "replicas": 3,
+            "seed": 777650, "state": {"Renumbered": [0]}}"#,
+    ]);
+}
