@@ -141,8 +141,8 @@
 
 mod any_error;
 mod check;
-// The guide is text, for the documentation and its tests only.
 mod cluster;
+// The guide is text, for the documentation and its tests only.
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod mapping;

@@ -358,7 +358,7 @@ impl Breaches {
 
     /// The number of breaches of each kind since `before`. `None` if more examples of one of these
     /// kinds are needed, or if a number is too large.
-    pub(super) fn exemplified_since(&self, before: &[u64; KINDS]) -> Option<BaseBreaches> {
+    pub(super) fn counts_since(&self, before: &[u64; KINDS]) -> Option<BaseBreaches> {
         let mut counts = BaseBreaches::default();
         for (place, count) in counts.iter_mut().enumerate() {
             let more = self.counts[place] - before[place];

@@ -2,13 +2,10 @@
 
 use super::CheckOptions;
 use super::breach::{Breach, BreachKind, Breaches, BrokenRule, OverCap};
-use super::lost::Tolerated;
-use super::pass_limits::PassLimits;
-use super::path::{Path, by_domain};
-use super::shape::{SHAPE_WIDTH, Shape, Shapes, Spot};
-use super::spread::Seats;
-use super::tally::Tally;
-use super::wide::WideBases;
+use super::plain::{PassLimits, Tally, WideBases};
+use super::shape::{Path, SHAPE_WIDTH, ServiceCode, Shape, Shapes, by_domain};
+use super::spread::EvenCaps;
+use super::tolerated::Tolerated;
 use crate::cluster::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::{DomainCaps, RuleCaps, Shares};
@@ -78,8 +75,8 @@ pub(super) struct Inspection<'a> {
     caps: Vec<RuleCaps>,
     /// The peer of each name.
     peers: Vec<Peer>,
-    /// The spot of each name.
-    spots: Vec<Spot>,
+    /// The code of each name.
+    codes: Vec<ServiceCode>,
     tally: Tally,
     shapes: Shapes,
     /// `None` if valid bases have a shape.
@@ -111,7 +108,7 @@ impl<'a> Inspection<'a> {
             rules: options.rules,
             caps: Vec::new(),
             tally: Tally::new(found.len()),
-            spots: found.iter().map(|&found| Spot::new(topology, found)).collect(),
+            codes: found.iter().map(|&found| ServiceCode::new(topology, found)).collect(),
             peers: Name::all(found.len()).zip(&found).map(peer).collect(),
             shapes: Shapes::new(),
             wide: (usize::from(options.rules.replicas()) > SHAPE_WIDTH)
@@ -133,7 +130,7 @@ impl<'a> Inspection<'a> {
         if self.rules.is_spread() && shares.is_some() {
             // Even caps differ between domains, so a shape doesn't tell whether a base keeps them.
             let mapping = self.names.mapping;
-            for base in Seats::new(self.topology, self.rules, shares).spread(mapping).crowded {
+            for base in EvenCaps::new(self.topology, self.rules, shares).spread(mapping).crowded {
                 self.gather(mapping.row(base.index()));
                 self.judge_caps(base, CapRule::AtMost, BreachKind::Crowded, BrokenRule::Crowded);
             }
@@ -148,7 +145,7 @@ impl<'a> Inspection<'a> {
         let replicas = self.rules.replicas();
         let mut next = 0;
         loop {
-            next = self.tally.pass(mapping, next, replicas, &mut self.shapes, &self.spots);
+            next = self.tally.pass(mapping, next, replicas, &mut self.shapes, &self.codes);
             let Some(base) = mapping.digits().base(next) else { break };
             let row = mapping.row(next);
             if self.wide.as_mut().is_some_and(|wide| wide.is_plain(row, self.tolerated)) {
@@ -170,7 +167,7 @@ impl<'a> Inspection<'a> {
 
     /// Inspects a base of any kind. If its shape has been examined before, it is only counted.
     fn look_at(&mut self, base: Base, row: &[Name]) {
-        let shape = Shape::of_any(row, &self.spots);
+        let shape = Shape::from_any_row(row, &self.codes);
         if shape.is_some_and(|shape| self.shapes.count(shape)) {
             for &name in row {
                 self.tally.add(name);
@@ -180,7 +177,7 @@ impl<'a> Inspection<'a> {
         let before = self.breaches.counts();
         self.examine(base, row);
         if let Some(shape) = shape
-            && let Some(counts) = self.breaches.exemplified_since(&before)
+            && let Some(counts) = self.breaches.counts_since(&before)
         {
             self.shapes.insert(shape, counts, &mut self.breaches);
         }

@@ -11,12 +11,12 @@
 //! # The method
 //!
 //! 1. Each name is looked up in the topology once, by address or by ID. Each known service gets a
-//!    [`Path`](path::Path): its domains at the four levels in one integer. Two replicas are then
+//!    [`Path`](shape::Path): its domains at the four levels in one integer. Two replicas are then
 //!    compared with one exclusive or.
 //! 2. One pass visits the table. A base is *plain* if it has the wanted number of replicas, all on
-//!    available services and within the [limits](pass_limits::PassLimits). These limits ensure that
+//!    available services and within the [limits](plain::PassLimits). These limits ensure that
 //!    it keeps every cap, and that it can lose as many domains as the bases before it. A plain base
-//!    only adds to the [loads](tally::Tally). For any other base, the pass computes its
+//!    only adds to the [loads](plain::Tally). For any other base, the pass computes its
 //!    [`Shape`](shape::Shape), which has everything that matters to the rules. If this shape has
 //!    been examined before, and no more examples of its breaches are needed, the base is only
 //!    counted. Otherwise it is [examined](inspection::Inspection) in full.
@@ -35,28 +35,23 @@
 mod breach;
 mod inspection;
 mod load;
-mod lost;
-mod pass_limits;
-mod path;
+mod plain;
 mod report;
 mod shape;
 mod spread;
-mod summary;
-mod tally;
-mod wide;
-
-pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
-pub use load::{DomainLoad, ServiceLoad};
-pub use report::CheckReport;
-pub use spread::Spread;
-pub use summary::CheckSummary;
+mod tolerated;
 
 use serde::{Deserialize, Serialize};
 
+use self::inspection::Inspection;
 use crate::cluster::{Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::Shares;
-use inspection::Inspection;
+
+pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
+pub use load::{DomainLoad, ServiceLoad};
+pub use report::{CheckReport, CheckSummary};
+pub use spread::Spread;
 
 /// The options of a check: the rules, the tolerance, and the number of examples.
 ///

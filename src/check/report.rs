@@ -1,14 +1,13 @@
-//! The report of a check.
+//! The report of a check, and its summary.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::breach::{Breach, BreachKind, Breaches};
 use super::inspection::Findings;
 use super::load::{DomainLoad, ServiceLoad};
-use super::summary::CheckSummary;
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::placement::{Band, Shares, Unsatisfiable};
 use crate::util::{plural, serialize_object};
@@ -217,6 +216,34 @@ impl CheckReport {
     pub fn domain_loads(&self, level: Level) -> &[DomainLoad] {
         &self.domain_loads[level.index()]
     }
+
+    /// The report in a few numbers, without services, domains and examples.
+    ///
+    /// As JSON, it takes a few hundred bytes, whatever the size of the cluster. [`CheckReport`]
+    /// has an example.
+    #[must_use]
+    pub fn summary(&self) -> CheckSummary {
+        CheckSummary {
+            clean: self.is_clean(),
+            breaches: BreachKind::ALL.map(|kind| (kind, self.count(kind))).into(),
+            outside_band: self.outside_band(),
+            domains_outside_band: self.domains_outside_band(),
+            tolerated: Level::ALL.map(|level| (level, self.tolerated(level))).into(),
+        }
+    }
+
+    fn fmt_breaches(&self, kind: BreachKind, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (count, examples) = (self.count(kind), self.examples(kind));
+        let unit = if kind.is_per_replica() { "replica" } else { "base" };
+        writeln!(f, "{kind}: {}", plural(count, unit))?;
+        for example in examples {
+            writeln!(f, "  {example}")?;
+        }
+        match count - examples.len() as u64 {
+            more if more > 0 && !examples.is_empty() => writeln!(f, "  and {more} more"),
+            _ => Ok(()),
+        }
+    }
 }
 
 fn load_services(
@@ -255,23 +282,6 @@ fn load_domains(
         domains[topology.domain_at(level, ServiceIndex::new(index))].add(service, *load);
     }
     domains
-}
-
-impl CheckReport {
-    /// The report in a few numbers, without services, domains and examples.
-    ///
-    /// As JSON, it takes a few hundred bytes, whatever the size of the cluster. [`CheckReport`]
-    /// has an example.
-    #[must_use]
-    pub fn summary(&self) -> CheckSummary {
-        CheckSummary {
-            clean: self.is_clean(),
-            breaches: BreachKind::ALL.map(|kind| (kind, self.count(kind))).into(),
-            outside_band: self.outside_band(),
-            domains_outside_band: self.domains_outside_band(),
-            tolerated: Level::ALL.map(|level| (level, self.tolerated(level))).into(),
-        }
-    }
 }
 
 impl Serialize for CheckReport {
@@ -322,17 +332,28 @@ impl fmt::Display for CheckReport {
     }
 }
 
-impl CheckReport {
-    fn fmt_breaches(&self, kind: BreachKind, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (count, examples) = (self.count(kind), self.examples(kind));
-        let unit = if kind.is_per_replica() { "replica" } else { "base" };
-        writeln!(f, "{kind}: {}", plural(count, unit))?;
-        for example in examples {
-            writeln!(f, "  {example}")?;
-        }
-        match count - examples.len() as u64 {
-            more if more > 0 && !examples.is_empty() => writeln!(f, "  and {more} more"),
-            _ => Ok(()),
-        }
-    }
+/// A [`CheckReport`] in a few numbers: the breaches, the loads outside their bands, and how many
+/// domains can fail.
+///
+/// [`CheckReport::summary`] makes it. With serde, it is an object with its fields. Those that the
+/// report also has are equal to them.
+///
+/// [`CheckReport`] has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CheckSummary {
+    /// Whether the mapping is [valid and balanced](crate::CheckReport::is_clean).
+    pub clean: bool,
+    /// The number of [breaches](crate::CheckReport::count) of each kind, including kinds without
+    /// any.
+    pub breaches: BTreeMap<BreachKind, u64>,
+    /// By how many replicas the loads of services
+    /// [are outside their bands](crate::CheckReport::outside_band); `None` without bands.
+    pub outside_band: Option<u64>,
+    /// By how many replicas the loads of domains
+    /// [are outside their bands](crate::CheckReport::domains_outside_band); `None` without bands.
+    pub domains_outside_band: Option<u64>,
+    /// For each level, how many domains [can fail](crate::CheckReport::tolerated) while every base
+    /// keeps its quorum; `None` if a base has none already.
+    pub tolerated: BTreeMap<Level, Option<u32>>,
 }

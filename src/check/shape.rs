@@ -1,4 +1,4 @@
-//! The shape of a base: everything that matters to the rules, in one integer.
+//! The location of a service in one integer, and the shape of a base in another.
 //!
 //! The [`Shape`] of a base determines which rules it breaks, how often, and how many domains it can
 //! lose. Its services don't matter. A mapping has few shapes. So the shape of nearly every base has
@@ -14,14 +14,14 @@ pub(super) const SHAPE_WIDTH: usize = 8;
 /// The location of a service, and its [`state`] in the last two bits.
 ///
 /// Site, rack and host have 16 bits each, and the volume within its host has 14. So the leading
-/// bits that two spots share tell how close their services are. If a host has more volumes than 14
+/// bits that two codes share tell how close their services are. If a host has more volumes than 14
 /// bits can number, its last ones share a number. They then look like one volume, and a base on two
 /// of them has no shape.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Spot(u64);
+pub(super) struct ServiceCode(u64);
 
-impl Spot {
-    /// The spot of a name that no service has. It comes after all others.
+impl ServiceCode {
+    /// The code of a name that no service has. It comes after all others.
     const UNKNOWN: Self = Self(u64::MAX);
 
     pub(super) fn new(topology: &Topology, service: Option<ServiceIndex>) -> Self {
@@ -52,55 +52,55 @@ fn state(service: &Service) -> u64 {
 pub(super) struct Shape(u64);
 
 impl Shape {
-    /// The shape of a base with `REPLICAS` replicas. `spots` has the spots of all names.
+    /// The shape of a base with `REPLICAS` replicas. `codes` has the codes of all names.
     ///
     /// `None` if a cell is empty, or if two replicas could be on one service, because they are in
     /// one volume or have the same unknown name.
     #[inline]
     pub(super) fn of<const REPLICAS: usize>(
         row: &[Name; REPLICAS],
-        spots: &[Spot],
+        codes: &[ServiceCode],
     ) -> Option<Self> {
-        let mut known = [Spot::UNKNOWN; REPLICAS];
-        for (spot, &name) in known.iter_mut().zip(row) {
-            *spot = *spots.get(name.index())?;
+        let mut known = [ServiceCode::UNKNOWN; REPLICAS];
+        for (code, &name) in known.iter_mut().zip(row) {
+            *code = *codes.get(name.index())?;
         }
-        Self::of_spots(&mut known).filter(|shape| !shape.has_unknown() || !has_repeat(row))
+        Self::from_codes(&mut known).filter(|shape| !shape.has_unknown() || !has_repeat(row))
     }
 
     /// Like [`Self::of`], for any number of replicas. Also `None` for more than [`SHAPE_WIDTH`].
-    pub(super) fn of_any(row: &[Name], spots: &[Spot]) -> Option<Self> {
-        let mut known = [Spot::UNKNOWN; SHAPE_WIDTH];
+    pub(super) fn from_any_row(row: &[Name], codes: &[ServiceCode]) -> Option<Self> {
+        let mut known = [ServiceCode::UNKNOWN; SHAPE_WIDTH];
         let known = known.get_mut(..row.len())?;
-        for (spot, &name) in known.iter_mut().zip(row) {
-            *spot = spots[name.index()];
+        for (code, &name) in known.iter_mut().zip(row) {
+            *code = codes[name.index()];
         }
-        Self::of_spots(known).filter(|_| !has_repeat(row))
+        Self::from_codes(known).filter(|_| !has_repeat(row))
     }
 
     #[inline]
-    fn of_spots(spots: &mut [Spot]) -> Option<Self> {
-        // Sorts at most eight spots, without a branch on their values.
-        for last in (1..spots.len()).rev() {
+    fn from_codes(codes: &mut [ServiceCode]) -> Option<Self> {
+        // Sorts at most eight codes, without a branch on their values.
+        for last in (1..codes.len()).rev() {
             for at in 0..last {
-                let (a, b) = (spots[at], spots[at + 1]);
-                (spots[at], spots[at + 1]) = (a.min(b), a.max(b));
+                let (a, b) = (codes[at], codes[at + 1]);
+                (codes[at], codes[at + 1]) = (a.min(b), a.max(b));
             }
         }
         let mut shape = 1;
         // The first replica shares no level with this value.
-        let mut last = spots.first().map_or(Spot::UNKNOWN, |first| Spot(!first.0));
-        for &spot in &*spots {
-            let apart = spot.0 ^ last.0;
-            let replica = if spot == Spot::UNKNOWN {
+        let mut last = codes.first().map_or(ServiceCode::UNKNOWN, |first| ServiceCode(!first.0));
+        for &code in &*codes {
+            let apart = code.0 ^ last.0;
+            let replica = if code == ServiceCode::UNKNOWN {
                 0b1111
             } else if apart < 4 {
                 return None;
             } else {
-                (spot.0 & 0b11) << 2 | u64::from(apart.leading_zeros() / 16)
+                (code.0 & 0b11) << 2 | u64::from(apart.leading_zeros() / 16)
             };
             shape = shape << 4 | replica;
-            last = spot;
+            last = code;
         }
         Some(Self(shape))
     }
@@ -167,6 +167,64 @@ impl Shapes {
     pub(super) fn finish(&self, breaches: &mut Breaches) {
         for examined in &self.0 {
             breaches.add_counts(examined.counts, examined.bases);
+        }
+    }
+}
+
+/// The domains of a service: 16 bits for each level, with the coarsest on top.
+///
+/// Domains are nested. So two services share their domains from the coarsest level down to some
+/// level, and no finer ones. The number of these levels follows from the leading bits that their
+/// paths share. Paths are ordered by location.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(super) struct Path(u64);
+
+impl Path {
+    pub(super) fn of(topology: &Topology, service: ServiceIndex) -> Self {
+        let domain = |level| topology.domain_at(level, service);
+        Self(Level::ALL.into_iter().fold(0, |path, level| path << 16 | domain(level) as u64))
+    }
+
+    /// The number of levels at which both are in the same domain: 4 minus their distance.
+    #[inline]
+    pub(super) const fn depth(self, other: Self) -> usize {
+        ((self.0 ^ other.0).leading_zeros() / 16) as usize
+    }
+}
+
+/// Splits items into those of each domain of a level. The items must be in the order of their
+/// paths.
+pub(super) fn by_domain<T>(
+    items: &[T],
+    level: Level,
+    path: impl Fn(&T) -> Path,
+) -> impl Iterator<Item = &[T]> {
+    items.chunk_by(move |a, b| path(a).depth(path(b)) > level.index())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::Service;
+
+    #[test]
+    fn depth_is_four_less_the_distance() {
+        let locations =
+            ["s.r.h.v", "s.r.h.w", "s.r.i.v", "s.q.h.v", "t.r.h.v", "h.v", "v", "r.h.v"];
+        let services: Vec<_> = (0..)
+            .zip(locations)
+            .map(|(port, location)| Service::new(format!("a:{port}"), location.parse().unwrap()))
+            .collect();
+        let topology = Topology::new(services).unwrap();
+        let indices = topology.by_location();
+        let path = |index: &ServiceIndex| Path::of(&topology, *index);
+        let location = |index: &ServiceIndex| topology.services()[index.index()].location();
+        assert!(indices.is_sorted_by_key(path));
+        for a in indices {
+            for b in indices {
+                let distance = usize::from(location(a).distance(location(b)));
+                assert_eq!(path(a).depth(path(b)), 4 - distance);
+            }
         }
     }
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Serialize, Serializer};
 
-use super::path::Path;
+use super::shape::Path;
 use crate::cluster::{Base, Level, Rules, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::Shares;
@@ -83,7 +83,7 @@ impl PrefixMapping {
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
         let shares = Shares::new(topology, self.digits(), rules).ok();
-        Seats::new(topology, rules, shares.as_ref()).spread(self)
+        EvenCaps::new(topology, rules, shares.as_ref()).spread(self)
     }
 
     /// The bases that have more replicas in a domain than its even cap, and than they have in
@@ -100,8 +100,8 @@ impl PrefixMapping {
         rules: Rules,
     ) -> Vec<Base> {
         let shares = Shares::new(topology, self.digits(), rules).ok();
-        let seats = Seats::new(topology, rules, shares.as_ref());
-        let mut crowded = seats.spread(self).crowded;
+        let services = EvenCaps::new(topology, rules, shares.as_ref());
+        let mut crowded = services.spread(self).crowded;
         if other.digits() != self.digits() {
             return crowded;
         }
@@ -111,9 +111,9 @@ impl PrefixMapping {
             locate(self.row(base.index()), &places[0], &mut is);
             locate(other.row(base.index()), &places[1], &mut was);
             is.iter().any(|&place| {
-                let Seat { path, caps, .. } = seats.at(place);
+                let CappedService { path, caps, .. } = services.at(place);
                 (0..caps.len()).any(|level| {
-                    let is_near = |other: &&Place| seats.at(**other).path.depth(path) > level;
+                    let is_near = |other: &&Place| services.at(**other).path.depth(path) > level;
                     let count = |places: &[Place]| places.iter().filter(is_near).count();
                     count(&is) > count(&was).max(caps[level].into())
                 })
@@ -123,9 +123,9 @@ impl PrefixMapping {
     }
 }
 
-/// What matters about a service.
+/// A service with the even caps of its domains.
 #[derive(Debug, Clone, Copy)]
-struct Seat {
+struct CappedService {
     path: Path,
     /// The even caps of its domains, by level.
     caps: [u16; 4],
@@ -133,15 +133,15 @@ struct Seat {
 }
 
 /// The services of a topology, by place.
-pub(super) struct Seats<'a> {
+pub(super) struct EvenCaps<'a> {
     topology: &'a Topology,
-    seats: Vec<Seat>,
+    services: Vec<CappedService>,
 }
 
-impl<'a> Seats<'a> {
+impl<'a> EvenCaps<'a> {
     pub(super) fn new(topology: &'a Topology, rules: Rules, shares: Option<&Shares>) -> Self {
         let caps = shares.map(|shares| Level::ALL.map(|level| shares.even_caps(level, rules)));
-        let seat = |&service| Seat {
+        let capped = |&service| CappedService {
             path: Path::of(topology, service),
             caps: Level::ALL.map(|level| {
                 let domain = topology.domain_at(level, service);
@@ -149,24 +149,24 @@ impl<'a> Seats<'a> {
             }),
             is_up: topology.at(service).is_up(),
         };
-        Self { topology, seats: topology.by_location().iter().map(seat).collect() }
+        Self { topology, services: topology.by_location().iter().map(capped).collect() }
     }
 
-    fn at(&self, place: Place) -> Seat {
-        self.seats[place.index()]
+    fn at(&self, place: Place) -> CappedService {
+        self.services[place.index()]
     }
 
     pub(super) fn spread(&self, mapping: &PrefixMapping) -> Spread {
-        let of_names = self.topology.locate(mapping.boxed_names());
+        let name_places = self.topology.locate(mapping.boxed_names());
         let (mut crowded, mut places) = (Vec::new(), Vec::new());
         // The bases by the number of levels at which they are confined.
         let mut by_depth = [0; 5];
         for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
-            locate(row, &of_names, &mut places);
+            locate(row, &name_places, &mut places);
             if self.is_crowded(&places) {
                 crowded.push(base);
             }
-            let mut up = places.iter().map(|&place| self.at(place)).filter(|seat| seat.is_up);
+            let mut up = places.iter().map(|&place| self.at(place)).filter(|it| it.is_up);
             if let Some(first) = up.next() {
                 by_depth[up.next_back().unwrap_or(first).path.depth(first.path)] += 1;
             }
@@ -180,7 +180,7 @@ impl<'a> Seats<'a> {
         // By level, the replicas before the current one in its domain.
         let mut before = [0; 4];
         places.windows(2).any(|pair| {
-            let Seat { path, caps, .. } = self.at(pair[1]);
+            let CappedService { path, caps, .. } = self.at(pair[1]);
             let depth = path.depth(self.at(pair[0]).path);
             before = std::array::from_fn(|level| if level < depth { before[level] + 1 } else { 0 });
             (0..depth).any(|level| before[level] >= caps[level])
@@ -190,9 +190,9 @@ impl<'a> Seats<'a> {
 
 /// Stores the places of the known services of a row, ascending and without repeats.
 #[inline]
-fn locate(row: &[Name], of_names: &[Place], places: &mut Vec<Place>) {
+fn locate(row: &[Name], name_places: &[Place], places: &mut Vec<Place>) {
     places.clear();
-    places.extend(row.iter().map(|name| of_names[name.index()]).filter(|place| place.is_some()));
+    places.extend(row.iter().map(|name| name_places[name.index()]).filter(|place| place.is_some()));
     if !places.is_sorted_by(|a, b| a < b) {
         places.sort_unstable();
         places.dedup();

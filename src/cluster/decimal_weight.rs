@@ -1,6 +1,5 @@
 //! Weights as people and tools write them, and the whole numbers with the same proportions.
 
-use std::error::Error;
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU64};
 use std::str::FromStr;
@@ -138,19 +137,8 @@ impl<'de> Deserialize<'de> for DecimalWeight {
 }
 
 /// Text that is no [`DecimalWeight`], which has an example.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{} is not a weight: expected a number above 0, like 4 or 3.64", Shown(.text))]
 pub struct DecimalWeightError {
     text: String,
 }
-
-impl fmt::Display for DecimalWeightError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{} is not a weight: expected a number above 0, like 4 or 3.64",
-            Shown(&self.text)
-        )
-    }
-}
-
-impl Error for DecimalWeightError {}

@@ -9,7 +9,8 @@ use crate::util::Shown;
 /// with its key, and without its hint.
 ///
 /// [`Naming`](crate::Naming) has an example.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, thiserror::Error)]
+#[error("{}{}{}", Shown(.key), if .key.is_empty() { "" } else { ": " }, Shown(.reason))]
 #[non_exhaustive]
 pub struct InputError {
     /// Where the value is, such as `weight`. It can be empty.
@@ -29,7 +30,7 @@ impl InputError {
         Self { reason: reason.to_string(), ..Self::default() }
     }
 
-    /// Another error, with its sources.
+    /// The message of another error, followed by those of its sources.
     pub(crate) fn of(error: &dyn Error) -> Self {
         let causes = iter::successors(error.source(), |&error| error.source());
         Self::new(causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}")))
@@ -45,14 +46,3 @@ impl InputError {
         Self { key: keys.join(": "), ..self }
     }
 }
-
-impl fmt::Display for InputError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if !self.key.is_empty() {
-            write!(f, "{}: ", Shown(&self.key))?;
-        }
-        Shown(&self.reason).fmt(f)
-    }
-}
-
-impl Error for InputError {}

@@ -1,6 +1,5 @@
 //! Locations, their levels, and the distance between two locations.
 
-use std::error::Error;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -189,12 +188,12 @@ impl Location {
         let tokens: Vec<&str> = tokens.iter().map(AsRef::as_ref).collect();
         match tokens.iter().find(|token| token.contains('.')) {
             Some(token) => Err(LocationError::DotInToken { token: (*token).to_owned() }),
-            None => Self::of_tokens(&tokens, || tokens.join(".")),
+            None => Self::from_tokens(&tokens, || tokens.join(".")),
         }
     }
 
     /// Creates a location from tokens without dots. `text` is the input, for errors.
-    fn of_tokens(tokens: &[&str], text: impl Fn() -> String) -> Result<Self, LocationError> {
+    fn from_tokens(tokens: &[&str], text: impl Fn() -> String) -> Result<Self, LocationError> {
         let count = tokens.len();
         let mut places = [const { None }; 4];
         let lacking = places.len().checked_sub(count).filter(|_| count > 0);
@@ -275,15 +274,16 @@ impl FromStr for Location {
 
     fn from_str(text: &str) -> Result<Self, LocationError> {
         let tokens: Vec<_> = text.split('.').collect();
-        Self::of_tokens(&tokens, || text.to_owned())
+        Self::from_tokens(&tokens, || text.to_owned())
     }
 }
 
 /// The reason why a location, a level or a distance can't be read.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LocationError {
     /// The location has no token, or more than four.
+    #[error("location {text:?} has {count} parts: expected 1 to 4, site.rack.host.volume")]
     TokenCount {
         /// The text that was read.
         text: String,
@@ -291,51 +291,30 @@ pub enum LocationError {
         count: usize,
     },
     /// The location has an empty token.
+    #[error("location {text:?} has an empty part")]
     EmptyToken {
         /// The text that was read.
         text: String,
     },
     /// A token contains a dot, which would make it two tokens.
+    #[error("part {token:?} of a location has a dot in it")]
     DotInToken {
         /// The token.
         token: String,
     },
     /// The text is not the name of a level.
+    #[error("{text:?} is not a level: expected site, rack, host or volume")]
     NotALevel {
         /// The text that was read.
         text: String,
     },
     /// The text is not a distance from 1 to 4.
+    #[error("{text:?} is not a minimum distance: expected 1 to 4")]
     NotAMinDist {
         /// The text that was read.
         text: String,
     },
 }
-
-impl fmt::Display for LocationError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TokenCount { text, count } => {
-                write!(
-                    f,
-                    "location {text:?} has {count} parts: expected 1 to 4, site.rack.host.volume"
-                )
-            }
-            Self::DotInToken { token } => {
-                write!(f, "part {token:?} of a location has a dot in it")
-            }
-            Self::EmptyToken { text } => write!(f, "location {text:?} has an empty part"),
-            Self::NotALevel { text } => {
-                write!(f, "{text:?} is not a level: expected site, rack, host or volume")
-            }
-            Self::NotAMinDist { text } => {
-                write!(f, "{text:?} is not a minimum distance: expected 1 to 4")
-            }
-        }
-    }
-}
-
-impl Error for LocationError {}
 
 #[cfg(test)]
 mod tests {

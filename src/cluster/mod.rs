@@ -9,6 +9,7 @@ mod ratio;
 mod rules;
 mod service;
 mod service_list;
+pub(crate) mod short_names;
 mod tolerance;
 mod topology;
 
@@ -26,6 +27,5 @@ pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
 pub use input_error::InputError;
-pub(crate) use prefix::short_names;
 pub(crate) use rules::{AtMost, Cap, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;

@@ -1,7 +1,6 @@
 //! Exact fractions, such as the fair share of a load.
 
 use std::cmp::Ordering;
-use std::error::Error;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::str::FromStr;
@@ -255,7 +254,8 @@ pub(crate) fn whole<T: FromStr>(text: &str) -> Option<T> {
 }
 
 /// The text is not a fraction.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{text:?} is not a fraction: expected 7 or 7/2")]
 pub struct RatioError {
     text: String,
 }
@@ -267,14 +267,6 @@ impl RatioError {
         &self.text
     }
 }
-
-impl fmt::Display for RatioError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?} is not a fraction: expected 7 or 7/2", self.text)
-    }
-}
-
-impl Error for RatioError {}
 
 #[cfg(test)]
 mod tests {

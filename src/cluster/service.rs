@@ -67,26 +67,26 @@ pub struct Service {
     weight: NonZeroU16,
     /// The score before the service was drained.
     #[serde(skip)]
-    listed_score: Incidental<Option<NonZeroU32>>,
+    listed_score: Uncompared<Option<NonZeroU32>>,
     /// The slots in the list of services, separated by commas.
     #[serde(skip)]
-    slots: Incidental<Option<Arc<str>>>,
+    slots: Uncompared<Option<Arc<str>>>,
 }
 
-/// A fact about a service that no plan depends on. It is no part of comparisons: a drained service
-/// equals one with score 0.
+/// A field that comparisons ignore, since no plan depends on it. So a drained service equals one
+/// with score 0.
 #[derive(Debug, Clone, Copy, Default)]
-struct Incidental<T>(T);
+struct Uncompared<T>(T);
 
-impl<T> PartialEq for Incidental<T> {
+impl<T> PartialEq for Uncompared<T> {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl<T> Eq for Incidental<T> {}
+impl<T> Eq for Uncompared<T> {}
 
-impl<T> Hash for Incidental<T> {
+impl<T> Hash for Uncompared<T> {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
@@ -150,7 +150,7 @@ impl Service {
     pub fn new(address: impl Into<String>, location: Location) -> Self {
         let address = address.into().into();
         let (score, up, put_locked) = (Self::DEFAULT_SCORE, true, false);
-        let (weight, listed_score) = (default_weight(), Incidental::default());
+        let (weight, listed_score) = (default_weight(), Uncompared::default());
         Self {
             address,
             id: None,
@@ -160,7 +160,7 @@ impl Service {
             put_locked,
             weight,
             listed_score,
-            slots: Incidental(None),
+            slots: Uncompared(None),
         }
     }
 
@@ -174,18 +174,18 @@ impl Service {
     /// Sets the score. A service with a score of 0 or less is unavailable.
     #[must_use]
     pub fn with_score(mut self, score: i64) -> Self {
-        (self.score, self.listed_score) = (score, Incidental::default());
+        (self.score, self.listed_score) = (score, Uncompared::default());
         self
     }
 
     /// The same service with score 0. It remembers a score above 0 for reports.
     pub(crate) fn drained(self) -> Self {
         let score = u32::try_from(self.score).ok().and_then(NonZeroU32::new);
-        Self { score: 0, listed_score: Incidental(self.listed_score.0.or(score)), ..self }
+        Self { score: 0, listed_score: Uncompared(self.listed_score.0.or(score)), ..self }
     }
 
     pub(crate) fn with_slots(self, slots: Option<&str>) -> Self {
-        Self { slots: Incidental(slots.map(Arc::from)), ..self }
+        Self { slots: Uncompared(slots.map(Arc::from)), ..self }
     }
 
     /// Whether the list of services has it in this slot.

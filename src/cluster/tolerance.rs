@@ -1,6 +1,5 @@
 //! The tolerance, which widens the bands of fair loads.
 
-use std::error::Error;
 use std::fmt;
 use std::str::FromStr;
 
@@ -114,7 +113,8 @@ impl FromStr for Tolerance {
 }
 
 /// The text is not a tolerance, or the tolerance is above 1.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{text:?} {}", self.reason())]
 pub struct ToleranceError {
     text: String,
 }
@@ -125,21 +125,14 @@ impl ToleranceError {
     pub fn text(&self) -> &str {
         &self.text
     }
-}
 
-impl fmt::Display for ToleranceError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = &self.text;
-        match text.parse::<u32>() {
-            Ok(number @ 2..=100) => {
-                write!(f, "{text:?} is {number} times the fair share: did you mean {text}%?")
-            }
-            _ => write!(f, "{text:?} is not a tolerance: expected 0 to 1, like 0.05, 5% or 1/20"),
+    fn reason(&self) -> String {
+        match self.text.parse::<u32>() {
+            Ok(n @ 2..=100) => format!("is {n} times the fair share: did you mean {}%?", self.text),
+            _ => "is not a tolerance: expected 0 to 1, like 0.05, 5% or 1/20".to_owned(),
         }
     }
 }
-
-impl Error for ToleranceError {}
 
 #[cfg(test)]
 mod tests {

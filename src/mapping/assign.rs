@@ -8,10 +8,7 @@
 //! Names that no base has are kept, since most of them are used again. They are dropped when new
 //! names need their room.
 
-use std::error::Error;
-use std::fmt;
-
-use super::{PrefixMapping, TABLE_LIMIT, write_other_digits};
+use super::{PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
 use crate::util::{LIMIT, Name, Shown, renumbered};
 
@@ -171,10 +168,11 @@ fn sorted(base: Base, mut services: Vec<&str>) -> Result<Vec<&str>, AssignError>
 }
 
 /// Why services can't be assigned to a base.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AssignError {
     /// The base has another number of digits than the mapping.
+    #[error("base \"{base}\" has {} digits, and the mapping has {digits}", .base.digits())]
     OtherDigits {
         /// The base.
         base: Base,
@@ -182,11 +180,13 @@ pub enum AssignError {
         digits: Digits,
     },
     /// A service has an empty name.
+    #[error("base \"{base}\" has a service without a name")]
     EmptyName {
         /// The base.
         base: Base,
     },
     /// A base has the same name twice.
+    #[error("base \"{base}\" has service {} twice", Shown(.name))]
     Repeated {
         /// The base.
         base: Base,
@@ -194,11 +194,13 @@ pub enum AssignError {
         name: String,
     },
     /// A base is listed twice.
+    #[error("base \"{base}\" is listed twice")]
     RepeatedBase {
         /// The base.
         base: Base,
     },
     /// The base already has services.
+    #[error("base \"{base}\" has {replicas} services already")]
     AlreadySet {
         /// The base.
         base: Base,
@@ -206,6 +208,7 @@ pub enum AssignError {
         replicas: usize,
     },
     /// The mapping would have too many names, or too many replicas in total.
+    #[error("the mapping is too large: {names} services, and up to {replicas} for one base")]
     TooLarge {
         /// The number of names that the mapping would have.
         names: usize,
@@ -213,33 +216,6 @@ pub enum AssignError {
         replicas: usize,
     },
 }
-
-impl fmt::Display for AssignError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OtherDigits { base, digits } => write_other_digits(f, *base, *digits),
-            Self::EmptyName { base } => {
-                write!(f, "base {:?} has a service without a name", base.to_string())
-            }
-            Self::Repeated { base, name } => {
-                let (base, name) = (base.to_string(), Shown(name));
-                write!(f, "base {base:?} has service {name} twice")
-            }
-            Self::RepeatedBase { base } => {
-                write!(f, "base {:?} is listed twice", base.to_string())
-            }
-            Self::AlreadySet { base, replicas } => {
-                write!(f, "base {:?} has {replicas} services already", base.to_string())
-            }
-            Self::TooLarge { names, replicas } => write!(
-                f,
-                "the mapping is too large: {names} services, and up to {replicas} for one base"
-            ),
-        }
-    }
-}
-
-impl Error for AssignError {}
 
 #[cfg(test)]
 mod tests {

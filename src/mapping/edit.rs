@@ -3,6 +3,8 @@
 //! Changes refer to the names of their plan. First, names that are new to the mapping are inserted
 //! among its names, which keeps each row in order. Then each change keeps its row in order, too.
 
+use std::borrow::Cow;
+
 use super::change::RawChange;
 use super::{PrefixMapping, TABLE_LIMIT, by_width};
 use crate::cluster::Base;
@@ -19,24 +21,26 @@ impl PrefixMapping {
             mapping.try_extend(std::iter::empty::<(Base, [&str; 0])>()).ok()?;
         }
         // The last element of each is for the value "none".
-        let [mut comes, mut goes] = [vec![false; names.len() + 1], vec![false; names.len() + 1]];
+        let [mut is_added, mut is_removed] =
+            [vec![false; names.len() + 1], vec![false; names.len() + 1]];
         for change in changes {
-            comes[change.to.index().min(names.len())] = true;
-            goes[change.from.index().min(names.len())] = true;
+            is_added[change.to.index().min(names.len())] = true;
+            is_removed[change.from.index().min(names.len())] = true;
         }
-        let all = names.iter().zip(&comes).zip(mapping.numbers_of(names));
-        let new = all.filter(|((_, comes), number)| **comes && number.is_none());
+        let all = names.iter().zip(&is_added).zip(mapping.numbers_of(names));
+        let new = all.filter(|((_, is_added), number)| **is_added && number.is_none());
         let new: Vec<&str> = new.map(|((name, _), _)| &**name).collect();
         if mapping.names.len() + new.len() > LIMIT {
             return None;
         }
         mapping.insert_names(&new);
         let places: Vec<_> = mapping.numbers_of(names).collect();
-        if places.iter().zip(&goes).any(|(place, goes)| *goes && place.is_none()) {
+        if places.iter().zip(&is_removed).any(|(place, is_removed)| *is_removed && place.is_none())
+        {
             return None;
         }
         mapping.replace_all(changes, &places)?;
-        if mapping.width > self.width || comes[names.len()] {
+        if mapping.width > self.width || is_added[names.len()] {
             mapping.narrow();
         }
         Some(mapping)
@@ -85,6 +89,43 @@ impl PrefixMapping {
         let most = TABLE_LIMIT / self.num_bases();
         self.widen(usize::clamp(2 * self.width, 1, most));
         self.set_cell(base, from, to)
+    }
+
+    /// Drops the cells that no row uses. Wide rows take memory, and make each pass slower.
+    fn narrow(&mut self) {
+        let old = self.width;
+        if self.rows().any(|row| row.len() == old) {
+            return;
+        }
+        let new = self.rows().map(<[Name]>::len).max().unwrap_or_default();
+        for base in 0..self.num_bases() {
+            for cell in 0..new {
+                self.table[base * new + cell] = self.table[base * old + cell];
+            }
+        }
+        self.table.truncate(self.num_bases() * new);
+        self.table.shrink_to_fit();
+        self.width = new;
+    }
+
+    /// Makes room for rows of `width` names.
+    pub(super) fn widen(&mut self, width: usize) {
+        if width > self.width {
+            (self.table, self.width) = (self.widened(width).into_owned(), width);
+        }
+    }
+
+    /// The table with rows of at least `width` cells.
+    pub(crate) fn widened(&self, width: usize) -> Cow<'_, [Name]> {
+        if width <= self.width {
+            return Cow::Borrowed(&self.table);
+        }
+        let mut table = vec![Name::NONE; width * self.num_bases()];
+        let old = self.table.chunks_exact(self.width.max(1));
+        for (row, old) in table.chunks_exact_mut(width).zip(old) {
+            row[..old.len()].copy_from_slice(old);
+        }
+        Cow::Owned(table)
     }
 }
 
@@ -168,5 +209,17 @@ mod tests {
             prop_assert!(!exchange(&mut row, Name::new(50), to));
             prop_assert_eq!(row, wanted);
         }
+    }
+
+    #[test]
+    fn a_table_is_narrow_again_after_an_undone_plan() {
+        let digits = Digits::new(1).unwrap();
+        let mapping = |row: &'static [&str]| {
+            PrefixMapping::from_rows(digits, digits.bases().zip([row, &["a", "b"]])).unwrap()
+        };
+        let (narrow, wide) = (mapping(&["a"]), mapping(&["a", "b", "c", "d"]));
+        let plan = narrow.diff(&wide).unwrap();
+        assert_eq!(narrow.apply(&plan).unwrap().width(), 4);
+        assert_eq!(wide.apply(&plan.inverse()).unwrap().width(), 2);
     }
 }

@@ -4,9 +4,9 @@
 //! So this takes less time than reading the same mapping as JSON. Calls of `assign_services` for
 //! one base after another would renumber the table for each new name.
 
-use super::{
-    AssignError, Declined, GatheredRows, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT,
-};
+use std::ops::Range;
+
+use super::{AssignError, Declined, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
 use crate::util::{LIMIT, Name};
 
@@ -57,9 +57,9 @@ impl PrefixMapping {
     where
         N: IntoIterator<Item: AsRef<str>>,
     {
-        let mut gathering = Gathering::new(digits);
-        gathering.take_all(rows)?;
-        Ok(gathering.into_mapping())
+        let mut builder = MappingBuilder::new(digits);
+        builder.take_all(rows)?;
+        Ok(builder.into_mapping())
     }
 
     /// Replaces the services of some bases. The other bases keep theirs.
@@ -78,31 +78,31 @@ impl PrefixMapping {
     where
         N: IntoIterator<Item: AsRef<str>>,
     {
-        let mut gathering = Gathering::new(self.digits);
-        gathering.take_all(rows)?;
-        gathering.keep_rest_of(self)?;
+        let mut builder = MappingBuilder::new(self.digits);
+        builder.take_all(rows)?;
+        builder.keep_rest_of(self)?;
         let replaced = std::mem::take(&mut self.replaced);
-        *self = gathering.into_mapping().with_replaced(replaced);
+        *self = builder.into_mapping().with_replaced(replaced);
         Ok(())
     }
 }
 
 /// Collects the rows of a new mapping.
-struct Gathering {
+struct MappingBuilder {
     digits: Digits,
     names: KnownNames,
     rows: GatheredRows,
     /// For each base, whether it has had a row.
-    came: Vec<bool>,
+    has_row: Vec<bool>,
 }
 
-impl Gathering {
+impl MappingBuilder {
     fn new(digits: Digits) -> Self {
         Self {
             digits,
             names: KnownNames::new(),
             rows: GatheredRows::new(digits.count()),
-            came: vec![false; digits.count()],
+            has_row: vec![false; digits.count()],
         }
     }
 
@@ -115,7 +115,7 @@ impl Gathering {
             if base.digits() != self.digits {
                 return Err(AssignError::OtherDigits { base, digits: self.digits });
             }
-            if std::mem::replace(&mut self.came[base.index()], true) {
+            if std::mem::replace(&mut self.has_row[base.index()], true) {
                 return Err(AssignError::RepeatedBase { base });
             }
             for name in names {
@@ -162,7 +162,7 @@ impl Gathering {
     fn keep_rest_of(&mut self, mapping: &PrefixMapping) -> Result<(), AssignError> {
         let mut places = vec![Name::NONE; mapping.names.len()];
         for base in mapping.digits.bases() {
-            if self.came[base.index()] {
+            if self.has_row[base.index()] {
                 continue;
             }
             for &number in mapping.row(base.index()) {
@@ -182,5 +182,148 @@ impl Gathering {
         let width = self.rows.width();
         let table = self.rows.into_table();
         PrefixMapping::from_table(self.digits, self.names.into_vec(), width, table)
+    }
+}
+
+/// The rows of a new table, which come in any order and with any length.
+///
+/// Their cells are stored one after another, and each row has its range of them. So a row of
+/// thousands of services takes only its own memory. While rows ascend without gaps and have the
+/// same length, the cells are a table already, and need no ranges.
+pub(crate) struct GatheredRows {
+    cells: Vec<Name>,
+    /// The number of places.
+    rows: usize,
+    /// The range of the cells of each row, which is empty until the row is added. There are none while the
+    /// cells are a table.
+    spans: Vec<Range<u32>>,
+    /// The length of the longest row.
+    width: usize,
+    open: u32,
+}
+
+impl GatheredRows {
+    /// Creates a collection for this number of rows.
+    pub(crate) fn new(rows: usize) -> Self {
+        let cells = Vec::with_capacity(3 * rows);
+        Self { cells, rows, spans: Vec::new(), width: 0, open: 0 }
+    }
+
+    #[inline]
+    pub(crate) fn push(&mut self, name: Name) {
+        self.cells.push(name);
+    }
+
+    /// Stores the open row at a place, and opens the next one. `None` if the place already has a
+    /// row, or if the open row is empty.
+    #[inline]
+    pub(crate) fn close(&mut self, place: usize) -> Option<()> {
+        let end = u32::try_from(self.cells.len()).ok()?;
+        let length = self.open_len();
+        if length == 0 || place >= self.rows {
+            return None;
+        }
+        let is_next = place * length == self.open as usize && (length == self.width || place == 0);
+        if !is_next || !self.spans.is_empty() {
+            if self.spans.is_empty() {
+                self.list_spans();
+            }
+            *self.spans.get_mut(place).filter(|known| known.end == 0)? = self.open..end;
+        }
+        (self.open, self.width) = (end, self.width.max(length));
+        Some(())
+    }
+
+    #[cold]
+    fn list_spans(&mut self) {
+        self.spans = vec![0..0; self.rows];
+        let width = u32::try_from(self.width).expect("at most all cells");
+        for (span, start) in self.spans.iter_mut().zip((0..self.open).step_by(self.width.max(1))) {
+            *span = start..start + width;
+        }
+    }
+
+    /// The number of names in the open row.
+    #[inline]
+    pub(crate) fn open_len(&self) -> usize {
+        self.cells.len() - self.open as usize
+    }
+
+    /// Empties the open row.
+    pub(crate) fn clear(&mut self) {
+        self.cells.truncate(self.open as usize);
+    }
+
+    /// The row at a place, with its names in the order in which they were added. Empty if there is
+    /// none.
+    #[inline]
+    pub(crate) fn row(&self, place: usize) -> &[Name] {
+        match self.spans.get(place) {
+            Some(span) => &self.cells[span.start as usize..span.end as usize],
+            None => {
+                self.cells.get(place * self.width..(place + 1) * self.width).unwrap_or_default()
+            }
+        }
+    }
+
+    /// The length of the longest row.
+    pub(crate) const fn width(&self) -> usize {
+        self.width
+    }
+
+    pub(crate) fn renumber(&mut self, numbers: &[Name]) {
+        for cell in &mut self.cells {
+            *cell = numbers[cell.index()];
+        }
+    }
+
+    /// Converts the rows into a table. Short rows end with empty cells.
+    pub(crate) fn into_table(mut self) -> Vec<Name> {
+        let width = self.width;
+        assert!(self.rows * width <= TABLE_LIMIT);
+        if self.spans.is_empty() {
+            self.cells.resize(self.rows * width, Name::NONE);
+            self.cells.shrink_to_fit();
+            return self.cells;
+        }
+        let mut table = vec![Name::NONE; self.rows * width];
+        for (place, row) in table.chunks_exact_mut(width.max(1)).enumerate() {
+            for (cell, &name) in row.iter_mut().zip(self.row(place)) {
+                *cell = name;
+            }
+        }
+        table
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+            #[test]
+            fn each_place_keeps_its_first_row(
+                (regular, width) in (0..7_usize, 1..4_usize),
+                others in prop::collection::vec((0..6_usize, 0..4_usize), 0..4),
+            ) {
+                let (mut rows, mut wanted) = (GatheredRows::new(6), vec![Vec::new(); 6]);
+                let mut names = Name::all(99);
+                for (place, length) in (0..regular).map(|place| (place, width)).chain(others) {
+                    let row: Vec<_> = names.by_ref().take(length).collect();
+                    rows.cells.extend(&row);
+                    let is_new = length > 0 && wanted[place].is_empty();
+                    prop_assert_eq!(rows.close(place).is_some(), is_new);
+                    rows.clear();
+                    wanted[place].extend(row.into_iter().filter(|_| is_new));
+                }
+                let width = wanted.iter().map(Vec::len).max().unwrap();
+                for (place, row) in wanted.iter_mut().enumerate() {
+                    prop_assert_eq!(rows.row(place), &row[..]);
+                    row.resize(width, Name::NONE);
+                }
+                prop_assert_eq!(rows.into_table(), wanted.concat());
+            }
     }
 }

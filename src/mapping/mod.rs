@@ -6,40 +6,34 @@
 
 mod assign;
 pub(crate) mod change;
-mod coarser;
 mod digest;
 mod edit;
 mod from_rows;
-mod gathered;
-mod iter;
 mod json;
 mod known_names;
-mod packed_name;
+mod quorum;
 mod resolve;
 mod rows;
-mod tally;
-mod up;
-mod width;
 pub mod with_digits;
 
-pub use assign::AssignError;
-pub(crate) use digest::{digest_of_base, hash_of_name};
-pub(crate) use gathered::GatheredRows;
-pub use iter::{Rows, ServicesOf};
-pub use json::{JsonError, SyntaxError};
-pub(crate) use known_names::{Declined, KnownNames};
-pub(crate) use packed_name::PackedName;
-pub(crate) use resolve::{Alias, merge};
-pub(crate) use rows::{by_width, distinct, map_row, with_rows};
-pub(crate) use tally::Tally;
-pub(crate) use up::{is_to_revive, least_up, moves_to_quorum};
-
+use std::iter::FusedIterator;
+use std::ops::Range;
 use std::sync::OnceLock;
 use std::{fmt, mem};
 
+use self::rows::{sort_rows, without_empty_cells};
 use crate::cluster::{Base, Digits};
-use crate::mapping::rows::{sort_rows, without_holes};
 use crate::util::{Name, renumbered};
+
+pub use assign::AssignError;
+pub use json::{JsonError, SyntaxError};
+
+pub(crate) use digest::{digest_of_base, hash_of_name};
+pub(crate) use from_rows::GatheredRows;
+pub(crate) use known_names::{Declined, KnownNames, PackedName};
+pub(crate) use quorum::{is_to_revive, least_up, moves_to_quorum};
+pub(crate) use resolve::{Alias, merge};
+pub(crate) use rows::{Tally, by_width, distinct, map_row, with_rows};
 
 /// The maximum number of cells of a table, including empty ones: 2^28, which take 512 MiB.
 pub(crate) const TABLE_LIMIT: usize = 1 << 28;
@@ -244,7 +238,7 @@ impl PrefixMapping {
     /// The names of a base, ascending.
     #[inline]
     pub(crate) fn row(&self, index: usize) -> &[Name] {
-        without_holes(self.cells(index))
+        without_empty_cells(self.cells(index))
     }
 
     /// The cells of a base, with the empty ones last.
@@ -257,8 +251,62 @@ impl PrefixMapping {
     #[inline]
     pub(crate) fn rows(&self) -> impl Iterator<Item = &[Name]> + Clone {
         let empty = if self.width == 0 { self.num_bases() } else { 0 };
-        let rows = self.table.chunks_exact(self.width.max(1)).map(without_holes);
+        let rows = self.table.chunks_exact(self.width.max(1)).map(without_empty_cells);
         rows.chain(std::iter::repeat_n(&[][..], empty))
+    }
+
+    /// The smallest number of digits with which all prefixes of each base have the same services.
+    ///
+    /// `None` if this is the number of [digits](PrefixMapping::digits) of the mapping. Otherwise,
+    /// the mapping may have been made for the smaller number, and a plan for more digits would
+    /// split the bases of the namespace. Only the operator can tell: if all bases have the same
+    /// services, every number of digits fits.
+    ///
+    /// Reading can't detect this mistake: with too many digits, each base is read as 16 or more
+    /// bases with the same services.
+    ///
+    /// Takes `O(bases * replicas)`, and less if neighbouring bases differ early.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let digits = Digits::try_from(1)?;
+    /// let rows = digits.bases().map(|base| (base, [format!("service-{base}")]));
+    /// let text = PrefixMapping::from_rows(digits, rows)?.to_json();
+    /// let read = PrefixMapping::from_json(&text, Digits::MAX)?;
+    /// assert_eq!(read.coarser_digits(), Some(digits));
+    /// assert_eq!(PrefixMapping::from_json(&text, digits)?.coarser_digits(), None);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn coarser_digits(&self) -> Option<Digits> {
+        // If two neighbouring rows differ, a base must begin at the second one. With `n` digits
+        // fewer, bases begin at the multiples of `16^n`.
+        let mut fewer = u32::from(self.digits().get());
+        let mut rows = self.rows();
+        let mut last = rows.next();
+        for (place, row) in (1_u32..).zip(rows) {
+            if fewer == 0 {
+                return None;
+            }
+            if Some(row) != last {
+                fewer = fewer.min(place.trailing_zeros() / 4);
+                last = Some(row);
+            }
+        }
+        let digits = u32::from(self.digits().get()) - fewer;
+        Digits::new(u8::try_from(digits).ok()?).filter(|digits| *digits < self.digits())
+    }
+
+    /// All bases, ascending, each with its services, ascending by name.
+    ///
+    /// A missing base has no services. Each step takes `O(log r)` for a base with `r` replicas.
+    /// [`PrefixMapping`] has an example.
+    #[must_use]
+    pub fn iter(&self) -> Rows<'_> {
+        Rows { mapping: self, bases: 0..self.num_bases() }
     }
 }
 
@@ -294,4 +342,105 @@ pub(crate) fn write_too_many_replicas(
 ) -> fmt::Result {
     let room = TABLE_LIMIT / digits.count();
     write!(f, "{replicas} replicas are too many: with {digits} digits, a base can have {room}")
+}
+
+impl<'a> IntoIterator for &'a PrefixMapping {
+    type Item = (Base, ServicesOf<'a>);
+    type IntoIter = Rows<'a>;
+
+    fn into_iter(self) -> Rows<'a> {
+        self.iter()
+    }
+}
+
+/// Iterator over the bases of a mapping and their services, made by [`PrefixMapping::iter`].
+/// [`PrefixMapping`] has an example.
+#[derive(Debug, Clone)]
+pub struct Rows<'a> {
+    mapping: &'a PrefixMapping,
+    bases: Range<usize>,
+}
+
+impl<'a> Rows<'a> {
+    #[inline]
+    fn row(&self, index: usize) -> Option<(Base, ServicesOf<'a>)> {
+        let base = self.mapping.digits().base(index)?;
+        Some((base, self.mapping.services_of(base)))
+    }
+}
+
+impl<'a> Iterator for Rows<'a> {
+    type Item = (Base, ServicesOf<'a>);
+
+    #[inline]
+    fn next(&mut self) -> Option<Self::Item> {
+        let index = self.bases.next()?;
+        self.row(index)
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.bases.size_hint()
+    }
+}
+
+impl DoubleEndedIterator for Rows<'_> {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        let index = self.bases.next_back()?;
+        self.row(index)
+    }
+}
+
+impl ExactSizeIterator for Rows<'_> {}
+impl FusedIterator for Rows<'_> {}
+
+/// Iterator over the services of a base, ascending by name. It is made by
+/// [`PrefixMapping::services_of`]. [`PrefixMapping`] has an example.
+#[derive(Clone)]
+pub struct ServicesOf<'a> {
+    names: &'a [Box<str>],
+    row: std::slice::Iter<'a, Name>,
+}
+
+impl<'a> ServicesOf<'a> {
+    #[inline]
+    fn new(names: &'a [Box<str>], row: &'a [Name]) -> Self {
+        Self { names, row: row.iter() }
+    }
+
+    #[inline]
+    fn name(&self, name: Name) -> &'a str {
+        &self.names[name.index()]
+    }
+}
+
+impl<'a> Iterator for ServicesOf<'a> {
+    type Item = &'a str;
+
+    #[inline]
+    fn next(&mut self) -> Option<&'a str> {
+        let &name = self.row.next()?;
+        Some(self.name(name))
+    }
+
+    #[inline]
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.row.size_hint()
+    }
+}
+
+impl DoubleEndedIterator for ServicesOf<'_> {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        let &name = self.row.next_back()?;
+        Some(self.name(name))
+    }
+}
+
+impl ExactSizeIterator for ServicesOf<'_> {}
+impl FusedIterator for ServicesOf<'_> {}
+
+impl fmt::Debug for ServicesOf<'_> {
+    /// Prints the remaining services as a list.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.clone()).finish()
+    }
 }

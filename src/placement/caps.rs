@@ -36,9 +36,9 @@ pub(crate) struct DomainCaps {
     /// The caps of each rule, coarsest levels first. A base that breaks one rule can still keep
     /// another: two replicas on the same site can be on different hosts.
     pub(crate) by_rule: Vec<RuleCaps>,
-    /// By level and domain, the smallest cap if it *binds*: if it is less than the number of
-    /// replicas and than the caps around the domain. Each service is in exactly one domain with the
-    /// binding cap 1, which is its *exclusive* domain.
+    /// The smallest cap of each domain, by level, if it *binds*. A cap binds if it is less than the
+    /// number of replicas, and less than the caps of the coarser domains. Each service is in exactly
+    /// one domain with the binding cap 1, which is its *exclusive* domain.
     binding: [Vec<u16>; 4],
 }
 

@@ -5,11 +5,10 @@ mod filling;
 mod remedy;
 mod room;
 mod share;
-mod unsatisfiable;
 
 pub use remedy::{Addition, Remedy};
+pub use room::{FullDomain, Unsatisfiable};
 pub use share::{Band, Shares};
-pub use unsatisfiable::{FullDomain, Unsatisfiable};
 
 pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
 pub(crate) use room::Room;

@@ -7,10 +7,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::filling::fair_shares;
+use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
-use crate::placement::filling::fair_shares;
-use crate::placement::room::Room;
-use crate::placement::unsatisfiable::Unsatisfiable;
 use crate::util::padded;
 
 /// The cap of a domain in which a base may have any number of replicas.

@@ -6,8 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::PEERS_KEY;
-use super::route::{Form, Query, Route};
-use super::target::Database;
+use super::route::{Database, Form, Query, Route};
 
 /// A request that administers a database, a service or a proxy. Send it as a
 /// [`Request`](crate::Request).

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::route::{Form, Query, Route};
-use super::target::Reference;
+use super::route::{Form, Query, Reference, Route};
 
 /// A request about a [`Reference`]. Send it as a [`Request`](crate::Request).
 ///

@@ -4,20 +4,19 @@ mod admin;
 mod answer;
 mod directory;
 mod meta0;
-mod read;
 mod request;
 mod route;
 mod step;
-mod target;
 
 pub use admin::AdminRequest;
 pub use answer::{Answer, CacheStatus, PeerAnswer};
 pub use directory::{DirectoryRequest, LinkedService};
 pub use meta0::Meta0Request;
 pub use request::Request;
-pub(crate) use route::percent_encode;
+pub use route::{Database, Reference};
 pub use step::{Otherwise, Step, StepKind};
-pub use target::{Database, Reference};
+
+pub(crate) use route::percent_encode;
 
 /// The property in which each copy of a base stores the services of the base.
 pub(crate) const PEERS_KEY: &str = "sys.peers";

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::admin::AdminRequest;
+use super::answer::Answer;
 use super::directory::DirectoryRequest;
 use super::meta0::Meta0Request;
 use super::route::{Form, Route, path_of, percent_encode};
@@ -170,12 +171,19 @@ impl Request {
         }
     }
 
+    /// Reads the answer to this request from its HTTP status and its body.
+    #[must_use]
+    pub fn answer(&self, http_status: u16, body: &[u8]) -> Answer {
+        Answer::read(self.row().form, http_status, body)
+    }
+
     /// The end of the route, which names the request in messages.
     pub(crate) const fn action(&self) -> &'static str {
         self.row().action
     }
 
-    pub(super) const fn row(&self) -> Route {
+    /// The table of the requests of a run. The other kinds have tables of their own.
+    const fn row(&self) -> Route {
         match self {
             Self::Config => Route::get("config", Form::Settings),
             Self::Info { .. } => Route::get("forward/info", Form::Info),

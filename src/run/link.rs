@@ -94,7 +94,7 @@ pub(super) async fn link(handle: &Handle, mut links: Vec<Link>) -> Result<(), Hi
     }
     let result = force(handle, &links).await;
     result.inspect_err(|it| {
-        handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now))
+        handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now));
     })
 }
 

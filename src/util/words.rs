@@ -1,6 +1,5 @@
 //! Reads values from the words that they print as, and prints lists of names.
 
-use std::error::Error;
 use std::fmt;
 
 use crate::util::shown::Shown;
@@ -53,7 +52,8 @@ pub(crate) fn first_few<T: fmt::Display>(items: impl Iterator<Item = T>, most: u
 /// assert_eq!(error.text(), "wrong");
 /// assert_eq!(error.to_string(), "\"wrong\" is unknown: expected one of without_quorum, dead");
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{text:?} is unknown: expected one of {known}")]
 pub struct WordError {
     text: String,
     /// The texts of all values of the type.
@@ -67,14 +67,6 @@ impl WordError {
         &self.text
     }
 }
-
-impl fmt::Display for WordError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?} is unknown: expected one of {}", self.text, self.known)
-    }
-}
-
-impl Error for WordError {}
 
 #[cfg(test)]
 mod tests {

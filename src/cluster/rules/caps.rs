@@ -1,6 +1,5 @@
-//! The caps of all rules, each with the rule that sets it.
+//! The rules that set caps, and sets of these rules.
 
-use super::Rules;
 use crate::cluster::location::Level;
 
 /// A rule that sets caps.
@@ -24,24 +23,62 @@ impl CapRule {
     pub(crate) const ALL: [Self; 3] = [Self::MinDist, Self::Degradation, Self::AtMost];
 }
 
-impl Rules {
-    /// The cap that a rule sets at a level.
-    pub(super) const fn cap_of(self, rule: CapRule, level: Level) -> Option<u16> {
-        match rule {
-            CapRule::MinDist if level.index() >= self.min_dist.level().index() => Some(1),
-            CapRule::Degradation if level.index() == self.get_level().index() => {
-                self.degradation_cap()
+/// A set of rules that set caps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) struct RuleSet(u8);
+
+impl RuleSet {
+    const COUNT: usize = 1 << CapRule::ALL.len();
+
+    /// All sets: those with fewer rules first, then those with earlier rules.
+    pub(crate) const ALL: [Self; Self::COUNT] = {
+        let mut all = [Self(0); Self::COUNT];
+        let (mut at, mut rules, mut set) = (0, 0, 0);
+        while at < Self::COUNT {
+            if Self(set).len() == rules {
+                all[at] = Self(set);
+                at += 1;
             }
-            CapRule::AtMost => self.get_at_most(level),
-            CapRule::MinDist | CapRule::Degradation => None,
+            set += 1;
+            if set as usize == Self::COUNT {
+                (rules, set) = (rules + 1, 0);
+            }
         }
+        all
+    };
+
+    /// The set of all rules.
+    pub(crate) const EVERY: Self = Self::ALL[Self::COUNT - 1];
+
+    const fn bit(rule: CapRule) -> u8 {
+        1 << rule as u8
     }
 
-    /// The caps that are the same for all domains of a level, coarsest levels first.
-    pub(crate) fn caps(self) -> impl Iterator<Item = Cap> {
-        Level::ALL.into_iter().flat_map(move |level| {
-            let cap = move |rule| Some(Cap { rule, level, most: self.cap_of(rule, level)? });
-            CapRule::ALL.into_iter().filter_map(cap)
-        })
+    pub(crate) const fn has(self, rule: CapRule) -> bool {
+        self.0 & Self::bit(rule) != 0
+    }
+
+    pub(crate) const fn is_empty(self) -> bool {
+        self.0 == 0
+    }
+
+    pub(crate) const fn is_within(self, other: Self) -> bool {
+        self.0 & !other.0 == 0
+    }
+
+    /// The number of rules.
+    pub(crate) const fn len(self) -> u32 {
+        self.0.count_ones()
+    }
+
+    /// The rules that are in at least one of both sets.
+    pub(crate) const fn or(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+}
+
+impl FromIterator<CapRule> for RuleSet {
+    fn from_iter<T: IntoIterator<Item = CapRule>>(rules: T) -> Self {
+        Self(rules.into_iter().fold(0, |set, rule| set | Self::bit(rule)))
     }
 }

@@ -3,9 +3,6 @@
 mod caps;
 mod error;
 mod object;
-mod rule_set;
-
-pub use error::RulesError;
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -13,12 +10,13 @@ use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::location::{Level, MinDist};
+use super::location::{Level, MinDist};
 use crate::util::padded;
 
-pub(crate) use caps::{Cap, CapRule};
+pub use error::RulesError;
+
+pub(crate) use caps::{Cap, CapRule, RuleSet};
 pub(crate) use object::{AtMost, LoadLevel, RulesObject};
-pub(crate) use rule_set::RuleSet;
 
 /// The number of replicas of a base, and the maximum number of them in a domain.
 ///
@@ -392,6 +390,26 @@ impl Rules {
             at += 1;
         }
         cap
+    }
+
+    /// The cap that a rule sets at a level.
+    const fn cap_of(self, rule: CapRule, level: Level) -> Option<u16> {
+        match rule {
+            CapRule::MinDist if level.index() >= self.min_dist.level().index() => Some(1),
+            CapRule::Degradation if level.index() == self.get_level().index() => {
+                self.degradation_cap()
+            }
+            CapRule::AtMost => self.get_at_most(level),
+            CapRule::MinDist | CapRule::Degradation => None,
+        }
+    }
+
+    /// The caps that are the same for all domains of a level, coarsest levels first.
+    pub(crate) fn caps(self) -> impl Iterator<Item = Cap> {
+        Level::ALL.into_iter().flat_map(move |level| {
+            let cap = move |rule| Some(Cap { rule, level, most: self.cap_of(rule, level)? });
+            CapRule::ALL.into_iter().filter_map(cap)
+        })
     }
 
     /// The values that decide whether two rules are equal.

@@ -11,7 +11,7 @@ use crate::cluster::location::{Level, LocationError, MinDist};
 
 /// The object that serde reads and writes.
 #[derive(Debug, Serialize, Deserialize)]
-#[serde(default = "RulesObject::unsaid", deny_unknown_fields)]
+#[serde(default = "RulesObject::absent_keys", deny_unknown_fields)]
 pub(crate) struct RulesObject {
     pub(crate) replicas: u16,
     pub(crate) min_dist: MinDist,
@@ -86,7 +86,7 @@ impl From<[Option<u16>; 4]> for AtMost {
 
 impl RulesObject {
     /// The defaults of absent keys.
-    fn unsaid() -> Self {
+    fn absent_keys() -> Self {
         Self { level: None, ..Rules::DEFAULT.into() }
     }
 }

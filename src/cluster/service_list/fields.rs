@@ -44,12 +44,12 @@ impl<'a> Field<'a> {
     fn new(value: &'a Value) -> Self {
         match value {
             Value::Null => Self::Absent,
-            Value::String(text) => Self::of_text(text),
+            Value::String(text) => Self::from_text(text),
             _ => Self::Other(value),
         }
     }
 
-    fn of_text(text: &'a str) -> Self {
+    fn from_text(text: &'a str) -> Self {
         match text.trim() {
             "" | "n/a" => Self::Absent,
             text => Self::Text(text),
@@ -64,7 +64,7 @@ impl<'a> Field<'a> {
         let parts = self.text().unwrap_or_default().split_ascii_whitespace();
         let mut parts = parts.filter_map(|part| part.split_once('='));
         let found = parts.find(|(part, _)| *part == name);
-        found.map_or(Self::Absent, |(_, value)| Self::of_text(value))
+        found.map_or(Self::Absent, |(_, value)| Self::from_text(value))
     }
 
     /// The whole number in the field, if it has a value. The error is the value as JSON.
@@ -78,7 +78,7 @@ impl<'a> Field<'a> {
     }
 
     /// The truth value in the field, if it has a value. The error is the value as JSON.
-    pub(super) fn truth(self) -> Result<Option<bool>, String> {
+    pub(super) fn boolean(self) -> Result<Option<bool>, String> {
         match self {
             Self::Absent => Ok(None),
             Self::Text(text) if text.eq_ignore_ascii_case("true") => Ok(Some(true)),
@@ -121,15 +121,15 @@ const OTHERS: [&str; 14] = [
 /// A slot is named after the type of its services, such as `rawx` or `rawx-even`. A slot with any
 /// other name may have meta1 services.
 pub(super) fn other_type(fields: Fields<'_>) -> Option<&str> {
-    if let Some(of_service) = fields.get(&["type", "Type"]).text() {
-        return (of_service != META1).then_some(of_service);
+    if let Some(service_type) = fields.get(&["type", "Type"]).text() {
+        return (service_type != META1).then_some(service_type);
     }
     let slots = fields.get(&["tag.slots", "Slots"]).text();
     // Nearly all services have only this slot.
     let slots = slots.filter(|&slots| slots != META1)?;
     let mut types = slots.split(',').filter_map(|slot| slot.trim().split('-').next());
-    if types.clone().any(|of_slot| of_slot == META1) {
+    if types.clone().any(|slot_type| slot_type == META1) {
         return None;
     }
-    types.find(|of_slot| OTHERS.contains(of_slot))
+    types.find(|slot_type| OTHERS.contains(slot_type))
 }

@@ -3,23 +3,20 @@
 //! Each has its own form, which is recognized by the fields of each service. [`read_services`]
 //! describes the forms.
 
-mod error;
 mod fields;
-mod list;
 
-pub use error::ServiceListError;
-pub use list::ServiceList;
-
+use std::collections::BTreeMap;
 use std::fmt;
 use std::num::NonZeroU16;
+use std::str::Utf8Error;
 
-use fields::{Fields, other_type};
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde_json::Value;
 
-use crate::cluster::location::Location;
-use crate::cluster::service::Service;
-use crate::util::byte_offset;
+use self::fields::{Fields, other_type};
+use super::location::{Location, LocationError};
+use super::service::Service;
+use crate::util::{Shown, byte_offset};
 
 /// What to do with a service that has no location. [`read_services`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -119,6 +116,20 @@ impl<'de, F: FnMut(&Value)> Visitor<'de> for Entries<F> {
     }
 }
 
+/// The services of a list, in its order, with the numbers of skipped services and of missing
+/// scores.
+///
+/// [`Topology::new`](crate::Topology::new) takes a list as it is.
+/// [`read_services`](super::read_services) has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ServiceList {
+    services: Vec<Service>,
+    passed_over: usize,
+    /// The number of skipped services of each type.
+    other_types: BTreeMap<String, usize>,
+    without_score: usize,
+}
+
 impl ServiceList {
     /// Adds an entry if it is a meta1 service, and counts it otherwise.
     fn add(
@@ -152,6 +163,39 @@ impl ServiceList {
         });
         Ok(())
     }
+
+    /// The services, in the order of the list.
+    #[must_use]
+    pub fn services(&self) -> &[Service] {
+        &self.services
+    }
+
+    /// The number of skipped services, which have other types than meta1.
+    #[must_use]
+    pub const fn passed_over(&self) -> usize {
+        self.passed_over
+    }
+
+    /// The types of the skipped services, ascending by name, with the number of services of each
+    /// type.
+    #[must_use]
+    pub fn other_types(&self) -> impl ExactSizeIterator<Item = (&str, usize)> {
+        self.other_types.iter().map(|(name, &count)| (name.as_str(), count))
+    }
+
+    /// The number of services without a score in the list. They are unavailable.
+    #[must_use]
+    pub const fn without_score(&self) -> usize {
+        self.without_score
+    }
+
+    /// Rejects a list without any score, since every service would be unavailable.
+    fn with_scores(self) -> Result<Self, ServiceListError> {
+        if !self.services.is_empty() && self.without_score == self.services.len() {
+            return Err(ServiceListError::NoScores);
+        }
+        Ok(self)
+    }
 }
 
 fn read_location(
@@ -170,7 +214,7 @@ fn read_location(
 }
 
 fn read_up(address: &str, fields: Fields<'_>) -> Result<bool, ServiceListError> {
-    let is_up = fields.get(&["tag.up", "Up", "up"]).truth();
+    let is_up = fields.get(&["tag.up", "Up", "up"]).boolean();
     is_up
         .map(|is_up| is_up.unwrap_or(true))
         .map_err(|text| ServiceListError::Up { address: address.to_owned(), text })
@@ -201,7 +245,7 @@ fn read_score(address: &str, fields: Fields<'_>) -> Result<(Option<i64>, bool), 
     if score == Some(0) && get.is_none() && is_locked_for_put_alone(fields) {
         return Ok((Some(Service::DEFAULT_SCORE), true));
     }
-    let is_put_locked = fields.get(&["put_locked"]).truth();
+    let is_put_locked = fields.get(&["put_locked"]).boolean();
     let is_put_locked = is_put_locked
         .map_err(|text| ServiceListError::PutLocked { address: owned(), text })?
         .unwrap_or(false);
@@ -218,7 +262,117 @@ fn scores(fields: Fields<'_>) -> Result<[Option<i64>; 3], String> {
 }
 
 fn is_locked_for_put_alone(fields: Fields<'_>) -> bool {
-    let lock = |key, part| fields.get_or_part(key, ("Locks", part)).truth();
+    let lock = |key, part| fields.get_or_part(key, ("Locks", part)).boolean();
     // The scores decide, so a lock that can't be read is not an error.
     lock("tag.putlock", "put") == Ok(Some(true)) && lock("tag.getlock", "get") == Ok(Some(false))
+}
+
+impl IntoIterator for ServiceList {
+    type Item = Service;
+    type IntoIter = std::vec::IntoIter<Service>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.services.into_iter()
+    }
+}
+
+/// Why a list of services can't be read.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ServiceListError {
+    /// The text is not UTF-8.
+    #[error("the list of services is not UTF-8 at byte {offset}")]
+    NotUtf8 {
+        /// The offset of the first invalid byte.
+        offset: usize,
+        /// The error of the decoder.
+        source: Utf8Error,
+    },
+    /// The text is not JSON.
+    #[error("the list of services is not JSON at byte {offset}")]
+    Syntax {
+        /// The offset of the error, in bytes from the start of the text.
+        offset: usize,
+        /// The error of the JSON reader.
+        source: serde_json::Error,
+    },
+    /// The text is JSON, but not an array.
+    #[error("the list of services is not an array: expected the output of the conscience")]
+    NotAnArray,
+    /// An entry is not an object.
+    #[error("entry {place} of the list is not an object")]
+    NotAnObject {
+        /// The place of the entry in the list, from 0.
+        place: usize,
+    },
+    /// An entry has no address.
+    #[error(
+        "entry {place} of the list has no address: expected \"addr\", \"Addr\", \"Id\" or \
+         \"address\""
+    )]
+    NoAddress {
+        /// The place of the entry in the list, from 0.
+        place: usize,
+    },
+    /// A service has no location.
+    #[error("service {} has no location", Shown(.address))]
+    NoLocation {
+        /// The address of the service.
+        address: String,
+    },
+    /// The location of a service is invalid.
+    #[error("service {} has an invalid location", Shown(.address))]
+    Location {
+        /// The address of the service.
+        address: String,
+        /// The error of the location.
+        source: LocationError,
+    },
+    /// The score of a service is not a whole number.
+    #[error("service {} has the score {}: expected a whole number", Shown(.address), Shown(.text))]
+    Score {
+        /// The address of the service.
+        address: String,
+        /// The score in the list.
+        text: String,
+    },
+    /// No service in the list has a score.
+    #[error("no service in the list has a score: expected \"score\", \"Score\" or \"Scores\"")]
+    NoScores,
+    /// The value of `up` is neither true nor false.
+    #[error(
+        "the state \"up\" of service {} is {}: expected true or false",
+        Shown(.address),
+        Shown(.text)
+    )]
+    Up {
+        /// The address of the service.
+        address: String,
+        /// The value in the list.
+        text: String,
+    },
+    /// The value of `put_locked` is neither true nor false.
+    #[error(
+        "\"put_locked\" of service {} is {}: expected true or false",
+        Shown(.address),
+        Shown(.text)
+    )]
+    PutLocked {
+        /// The address of the service.
+        address: String,
+        /// The value in the list.
+        text: String,
+    },
+    /// The weight of a service is not a whole number from 1 to 65,535.
+    #[error(
+        "service {} has the weight {}: expected a whole number, 1 to 65535",
+        Shown(.address),
+        Shown(.text)
+    )]
+    Weight {
+        /// The address of the service.
+        address: String,
+        /// The weight in the list.
+        text: String,
+    },
 }

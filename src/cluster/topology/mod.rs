@@ -1,23 +1,21 @@
 //! The topology: the services of a cluster, and the domains that they form.
 
-mod domain;
 mod edit;
 mod error;
-mod weights;
-
-pub use domain::Domain;
-pub use error::TopologyError;
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
+use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use crate::cluster::location::Level;
-use crate::cluster::service::{Service, ServiceIndex};
-use crate::util::{Place, distinct_sorted};
+use super::location::Level;
+use super::service::{Service, ServiceIndex};
+use crate::util::{Place, Shown, distinct_sorted};
+
+pub use error::TopologyError;
 
 /// The services of a cluster, by address and by location.
 ///
@@ -114,23 +112,23 @@ impl Topology {
     /// [`TopologyError`] if an address is empty, if two services have the same address or ID, or if
     /// there are more than [`ServiceIndex::LIMIT`] services.
     pub fn new(services: impl IntoIterator<Item = Service>) -> Result<Self, TopologyError> {
-        Self::of_all(services.into_iter().collect())
+        Self::from_vec(services.into_iter().collect())
     }
 
     // Not generic, so it is compiled once.
-    fn of_all(mut services: Vec<Service>) -> Result<Self, TopologyError> {
+    fn from_vec(mut services: Vec<Service>) -> Result<Self, TopologyError> {
         if services.len() > ServiceIndex::LIMIT {
             return Err(TopologyError::TooManyServices { count: services.len() });
         }
         services.sort_by(|a, b| {
             (a.address(), a.id(), a.location()).cmp(&(b.address(), b.id(), b.location()))
         });
-        refuse_repeats(&services)?;
-        Ok(Self::of_distinct(services))
+        check_names(&services)?;
+        Ok(Self::from_distinct(services))
     }
 
     /// Creates a topology from services with distinct names, ascending by address.
-    fn of_distinct(services: Vec<Service>) -> Self {
+    fn from_distinct(services: Vec<Service>) -> Self {
         let mut by_location: Vec<_> = (0..services.len()).map(ServiceIndex::new).collect();
         by_location.sort_by_key(|index| (services[index.index()].location(), *index));
         let mut by_id: Vec<_> = by_location.clone();
@@ -360,7 +358,7 @@ impl Topology {
 ///
 /// Addresses and IDs are compared as one set. A mapping can name a service by either, so an ID that
 /// is the address of another service would stand for both.
-fn refuse_repeats(services: &[Service]) -> Result<(), TopologyError> {
+fn check_names(services: &[Service]) -> Result<(), TopologyError> {
     let mut owner: HashMap<&str, usize> = HashMap::with_capacity(services.len());
     for (index, service) in services.iter().enumerate() {
         if service.address().is_empty() {
@@ -379,6 +377,52 @@ fn refuse_repeats(services: &[Service]) -> Result<(), TopologyError> {
         }
     }
     Ok(())
+}
+
+/// A site, a rack, a host or a volume: all services with the same location down to a level.
+///
+/// Prints as the tokens that its services share, without the missing ones, or as `-` if all are
+/// missing. [`Topology`](crate::Topology) has an example.
+#[doc(alias = "failure domain")]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Domain {
+    level: Level,
+    /// Shared with the reports about the domain.
+    name: Arc<str>,
+    members: Range<usize>,
+}
+
+impl Domain {
+    /// The level of the domain.
+    #[must_use]
+    pub const fn level(&self) -> Level {
+        self.level
+    }
+
+    /// The tokens that its services share, separated by dots.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub(crate) fn shared_name(&self) -> Arc<str> {
+        Arc::clone(&self.name)
+    }
+
+    /// The range of its services in [`Topology::by_location`](crate::Topology::by_location), which
+    /// is never empty.
+    ///
+    /// [`Topology::members`](crate::Topology::members) returns the services.
+    #[must_use]
+    pub fn members(&self) -> Range<usize> {
+        self.members.clone()
+    }
+}
+
+impl fmt::Display for Domain {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&Shown(&self.name).to_string())
+    }
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! Errors of reading a mapping, with their positions.
 
-use std::error::Error;
-use std::fmt;
 use std::io;
 
 use crate::cluster::{Base, Digits, Prefix};
@@ -12,21 +10,25 @@ use crate::util::{LIMIT, Shown};
 ///
 /// This is the first error in the text. Offsets are in bytes from the start of the text, including
 /// the byte order mark.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum JsonError {
     /// The input can't be read. Only [`PrefixMapping::read_json`](crate::PrefixMapping::read_json)
     /// and `read_json_resolved` return this.
+    #[error("the mapping can't be read")]
     Io {
         /// The error of the input.
+        #[from]
         source: io::Error,
     },
     /// The text is not UTF-8.
+    #[error("the mapping is not UTF-8 at byte {offset}")]
     Encoding {
         /// The offset of the first invalid byte.
         offset: usize,
     },
     /// The text is not JSON.
+    #[error("the mapping is not JSON at byte {offset}, {}", position(.key.as_deref()))]
     Syntax {
         /// The offset of the error.
         offset: usize,
@@ -36,11 +38,13 @@ pub enum JsonError {
         source: SyntaxError,
     },
     /// The text is JSON, but not an object.
+    #[error("the mapping is not a JSON object at byte {offset}")]
     NotAnObject {
         /// The offset of the value.
         offset: usize,
     },
     /// A key is not 4 hex digits.
+    #[error("key {key:?} at byte {offset} is not a prefix: expected 4 hex digits")]
     Key {
         /// The offset of the key.
         offset: usize,
@@ -48,6 +52,10 @@ pub enum JsonError {
         key: String,
     },
     /// Two keys are for one prefix.
+    #[error(
+        "key {key:?} at byte {offset} repeats key {first:?} at byte {first_offset}: expected \
+         each prefix once"
+    )]
     RepeatedKey {
         /// The offset of the second key.
         offset: usize,
@@ -59,6 +67,7 @@ pub enum JsonError {
         first: String,
     },
     /// The value of a key is not an array.
+    #[error("key {key:?} has {found} at byte {offset}: expected an array of addresses")]
     NotAnArray {
         /// The offset of the value.
         offset: usize,
@@ -68,6 +77,7 @@ pub enum JsonError {
         found: &'static str,
     },
     /// An array has an element that is not a string.
+    #[error("the array of key {key:?} has {found} at byte {offset}: expected only addresses")]
     NotAnAddress {
         /// The offset of the element.
         offset: usize,
@@ -77,6 +87,7 @@ pub enum JsonError {
         found: &'static str,
     },
     /// An array has an empty string.
+    #[error("the array of key {key:?} has an empty address at byte {offset}")]
     EmptyAddress {
         /// The offset of the string.
         offset: usize,
@@ -84,6 +95,10 @@ pub enum JsonError {
         key: String,
     },
     /// An array has an address twice.
+    #[error(
+        "the array of key {key:?} repeats {address:?} at byte {offset}: a service has at most \
+         one replica of a base"
+    )]
     RepeatedAddress {
         /// The offset of the second one.
         offset: usize,
@@ -93,11 +108,16 @@ pub enum JsonError {
         address: String,
     },
     /// There is more text after the object.
+    #[error("the mapping has text after its object at byte {offset}")]
     Trailing {
         /// The offset of this text.
         offset: usize,
     },
     /// The text has more distinct addresses than a mapping can have.
+    #[error(
+        "the address at byte {offset}, of key {key:?}, is one too many: a mapping can have at \
+         most {LIMIT} services"
+    )]
     TooManyServices {
         /// The offset of the first address that is too many.
         offset: usize,
@@ -105,6 +125,10 @@ pub enum JsonError {
         key: String,
     },
     /// An array is so long that the table of the mapping would be too large.
+    #[error(
+        "an array of {replicas} addresses is too long: with {digits} digits, a base can have {}",
+        TABLE_LIMIT / .digits.count()
+    )]
     TooManyReplicas {
         /// The length of the longest array.
         replicas: usize,
@@ -112,6 +136,11 @@ pub enum JsonError {
         digits: Digits,
     },
     /// Prefixes of one base have different services.
+    #[error(
+        "prefixes {first} and {second} of base \"{base}\" have different services: expected the \
+         same for all prefixes of a base, or more digits than {}",
+        .base.digits()
+    )]
     Siblings {
         /// The base.
         base: Base,
@@ -164,109 +193,23 @@ impl JsonError {
     }
 }
 
-impl fmt::Display for JsonError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Io { .. } => f.write_str("the mapping can't be read"),
-            Self::Encoding { offset } => {
-                write!(f, "the mapping is not UTF-8 at byte {offset}")
-            }
-            Self::Syntax { offset, key: None, .. } => {
-                write!(f, "the mapping is not JSON at byte {offset}, before the first key")
-            }
-            Self::Syntax { offset, key: Some(key), .. } => {
-                write!(f, "the mapping is not JSON at byte {offset}, after key {key:?}")
-            }
-            Self::NotAnObject { offset } => {
-                write!(f, "the mapping is not a JSON object at byte {offset}")
-            }
-            Self::Key { offset, key } => {
-                write!(f, "key {key:?} at byte {offset} is not a prefix: expected 4 hex digits")
-            }
-            Self::RepeatedKey { offset, key, first_offset, first } => write!(
-                f,
-                "key {key:?} at byte {offset} repeats key {first:?} at byte {first_offset}: expected each \
-                 prefix once"
-            ),
-            Self::NotAnArray { offset, key, found } => {
-                write!(
-                    f,
-                    "key {key:?} has {found} at byte {offset}: expected an array of addresses"
-                )
-            }
-            Self::NotAnAddress { offset, key, found } => write!(
-                f,
-                "the array of key {key:?} has {found} at byte {offset}: expected only addresses"
-            ),
-            Self::EmptyAddress { offset, key } => {
-                write!(f, "the array of key {key:?} has an empty address at byte {offset}")
-            }
-            Self::RepeatedAddress { offset, key, address } => write!(
-                f,
-                "the array of key {key:?} repeats {address:?} at byte {offset}: a service has at most \
-                 one replica of a base"
-            ),
-            Self::Trailing { offset } => {
-                write!(f, "the mapping has text after its object at byte {offset}")
-            }
-            Self::TooManyServices { offset, key } => write!(
-                f,
-                "the address at byte {offset}, of key {key:?}, is one too many: a mapping can have at \
-                 most {LIMIT} services"
-            ),
-            Self::TooManyReplicas { replicas, digits } => write!(
-                f,
-                "an array of {replicas} addresses is too long: with {digits} digits, a base can have \
-                 {}",
-                TABLE_LIMIT / digits.count()
-            ),
-            Self::Siblings { base, first, second } => write!(
-                f,
-                "prefixes {first} and {second} of base {:?} have different services: expected the \
-                 same for all prefixes of a base, or more digits than {}",
-                base.to_string(),
-                base.digits()
-            ),
-        }
-    }
-}
-
-impl Error for JsonError {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        match self {
-            Self::Io { source } => Some(source),
-            Self::Syntax { source, .. } => Some(source),
-            _ => None,
-        }
-    }
-}
-
-impl From<io::Error> for JsonError {
-    fn from(source: io::Error) -> Self {
-        Self::Io { source }
-    }
+fn position(last_key: Option<&str>) -> String {
+    last_key.map_or_else(|| "before the first key".to_owned(), |key| format!("after key {key:?}"))
 }
 
 /// The reason why a text is not JSON, as the JSON reader describes it. [`JsonError::Syntax`] has
 /// the position.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Shown(.message))]
 pub struct SyntaxError {
     message: Box<str>,
 }
 
 impl SyntaxError {
     /// The error without its line and column, which refer to a part of the text.
-    pub(super) fn of(error: &serde_json::Error) -> Self {
+    pub(super) fn new(error: &serde_json::Error) -> Self {
         let text = error.to_string();
         let message = text.rsplit_once(" at line ").map_or(&*text, |(message, _)| message);
         Self { message: message.into() }
     }
 }
-
-impl fmt::Display for SyntaxError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Shown(&self.message).fmt(f)
-    }
-}
-
-impl Error for SyntaxError {}

@@ -22,26 +22,20 @@
 //! sets. If a topology is given, names of the same service are equal. Everything takes linear time
 //! in the length of the text, and the order of the keys does not matter.
 
-mod cursor;
-mod entries;
 mod error;
-pub(super) mod quick;
-mod seen_keys;
-mod serialize;
+mod quick;
 mod stream;
 mod thorough;
 mod write;
 
 use std::io;
 
-use entries::Document;
-pub use error::{JsonError, SyntaxError};
-use quick::QuickReader;
-use seen_keys::SeenKeys;
+use self::quick::{QuickReader, SeenKeys};
+use super::{Alias, GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT, merge};
+use crate::cluster::{Base, Digits, PREFIXES, Topology};
+use crate::util::{Name, distinct_sorted};
 
-use crate::cluster::{Base, Digits, Topology};
-use crate::mapping::PrefixMapping;
-use crate::util::distinct_sorted;
+pub use error::{JsonError, SyntaxError};
 
 /// The number of bytes that are read or written at once.
 const PIECE: usize = 64 << 10;
@@ -198,7 +192,7 @@ impl PrefixMapping {
     /// [`PrefixMapping::to_json`] has an example.
     #[must_use]
     pub fn to_json_of(&self, bases: impl IntoIterator<Item = Base>) -> String {
-        self.text(self.own(bases).into_iter())
+        self.text(self.valid_bases(bases).into_iter())
     }
 
     /// Writes the text of [`PrefixMapping::to_json`], in pieces of about 64 KiB.
@@ -226,11 +220,11 @@ impl PrefixMapping {
         bases: impl IntoIterator<Item = Base>,
         out: impl io::Write,
     ) -> io::Result<()> {
-        self.stream(self.own(bases).into_iter(), out)
+        self.stream(self.valid_bases(bases).into_iter(), out)
     }
 
     /// The bases with as many digits as the mapping, ascending, each once.
-    fn own(&self, bases: impl IntoIterator<Item = Base>) -> Vec<Base> {
+    fn valid_bases(&self, bases: impl IntoIterator<Item = Base>) -> Vec<Base> {
         distinct_sorted(bases.into_iter().filter(|base| base.digits() == self.digits()))
     }
 
@@ -265,4 +259,101 @@ fn read(text: &[u8]) -> Result<Document, JsonError> {
     }
     let refused = |error: std::str::Utf8Error| JsonError::Encoding { offset: error.valid_up_to() };
     thorough::read(str::from_utf8(text).map_err(refused)?)
+}
+
+/// A document after reading, with a row for each prefix.
+///
+/// The prefixes of a base have to name the same services, in any order. One can name a service by
+/// its address, and another by its ID. So names are resolved before the rows are compared.
+struct Document {
+    names: KnownNames,
+    /// The services of each prefix.
+    rows: GatheredRows,
+}
+
+impl Document {
+    fn new() -> Self {
+        Self { names: KnownNames::new(), rows: GatheredRows::new(PREFIXES) }
+    }
+
+    /// Makes the mapping. If a topology is given, the services that it knows are named by their
+    /// addresses.
+    fn into_mapping(
+        self,
+        digits: Digits,
+        topology: Option<&Topology>,
+    ) -> Result<PrefixMapping, JsonError> {
+        let (mut names, mut rows) = (self.names.into_vec(), self.rows);
+        let replaced = topology.map(|topology| resolve(&mut names, &mut rows, topology));
+        let width = rows.width();
+        if width > TABLE_LIMIT / digits.count() {
+            return Err(JsonError::TooManyReplicas { replicas: width, digits });
+        }
+        let table = if digits == Digits::MAX {
+            rows.into_table()
+        } else {
+            table_of_bases(&rows, width, digits)?
+        };
+        let mapping = PrefixMapping::from_table(digits, names, width, table);
+        Ok(mapping.with_replaced(replaced.unwrap_or_default()))
+    }
+}
+
+/// Names every service that a topology knows by its address. Returns the names that this replaced,
+/// ascending.
+fn resolve(names: &mut Vec<Box<str>>, rows: &mut GatheredRows, topology: &Topology) -> Vec<Alias> {
+    let mut replaced = Vec::new();
+    for name in &mut *names {
+        let Some(service) = topology.find(name) else { continue };
+        let address = topology.services()[service.index()].address();
+        if **name != *address {
+            let address = Box::<str>::from(address);
+            replaced.push((std::mem::replace(name, address.clone()), address));
+        }
+    }
+    replaced.sort_unstable();
+    if !replaced.is_empty() {
+        let (merged, numbers) = merge(names.iter());
+        *names = merged;
+        rows.renumber(&numbers);
+    }
+    replaced
+}
+
+/// The table of bases with several prefixes each.
+fn table_of_bases(
+    rows: &GatheredRows,
+    width: usize,
+    digits: Digits,
+) -> Result<Vec<Name>, JsonError> {
+    let mut table = vec![Name::NONE; digits.count() * width];
+    for (base, row) in digits.bases().zip(table.chunks_exact_mut(width.max(1))) {
+        for (cell, &name) in row.iter_mut().zip(agreed(rows, base)?) {
+            *cell = name;
+        }
+    }
+    Ok(table)
+}
+
+/// The row on which all prefixes of a base agree, in whatever order each of them has it. Empty if
+/// none has services.
+#[inline]
+fn agreed(rows: &GatheredRows, base: Base) -> Result<&[Name], JsonError> {
+    let rows = base.prefixes().map(|prefix| (prefix, rows.row(prefix.get().into())));
+    let mut given = rows.filter(|(_, row)| !row.is_empty());
+    let Some((first, row)) = given.next() else { return Ok(&[]) };
+    match given.find(|(_, other)| !same_set(row, other)) {
+        None => Ok(row),
+        Some((second, _)) => Err(JsonError::Siblings { base, first, second }),
+    }
+}
+
+/// Whether two rows have the same names, each equally often.
+fn same_set(one: &[Name], other: &[Name]) -> bool {
+    let sorted = |row: &[Name]| {
+        let mut row = row.to_vec();
+        row.sort_unstable();
+        row
+    };
+    one == other || (one.len() == other.len() && sorted(one) == sorted(other))
 }

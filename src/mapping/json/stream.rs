@@ -10,10 +10,8 @@
 
 use std::io::{self, Read};
 
-use super::entries::Document;
-use super::quick::QuickReader;
-use super::seen_keys::SeenKeys;
-use super::{JsonError, thorough};
+use super::quick::{QuickReader, SeenKeys};
+use super::{Document, JsonError, thorough};
 
 /// The factor by which a piece can grow.
 const GROWTH: usize = 16;
@@ -35,7 +33,7 @@ pub(super) fn read(mut input: impl Read, piece: usize) -> Result<Document, JsonE
         if is_end || done == 0 && held >= GROWTH * piece {
             text.truncate(held);
             input.read_to_end(&mut text)?;
-            return go_on(reader, text);
+            return resume(reader, text);
         }
         if done == 0 {
             text.resize(2 * held, 0);
@@ -44,12 +42,12 @@ pub(super) fn read(mut input: impl Read, piece: usize) -> Result<Document, JsonE
 }
 
 /// Reads the rest of a document, given its last bytes.
-fn go_on(begun: QuickReader, rest: Vec<u8>) -> Result<Document, JsonError> {
+fn resume(begun: QuickReader, rest: Vec<u8>) -> Result<Document, JsonError> {
     let before = begun.read;
     let refused = |offset| JsonError::Encoding { offset: before + offset };
     let rest =
         String::from_utf8(rest).map_err(|error| refused(error.utf8_error().valid_up_to()))?;
-    thorough::go_on(begun, &rest)
+    thorough::resume(begun, &rest)
 }
 
 /// Reads until a piece is full or the input ends. `Read::read_to_end` would begin with small reads.
@@ -91,7 +89,7 @@ mod tests {
         read.map_or_else(|error| format!("{error:?}"), |mapping| mapping.to_json())
     }
 
-    fn of_whole(bytes: &[u8], digits: Digits) -> String {
+    fn read_whole(bytes: &[u8], digits: Digits) -> String {
         outcome(PrefixMapping::from_json(bytes, digits))
     }
 
@@ -148,7 +146,7 @@ mod tests {
             let digits = Digits::try_from(digits).unwrap();
             let read = read(Slow(Cursor::new(&bytes), few), piece);
             let mapping = read.and_then(|document| document.into_mapping(digits, None));
-            prop_assert_eq!(outcome(mapping), of_whole(&bytes, digits));
+            prop_assert_eq!(outcome(mapping), read_whole(&bytes, digits));
         }
     }
 }

@@ -11,10 +11,9 @@ use std::fmt;
 use serde::de::{Deserializer as _, Error as _, IgnoredAny, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use super::entries::Document;
+use super::Document;
 use super::error::{JsonError, SyntaxError};
-use super::quick::{Part, QuickReader};
-use super::seen_keys::SeenKeys;
+use super::quick::{QuickReader, Section, SeenKeys};
 use crate::cluster::{PREFIXES, Prefix};
 use crate::mapping::{Declined, PackedName};
 use crate::util::{Name, byte_offset};
@@ -29,11 +28,11 @@ pub(super) fn read(document: &str) -> Result<Document, JsonError> {
 
 /// Reads the rest of a document. It gets another start of an object, so that `serde_json` reports
 /// the same errors as for the whole document.
-pub(super) fn go_on(begun: QuickReader, rest: &str) -> Result<Document, JsonError> {
-    if begun.next == Part::Opening {
+pub(super) fn resume(begun: QuickReader, rest: &str) -> Result<Document, JsonError> {
+    if begun.next == Section::Opening {
         return read(rest);
     }
-    if begun.next == Part::Rest {
+    if begun.next == Section::Rest {
         return Err(JsonError::Trailing { offset: begun.read });
     }
     let last_key = begun.keys.last();
@@ -120,7 +119,7 @@ impl<'a> ThoroughReader<'a> {
         JsonError::Syntax {
             offset: self.offset_of(part, source),
             key: self.key.clone(),
-            source: SyntaxError::of(source),
+            source: SyntaxError::new(source),
         }
     }
 

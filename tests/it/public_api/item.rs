@@ -73,7 +73,10 @@ pub(super) fn members_of(item: &Item) -> (Vec<String>, Vec<String>) {
                 };
                 format!("{}{}{fields}", openness(&variant.attrs), variant.ident)
             });
-            (variants.collect(), derived(&item.attrs))
+            let fields = item.variants.iter().flat_map(|variant| &variant.fields);
+            let sources = fields.filter(|it| it.attrs.iter().any(|it| it.path().is_ident("from")));
+            let conversions = sources.map(|source| format!("impl From<{}>", text(&source.ty)));
+            (variants.collect(), derived(&item.attrs).into_iter().chain(conversions).collect())
         }
         Item::Mod(item) => {
             let items = item.content.iter().flat_map(|(_, items)| items);
@@ -98,6 +101,10 @@ fn derived(attributes: &[Attribute]) -> Vec<String> {
     let derives = attributes.iter().filter(|attribute| attribute.path().is_ident("derive"));
     let lists = derives.map(|attribute| text(&attribute.meta.require_list().unwrap().tokens));
     let traits = lists.flat_map(|list| list.split(", ").map(str::to_owned).collect::<Vec<_>>());
+    let traits = traits.flat_map(|name| match &*name {
+        "thiserror::Error" | "Error" => vec!["Display".to_owned(), "Error".to_owned()],
+        _ => vec![name],
+    });
     traits.map(|name| format!("impl {name}")).collect()
 }
 

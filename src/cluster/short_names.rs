@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::{Base, Digits, PrefixError};
+use super::prefix::{Base, Digits, PrefixError};
 
 /// A base that is read and written as its short name.
 struct ShortName(Base);

@@ -4,16 +4,13 @@
 //! *prefix*. A namespace has a number of *digits* (`ns.meta1_digits`, 0 to 4). All prefixes with
 //! the same first digits form a *base*: one meta1 database on each of its services.
 
-mod error;
-mod serde;
-pub(crate) mod short_names;
-
 use std::fmt;
 use std::str::FromStr;
 
-pub use error::PrefixError;
+use serde::de::{self, Unexpected, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::util::padded;
+use crate::util::{padded, plural};
 
 /// The number of prefixes of a mapping, whatever its digits: 65,536.
 pub const PREFIXES: usize = 1 << 16;
@@ -316,6 +313,94 @@ pub fn prefix_siblings(
     digits: Digits,
 ) -> impl DoubleEndedIterator<Item = Prefix> + ExactSizeIterator + Clone {
     Base::of(prefix, digits).prefixes()
+}
+
+impl Serialize for Prefix {
+    /// Makes the four digits without formatting, since plans and mappings have many prefixes.
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let digit = |shift: u16| b"0123456789ABCDEF"[usize::from(self.0 >> shift & 0xF)];
+        let digits = [12, 8, 4, 0].map(digit);
+        serializer.serialize_str(str::from_utf8(&digits).expect("digits are ASCII"))
+    }
+}
+
+impl Serialize for Base {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.first_prefix().serialize(serializer)
+    }
+}
+
+impl Serialize for Digits {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u8(self.0)
+    }
+}
+
+impl<'de> Deserialize<'de> for Prefix {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct FourDigits;
+
+        impl Visitor<'_> for FourDigits {
+            type Value = Prefix;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("4 hex digits")
+            }
+
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<Prefix, E> {
+                text.parse().map_err(|_| E::invalid_value(Unexpected::Str(text), &self))
+            }
+        }
+
+        deserializer.deserialize_str(FourDigits)
+    }
+}
+
+impl<'de> Deserialize<'de> for Digits {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let digits = u8::deserialize(deserializer)?;
+        let refused = || de::Error::invalid_value(Unexpected::Unsigned(digits.into()), &"0 to 4");
+        Self::new(digits).ok_or_else(refused)
+    }
+}
+
+/// The reason why a prefix, a base or a number of digits can't be read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum PrefixError {
+    /// The text is not four hex digits.
+    #[error("{text:?} is not a prefix: expected 4 hex digits")]
+    NotAPrefix {
+        /// The text that was read.
+        text: String,
+    },
+    /// The text is neither the short name of a base nor its file name.
+    #[error("{text:?} is not a base of {}", expected_base(*.digits))]
+    NotABase {
+        /// The text that was read.
+        text: String,
+        /// The expected number of digits of the base.
+        digits: Digits,
+    },
+    /// The text is not a number of digits.
+    #[error("{text:?} is not a number of digits: expected 0 to 4")]
+    NotDigits {
+        /// The text that was read.
+        text: String,
+    },
+    /// The number of digits is above 4.
+    #[error("{digits} is not a number of digits: expected 0 to 4")]
+    DigitsOutOfRange {
+        /// The number of digits.
+        digits: u8,
+    },
+}
+
+fn expected_base(digits: Digits) -> String {
+    match plural(digits.get().into(), "digit") {
+        four if digits == Digits::MAX => format!("{four}: expected 4 hex digits"),
+        some => format!("{some}: expected {some} in hex, or 4 that end with zeros"),
+    }
 }
 
 #[cfg(test)]

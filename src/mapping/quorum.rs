@@ -16,9 +16,11 @@ pub(crate) fn moves_to_quorum(replicas: usize, up: usize, full: usize) -> Option
     is_to_revive(replicas, up).then(|| (replicas.min(full) / 2 + 1).saturating_sub(up).max(1))
 }
 
-/// The minimum number of replicas on services that are up after a plan, for a base that had
-/// `replicas`, of which `up` were up, and should have `full`. `down` others stay on services that
-/// are down. So no copy is lost that the base should have, and it doesn't lose its quorum.
+/// The minimum number of replicas that are up after a plan, so that a base keeps its quorum and
+/// loses no copy that it should have.
+///
+/// The base had `replicas`, of which `up` were up, and should have `full`. `down` replicas stay on
+/// services that are down.
 pub(crate) fn least_up(replicas: usize, up: usize, down: usize, full: usize) -> usize {
     let for_quorum = if up > replicas / 2 { down + 1 } else { 0 };
     up.min(full).max(for_quorum)
