@@ -5,7 +5,7 @@ use meta0::{Budget, Goal, Level, Plan, RebalanceOptions, Rules};
 
 use crate::bands::Bands;
 use crate::exhaustive::{self, Left};
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, assert_valid_and_balanced};
 use crate::notation::{filled, mapping, topology};
 use crate::rebalance::rules;
@@ -57,28 +57,26 @@ fn is_harmless(instance: &Instance, loads: &[u64]) -> bool {
 #[test]
 fn no_plan_beats_a_budget_and_hardly_any_that_makes_nothing_worse_does() {
     let (mut all, mut best, mut to_revive, mut revived) = (0, 0, 0, 0);
-    for seed in 0..600 {
-        let instance = Instance::satisfiable(seed, Size::TINY);
-        let _context = instance.context();
-        let Some(free) = exhaustive::curve(&instance, |_| true) else { continue };
+    for_all(600, satisfiable(Size::TINY), |instance, _| {
+        let Some(free) = exhaustive::curve(&instance, |_| true) else { return };
         let harmless = exhaustive::curve(&instance, |loads| is_harmless(&instance, loads));
         let harmless = harmless.expect("the balanced mapping is harmless");
         for (most, Left { bases, misplaced, .. }) in free.into_iter().enumerate() {
             let budget = budget(&instance, &plan(&instance, most));
             let least = (budget.least_to_revive(), budget.least_to_mend());
-            assert_eq!(least, bases, "seed {seed}: {most}, {budget:?}");
+            assert_eq!(least, bases, "{most}, {budget:?}");
             if budget.to_revive_before() > budget.least_to_revive() {
                 let is_revived = budget.to_revive() == budget.least_to_revive();
                 (to_revive, revived) = (to_revive + 1, revived + usize::from(is_revived));
             }
             let Some(misplaced) = misplaced else { continue };
-            assert!(budget.least_misplaced() <= misplaced, "seed {seed}: {most}, {budget:?}");
+            assert!(budget.least_misplaced() <= misplaced, "{most}, {budget:?}");
             let Some(harmless) = harmless[most.min(harmless.len() - 1)].misplaced else { continue };
-            assert!(budget.to_mend() > 0 || budget.misplaced() >= harmless, "seed {seed}: {most}");
+            assert!(budget.to_mend() > 0 || budget.misplaced() >= harmless, "{most}");
             all += 1;
             best += usize::from((budget.to_mend(), budget.misplaced()) == (0, harmless));
         }
-    }
+    });
     assert!(all > 600 && best * 1000 >= all * 985, "{best} of {all}");
     // On few services there may be no room that makes no load worse.
     assert!(to_revive > 500 && revived * 100 >= to_revive * 98, "{revived} of {to_revive}");
@@ -87,10 +85,7 @@ fn no_plan_beats_a_budget_and_hardly_any_that_makes_nothing_worse_does() {
 #[test]
 fn a_budget_buys_what_the_curve_says() {
     let (mut all, mut best, mut to_revive, mut revived) = (0, 0, 0, 0);
-    for seed in 0..600 {
-        let size = if seed % 4 == 0 { Size::MIDDLE } else { Size::SMALL };
-        let instance = Instance::satisfiable(seed, size);
-        let _context = instance.context();
+    for_all(600, satisfiable(Size::SMALL).every(4, Size::MIDDLE), |instance, _| {
         let Instance { topology, mapping, .. } = &instance;
         let curve = mapping.rebalance_curve(topology, &options(&instance)).unwrap();
         for most in (0..curve.moves()).step_by(1 + curve.moves() / 7) {
@@ -98,9 +93,9 @@ fn a_budget_buys_what_the_curve_says() {
             let at = curve.after(most);
             assert_least_to_mend(&budget, at.to_mend());
             if budget.to_mend() == 0 {
-                assert_eq!(budget.least_misplaced(), at.misplaced(), "seed {seed}: {most}");
+                assert_eq!(budget.least_misplaced(), at.misplaced(), "{most}");
             } else if budget.to_mend() == at.to_mend() {
-                assert!(budget.misplaced() >= at.misplaced(), "seed {seed}: {most}, {budget:?}");
+                assert!(budget.misplaced() >= at.misplaced(), "{most}, {budget:?}");
             }
             let is_best = (budget.to_revive(), budget.to_mend())
                 == (budget.least_to_revive(), budget.least_to_mend())
@@ -111,7 +106,7 @@ fn a_budget_buys_what_the_curve_says() {
                 (to_revive, revived) = (to_revive + 1, revived + usize::from(is_revived));
             }
         }
-    }
+    });
     assert!(all > 2_000 && best * 100 >= all * 85, "{best} of {all}");
     assert!(to_revive > 200 && revived * 100 >= to_revive * 99, "{revived} of {to_revive}");
 }
@@ -119,10 +114,7 @@ fn a_budget_buys_what_the_curve_says() {
 #[test]
 fn a_budget_each_night_leads_to_the_goal_by_hardly_more_moves() {
     let (mut all, mut made, mut nights, mut fewest, mut stuck) = (0, 0, 0, 0, 0);
-    for seed in 0..400 {
-        let size = if seed % 4 == 0 { Size::MIDDLE } else { Size::SMALL };
-        let mut instance = Instance::satisfiable(seed, size);
-        let _context = instance.context();
+    for_all(400, satisfiable(Size::SMALL).every(4, Size::MIDDLE), |mut instance, _| {
         let whole = instance.mapping.rebalance(&instance.topology, &options(&instance)).unwrap();
         let most = 1 + whole.moves() / 5;
         (all, fewest) = (all + whole.moves(), fewest + whole.moves().div_ceil(most));
@@ -140,7 +132,7 @@ fn a_budget_each_night_leads_to_the_goal_by_hardly_more_moves() {
         } else {
             stuck += 1;
         }
-    }
+    });
     // What has to move together may be more than a small budget.
     assert!(stuck < 8, "{stuck}");
     assert!(
@@ -175,13 +167,11 @@ fn the_best_move_is_not_made_where_it_makes_something_worse() {
 #[test]
 fn what_a_forged_budget_proves_is_true() {
     let (mut accepted, mut refused) = (0, 0);
-    for seed in 0..400 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(400, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         let honest = plan(&instance, 1 + usize::try_from(seed % 9).unwrap());
         if honest.is_empty() {
-            continue;
+            return;
         }
         for (forgery, _) in FORGERIES {
             let mut it = Forger::of(instance.clone(), &honest, seed);
@@ -196,13 +186,13 @@ fn what_a_forged_budget_proves_is_true() {
             let Some(Goal::Rebalance(options)) = plan.goal() else { continue };
             let Some(budget) = verified.budget() else { continue };
             let best = mapping.rebalance_curve(topology, options).unwrap().after(budget.moves());
-            assert!(plan.moves() <= budget.moves(), "seed {seed}");
+            assert!(plan.moves() <= budget.moves());
             assert_least_to_mend(budget, best.to_mend());
             let is_true = best.to_mend() > 0 || budget.least_misplaced() <= best.misplaced();
-            assert!(is_true, "seed {seed}: {budget:?}, {best:?}");
+            assert!(is_true, "{budget:?}, {best:?}");
             accepted += 1;
         }
-    }
+    });
     assert!(accepted > 300 && refused > 2 * accepted, "{accepted}, {refused}");
 }
 

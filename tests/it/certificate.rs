@@ -19,7 +19,7 @@ use meta0::{
 
 use serde_json::{Value, json};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::verify::forged::{FORGERIES, Forger, Forgery, other_waves};
 
 /// Runs the verifier on many plans in one process: a line for each.
@@ -37,17 +37,10 @@ fn verifier() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/certificate/verify.py")
 }
 
-/// Python; `None`, and a note, where there is none.
-#[expect(clippy::print_stderr, reason = "a test that is passed over says so")]
-fn python() -> Option<Command> {
-    let version = Command::new("python3").arg("--version").output();
-    if version.is_ok_and(|output| output.status.success()) {
-        let mut python = Command::new("python3");
-        python.arg("-B").env("PYTHONPATH", verifier().parent()?);
-        return Some(python);
-    }
-    eprintln!("note: there is no python3 here, so the second verifier was not run");
-    None
+fn python() -> Command {
+    let mut python = Command::new("python3");
+    python.arg("-B").env("PYTHONPATH", verifier().parent().unwrap());
+    python
 }
 
 /// A mapping by the first prefix of each base alone, which is soon read, and with each
@@ -174,8 +167,8 @@ fn decommissions(instance: &Instance, seed: u64) -> Vec<(&'static str, Plan)> {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn both_verifiers_count_no_more_replicas_than_there_are() {
-    let Some(python) = python() else { return };
     let service = |name: &str, volume: &str| Service::new(name, volume.parse().unwrap());
     let large = service("b", "h.v2").with_weight(500.try_into().unwrap());
     let topology = Topology::new([service("a", "h.v1"), large]).unwrap();
@@ -191,18 +184,15 @@ fn both_verifiers_count_no_more_replicas_than_there_are() {
     forged["certificate"]["root"] = json!(1 << 20);
     let mut cases = Cases::new("tolerance");
     cases.add("root".to_owned(), &topology, &mapping, &forged.to_string());
-    assert_eq!(cases.compare(python), 1);
+    assert_eq!(cases.compare(python()), 1);
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn both_verifiers_accept_honest_plans() {
-    let Some(python) = python() else { return };
     let mut cases = Cases::new("honest");
-    for seed in 0..150 {
-        let size = [Size::TINY, Size::SMALL][usize::from(seed % 2 == 1)];
-        let instance = Instance::satisfiable(seed, size);
+    for_all(150, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
         let instance = if seed % 3 == 0 { instance.with_put_locked(seed) } else { instance };
-        let _context = instance.context();
         let Instance { topology, mapping, .. } = &instance;
         let resolved = mapping.resolve(topology);
         let mut plans = rebalances(&instance, seed);
@@ -224,12 +214,12 @@ fn both_verifiers_accept_honest_plans() {
                 }
             }
         }
-    }
+    });
     // A base that names a service twice is written with it once, and is then another.
     let plans = cases.found.iter().filter(|(name, _)| name.ends_with("-plan"));
     let refused = plans.filter(|(_, found)| found.is_err()).collect::<Vec<_>>();
     assert!(refused.is_empty(), "{refused:?}");
-    let accepted = cases.compare(python);
+    let accepted = cases.compare(python());
     assert!(accepted > 1_000, "{accepted}");
 }
 
@@ -240,32 +230,31 @@ fn ways() -> Vec<Forgery> {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn both_verifiers_refuse_the_same_forged_plans() {
-    let Some(python) = python() else { return };
     let mut cases = Cases::new("forged");
     for (way, forgery) in ways().into_iter().enumerate() {
-        for seed in 0..120 {
-            let Some(mut it) = Forger::new(seed * 7 + way as u64) else { continue };
+        for_all(120, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
+            let Some(mut it) = Forger::new(instance, seed * 7 + way as u64) else { return };
             forgery(&mut it);
             let Instance { topology, mapping, .. } = &it.instance;
             cases.add(format!("{way}-{seed}"), topology, mapping, &it.plan.to_string());
-        }
+        });
     }
-    let accepted = cases.compare(python);
+    let accepted = cases.compare(python());
     assert!(accepted > 50 && accepted < cases.found.len() / 2, "{accepted}");
 }
 
 /// Likewise plans under limits, by a strategy, and of bases that lack room.
 #[test]
+#[ignore = "needs python3"]
 fn both_verifiers_refuse_the_same_forged_plans_of_other_kinds() {
-    let Some(python) = python() else { return };
     let (mut cases, ways) = (Cases::new("forged-others"), ways());
     for turn in 0..200_usize {
         let seed = 1_000 + turn as u64;
         let instance = Instance::satisfiable(seed, Size::SMALL);
         let instance =
             if seed.is_multiple_of(3) { instance.with_put_locked(seed) } else { instance };
-        let _context = instance.context();
         let mut plans = rebalances(&instance, seed);
         plans.extend(decommissions(&instance, seed));
         plans.retain(|(_, plan)| !plan.is_empty());
@@ -278,7 +267,7 @@ fn both_verifiers_refuse_the_same_forged_plans_of_other_kinds() {
             cases.add(format!("{seed}-{kind}-{way}"), topology, mapping, &it.plan.to_string());
         }
     }
-    let accepted = cases.compare(python);
+    let accepted = cases.compare(python());
     assert!(accepted > 50 && accepted < cases.found.len() / 2, "{accepted}");
 }
 
@@ -290,6 +279,7 @@ fn run(python: &mut Command, case: &Path) -> Output {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_second_verifier_has_an_exit_status() {
     let mut cases = Cases::new("status");
     let [a, b] = ["a", "b"].map(|host| Service::new(host, format!("{host}.v").parse().unwrap()));
@@ -299,9 +289,8 @@ fn the_second_verifier_has_an_exit_status() {
     let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap().to_json();
     let lie = plan.replace("\"moves\":1", "\"moves\":2");
     for (status, plan) in [(0, &*plan), (1, &*lie), (2, "{")] {
-        let Some(mut python) = python() else { return };
         cases.add(status.to_string(), &topology, &mapping, plan);
-        let output = run(&mut python, &cases.folder.join(status.to_string()));
+        let output = run(&mut python(), &cases.folder.join(status.to_string()));
         let lines = |text: &[u8]| String::from_utf8_lossy(text).lines().count();
         let says = [lines(&output.stdout), lines(&output.stderr)];
         assert_eq!(output.status.code(), Some(status), "{output:?}");

@@ -9,7 +9,7 @@ use meta0::{
 };
 use serde_json::{Value, json};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::{self, mapping, topology};
 
 /// Every base of one digit on the same services, but for those said.
@@ -251,20 +251,16 @@ fn a_tolerance_widens_the_bands() {
     assert_eq!([outside("0"), outside("25%"), outside("2/3")], [16, 7, 0].map(Some));
 }
 
-/// Reports of random mappings, with every example.
-fn reports() -> impl Iterator<Item = (Instance, CheckReport)> {
-    (0..300).map(|seed| {
-        let instance = Instance::any(seed, Size::SMALL);
-        let options = CheckOptions::new(instance.rules).examples(usize::MAX);
-        let report = instance.mapping.check(&instance.topology, &options);
-        (instance, report)
-    })
+/// The report of an instance, with every example.
+fn full_report(instance: &Instance) -> CheckReport {
+    let options = CheckOptions::new(instance.rules).examples(usize::MAX);
+    instance.mapping.check(&instance.topology, &options)
 }
 
 #[test]
 fn a_breach_has_the_numbers_that_it_is_broken_by() {
-    for (instance, report) in reports() {
-        let _context = instance.context();
+    for_all(300, instances(Size::SMALL), |instance, _| {
+        let report = full_report(&instance);
         let Instance { topology, rules, .. } = instance;
         let locate = |name: &String| topology.service(topology.find(name)?).map(Service::location);
         let examples = BreachKind::ALL.into_iter().flat_map(|kind| report.examples(kind));
@@ -298,13 +294,13 @@ fn a_breach_has_the_numbers_that_it_is_broken_by() {
                 _ => {}
             }
         }
-    }
+    });
 }
 
 #[test]
 fn a_report_serializes_with_names_and_locations() {
-    for (instance, report) in reports() {
-        let _context = instance.context();
+    for_all(300, instances(Size::SMALL), |instance, _| {
+        let report = full_report(&instance);
         let Instance { topology, .. } = instance;
         let json = serde_json::to_value(&report).unwrap();
         for kind in BreachKind::ALL {
@@ -354,13 +350,13 @@ fn a_report_serializes_with_names_and_locations() {
         assert_eq!(json["outside_band"], json!(report.outside_band()));
         assert_eq!(json["domains_outside_band"], json!(report.domains_outside_band()));
         assert_eq!(json["unsatisfiable"], json!(report.unsatisfiable()));
-    }
+    });
 }
 
 #[test]
 fn a_summary_has_the_numbers_of_its_report() {
-    for (instance, report) in reports() {
-        let _context = instance.context();
+    for_all(300, instances(Size::SMALL), |instance, _| {
+        let report = full_report(&instance);
         let summary = report.summary();
         assert_eq!(summary.clean, report.is_clean());
         let [whole, part] = [serde_json::to_value(&report), serde_json::to_value(&summary)];
@@ -369,5 +365,5 @@ fn a_summary_has_the_numbers_of_its_report() {
             assert_eq!(whole[key], part[key], "{key}");
         }
         assert_eq!(serde_json::from_value::<CheckSummary>(part).unwrap(), summary);
-    }
+    });
 }

@@ -4,16 +4,14 @@ use meta0::{
     BootstrapOptions, Level, MinDist, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
 };
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{digits, topology};
 
 #[test]
 fn an_answer_is_what_the_plans_are() {
     let (mut compared, mut refused) = (0, 0);
-    for seed in 0..2_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         let other = Instance::any(seed + 1, Size::SMALL).rules;
         let from = RebalanceOptions::new(instance.rules).drain(instance.some_services(seed));
@@ -24,7 +22,7 @@ fn an_answer_is_what_the_plans_are() {
             Err(error) => {
                 assert_eq!(Err(error), plan);
                 refused += 1;
-                continue;
+                return;
             }
         };
         let plan = plan.unwrap();
@@ -41,16 +39,14 @@ fn an_answer_is_what_the_plans_are() {
             assert!(anew.report().is_clean() && anew.plan().moves() >= plan.moves());
         }
         compared += 1;
-    }
+    });
     assert!(compared > 500 && refused > 100, "{compared} compared, {refused} refused");
 }
 
 #[test]
 fn what_rules_make_sure_of_every_valid_mapping_has() {
     let (mut exact, mut more) = (0, 0);
-    for seed in 0..3_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let plan = mapping.rebalance(topology, &RebalanceOptions::new(*rules)).unwrap();
         let after = mapping.apply(&plan).unwrap();
@@ -61,7 +57,7 @@ fn what_rules_make_sure_of_every_valid_mapping_has() {
             assert!(sure <= found, "{sure} {level}s, not {found}");
             if sure == found { exact += 1 } else { more += 1 }
         }
-    }
+    });
     assert!(exact > 5_000 && more > 500, "{exact} exact, {more} with more");
 }
 

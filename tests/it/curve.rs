@@ -3,7 +3,7 @@
 use meta0::{Curve, CurvePoint, Goal, RebalanceOptions, Rules};
 
 use crate::exhaustive::{self, Left};
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, topology};
 
 fn options(instance: &Instance) -> RebalanceOptions {
@@ -19,16 +19,13 @@ fn left(curve: &Curve) -> Vec<(usize, usize, usize)> {
 #[test]
 fn a_curve_is_proven_and_ends_where_the_whole_plan_does() {
     let mut proven = 0;
-    for seed in 0..3_000 {
-        let size = if seed % 10 == 0 { Size::MIDDLE } else { Size::SMALL };
-        let instance = Instance::satisfiable(seed, size);
-        let _context = instance.context();
+    for_all(3_000, satisfiable(Size::SMALL).every(10, Size::MIDDLE), |instance, _| {
         let Instance { topology, mapping, .. } = &instance;
         let options = options(&instance);
         let curve = mapping.rebalance_curve(topology, &options).unwrap();
         let plan = mapping.rebalance(topology, &options).unwrap();
         let points = left(&curve);
-        assert_eq!(points.last().copied(), Some((plan.moves(), 0, 0)), "seed {seed}: {points:?}");
+        assert_eq!(points.last().copied(), Some((plan.moves(), 0, 0)), "{points:?}");
         assert!(points.windows(2).all(|pair| {
             pair[0].0 < pair[1].0 && (pair[0].1, pair[0].2) > (pair[1].1, pair[1].2)
         }));
@@ -38,7 +35,7 @@ fn a_curve_is_proven_and_ends_where_the_whole_plan_does() {
             let Some(certificate) = point.certificate() else { continue };
             let bound = certificate.lower_bound(mapping, topology, &goal).unwrap();
             let cost = point.moves() + point.price() * point.misplaced();
-            assert_eq!(bound, cost as i128, "seed {seed}: {point:?}");
+            assert_eq!(bound, cost as i128, "{point:?}");
             let available = topology.services().iter().filter(|service| service.is_available());
             let number = |address: &str| {
                 certificate.services().find(|(name, _)| *name == address).map_or(0, |(_, n)| n)
@@ -46,49 +43,45 @@ fn a_curve_is_proven_and_ends_where_the_whole_plan_does() {
             let numbers: Vec<_> = available.map(|service| number(service.address())).collect();
             let spread = numbers.iter().max().unwrap() - numbers.iter().min().unwrap();
             let price = i64::try_from(point.price()).unwrap();
-            assert!(price == 0 || spread <= price, "seed {seed}: {spread}, not {price}");
+            assert!(price == 0 || spread <= price, "{spread}, not {price}");
             proven += 1;
         }
-    }
+    });
     assert!(proven > 4_000, "{proven}");
 }
 
 #[test]
 fn no_mapping_beats_a_curve() {
     let mut tried = 0;
-    for seed in 0..500 {
-        let instance = Instance::satisfiable(seed, Size::TINY);
-        let _context = instance.context();
-        let Some(best) = exhaustive::curve(&instance, |_| true) else { continue };
+    for_all(500, satisfiable(Size::TINY), |instance, _| {
+        let Some(best) = exhaustive::curve(&instance, |_| true) else { return };
         let Instance { topology, mapping, .. } = &instance;
         let curve = mapping.rebalance_curve(topology, &options(&instance)).unwrap();
         for (moves, Left { to_mend, misplaced, .. }) in best.into_iter().enumerate() {
             let after = curve.after(moves);
             let found = misplaced.map(|_| after.misplaced());
-            assert_eq!((after.to_mend(), found), (to_mend, misplaced), "seed {seed}: {moves}");
+            assert_eq!((after.to_mend(), found), (to_mend, misplaced), "{moves}");
         }
         tried += 1;
-    }
+    });
     assert!(tried > 300, "{tried}");
 }
 
 #[test]
 fn before_any_move_as_many_are_misplaced_as_the_loads_say() {
     let (mut tried, mut broken) = (0, 0);
-    for seed in 0..1_200 {
-        let instance = Instance::satisfiable(seed, Size::TINY);
-        let _context = instance.context();
+    for_all(1_200, satisfiable(Size::TINY), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         // What is too many goes without a move.
         let most = mapping.iter().map(|(_, names)| names.len()).max().unwrap_or(0);
-        let Some(misplaced) = exhaustive::misplaced(&instance) else { continue };
+        let Some(misplaced) = exhaustive::misplaced(&instance) else { return };
         if most > rules.replicas().into() {
-            continue;
+            return;
         }
         let curve = mapping.rebalance_curve(topology, &options(&instance)).unwrap();
-        assert_eq!(curve.points()[0].misplaced(), misplaced, "seed {seed}");
+        assert_eq!(curve.points()[0].misplaced(), misplaced);
         (tried, broken) = (tried + 1, broken + usize::from(curve.points()[0].to_mend() > 0));
-    }
+    });
     assert!(tried > 200 && broken > 80, "{tried}, {broken}");
 }
 
@@ -108,18 +101,16 @@ fn a_base_to_mend_has_its_replicas_until_then() {
 
 #[test]
 fn a_curve_ends_where_the_plan_does_under_a_hold() {
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let held = instance.some_services(seed);
         let options = options(&instance).hold(held).hold_bases(instance.some_bases(seed));
         let curve = instance.mapping.rebalance_curve(&instance.topology, &options).unwrap();
         let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
-        assert_eq!(left(&curve).last().copied(), Some((plan.moves(), 0, 0)), "seed {seed}");
+        assert_eq!(left(&curve).last().copied(), Some((plan.moves(), 0, 0)));
         let is_restricted = plan.goal().is_some_and(Goal::may_miss_bands);
         let is_proven = |point: &CurvePoint| point.certificate().is_some();
         assert!(!is_restricted || !curve.points().iter().any(is_proven));
-    }
+    });
 }
 
 #[test]
@@ -140,14 +131,12 @@ fn a_curve_is_printed_as_rows_of_budgets() {
 
 #[test]
 fn a_curve_is_read_only_if_it_is_one() {
-    for seed in 0..100 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(100, satisfiable(Size::SMALL), |instance, _| {
         let curve =
             instance.mapping.rebalance_curve(&instance.topology, &options(&instance)).unwrap();
         let text = serde_json::to_string(&curve).unwrap();
         assert_eq!(serde_json::from_str::<Curve>(&text).unwrap(), curve);
-    }
+    });
     let point = |moves: u32, price: u32| {
         format!(
             r#"{{"moves":{moves},"to_mend":0,"misplaced":0,"price":{price},"certificate":null}}"#

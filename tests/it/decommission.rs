@@ -8,7 +8,7 @@ use meta0::{
     Strategy, Tolerance, Topology,
 };
 
-use crate::instance::{Instance, Leavers, Size};
+use crate::instance::{Instance, Leavers, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{base, digits, mapping, show, topology};
 use crate::oracle;
@@ -106,9 +106,7 @@ fn the_vectors_cost_what_they_say() {
 fn the_loads_are_as_close_as_the_oracles() {
     let mut planned = 0;
     for (size, seeds) in [(Size::TINY, 2_000), (Size::SMALL, 4_000), (Size::MIDDLE, 100)] {
-        for seed in 0..seeds {
-            let instance = Instance::satisfiable(seed, size);
-            let _context = instance.context();
+        for_all(seeds, satisfiable(size), |instance, seed| {
             let Leavers { services, bases } = instance.leavers(seed);
             let Instance { topology, mapping, rules, tolerance } = instance;
             let (services, bases) = (names(&services), bases.as_deref());
@@ -122,7 +120,7 @@ fn the_loads_are_as_close_as_the_oracles() {
                     planned += u32::from(!plan.is_empty());
                 }
             }
-        }
+        });
     }
     assert!(planned > 1_000, "{planned}");
 }
@@ -151,24 +149,22 @@ fn named_bases_alone_are_lost() {
 #[test]
 fn a_second_drain_never_refills_the_first() {
     let mut planned = 0;
-    for seed in 0..3_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let [first, second] = match topology.services() {
             [first, .., second] => [first.address(), second.address()],
-            _ => continue,
+            _ => return,
         };
         let options = DecommissionOptions::new(rules);
-        let Ok(plan) = mapping.decommission(&topology, &[first], &options) else { continue };
+        let Ok(plan) = mapping.decommission(&topology, &[first], &options) else { return };
         let after = mapping.apply(&plan).unwrap();
         let options = options.drain([first]);
-        let Ok(plan) = after.decommission(&topology, &[second], &options) else { continue };
+        let Ok(plan) = after.decommission(&topology, &[second], &options) else { return };
         let after = after.apply(&plan).unwrap();
-        assert_eq!(after.managed_bases(first).count(), 0, "seed {seed}");
-        assert_eq!(after.managed_bases(second).count(), 0, "seed {seed}");
+        assert_eq!(after.managed_bases(first).count(), 0);
+        assert_eq!(after.managed_bases(second).count(), 0);
         planned += u32::from(!plan.is_empty());
-    }
+    });
     assert!(planned > 200, "{planned}");
 }
 
@@ -230,8 +226,7 @@ fn what_is_left_goes_by_every_strategy_from_bases_of_any_width() {
 #[test]
 fn strategies_choose_what_a_scan_of_all_services_does() {
     let mut planned = 0;
-    for seed in 0..3_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
+    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
         let Leavers { services, bases } = instance.leavers(seed);
         let Instance { topology, mapping, rules, tolerance } = instance;
         let services = names(&services);
@@ -247,10 +242,10 @@ fn strategies_choose_what_a_scan_of_all_services_does() {
             };
             let plan = mapping.decommission(&topology, &services, &options);
             let wanted = mapping.decommission_with(&topology, &services, &options, scan);
-            assert_eq!(plan, wanted, "seed {seed}: {strategy:?}");
+            assert_eq!(plan, wanted, "{strategy:?}");
             planned += usize::from(plan.is_ok_and(|plan| !plan.is_empty()));
         }
-    }
+    });
     assert!(planned > 1_000, "{planned}");
 }
 
@@ -280,9 +275,7 @@ fn what_has_nowhere_to_go_is_refused() {
 #[test]
 fn a_choice_sees_who_leaves_who_stays_and_who_may_take() {
     let mut asked = 0;
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Leavers { services, bases } = instance.leavers(seed);
         let Instance { topology, mapping, rules, tolerance } = instance;
         let (resolved, bases) = (mapping.resolve(&topology), bases.as_deref());
@@ -307,12 +300,12 @@ fn a_choice_sees_who_leaves_who_stays_and_who_may_take() {
             Some(last)
         };
         let plan = mapping.decommission_with(&topology, &services, &request.options(), choose);
-        let Ok(plan) = plan else { continue };
+        let Ok(plan) = plan else { return };
         let after = mapping.apply(&plan).unwrap().resolve(&topology);
         for (base, taken) in given {
             assert!(taken.iter().all(|name| after.services_of(base).contains(&**name)), "{base}");
         }
-    }
+    });
     assert!(asked > 500, "{asked}");
 }
 

@@ -276,32 +276,28 @@ fn least_left(prices: &[(Option<u64>, u64)], moves: u64) -> (usize, usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::instance::{Leavers, Size};
+    use crate::instance::{Leavers, Size, for_all, instances, satisfiable};
     use crate::oracle;
 
     #[test]
     fn the_oracle_finds_the_least_of_all() {
         let mut tried = 0;
-        for seed in 0..800 {
-            let instance = Instance::satisfiable(seed, Size::TINY);
-            let _context = instance.context();
+        for_all(800, satisfiable(Size::TINY), |instance, seed| {
             let Instance { topology, mapping, rules, tolerance } = instance;
             let all = least(&mapping, &topology, rules, tolerance, Restrictions::default());
-            let Some(all) = all else { continue };
+            let Some(all) = all else { return };
             assert_eq!((all.0, all.1), (0, 0), "a balanced mapping exists, seed {seed}");
             let moves = oracle::least_moves(&mapping, &topology, rules, tolerance);
-            assert_eq!(moves, all.2, "seed {seed}");
+            assert_eq!(moves, all.2);
             tried += 1;
-        }
+        });
         assert!(tried > 500, "{tried}");
     }
 
     #[test]
     fn the_oracle_finds_the_least_under_restrictions() {
         let mut tried = 0;
-        for seed in 0..1_000 {
-            let instance = Instance::satisfiable(seed, Size::TINY);
-            let _context = instance.context();
+        for_all(1_000, satisfiable(Size::TINY), |instance, seed| {
             let Instance { topology, mapping, rules, tolerance } = &instance;
             let held_bases = instance.some_bases(seed);
             let restrictions = Restrictions {
@@ -311,20 +307,18 @@ mod tests {
             };
             let of_oracle = oracle::least(mapping, topology, *rules, *tolerance, restrictions);
             let all = least(mapping, topology, *rules, *tolerance, restrictions);
-            let (Some(least), Some(all)) = (of_oracle, all) else { continue };
+            let (Some(least), Some(all)) = (of_oracle, all) else { return };
             let found = (least.service_distance, least.domain_distance, least.moves);
-            assert_eq!(found, all, "seed {seed}: {restrictions:?}");
+            assert_eq!(found, all, "{restrictions:?}");
             tried += 1;
-        }
+        });
         assert!(tried > 300, "{tried}");
     }
 
     #[test]
     fn the_oracle_finds_the_least_decommission() {
         let mut tried = 0;
-        for seed in 0..1_000 {
-            let instance = Instance::satisfiable(seed, Size::TINY);
-            let _context = instance.context();
+        for_all(1_000, satisfiable(Size::TINY), |instance, seed| {
             let Leavers { services, bases } = instance.leavers(seed);
             let Instance { topology, mapping, rules, tolerance } = &instance;
             let mapping = &mapping.resolve(topology);
@@ -335,7 +329,7 @@ mod tests {
                 !names.contains(&name) || bases.as_ref().is_some_and(|some| !some.contains(&base))
             };
             let is_open = |index| !left.contains(&index);
-            let Some(choices) = Choices::new(mapping, of_bands, is_open, keeps) else { continue };
+            let Some(choices) = Choices::new(mapping, of_bands, is_open, keeps) else { return };
             let frees = |base| {
                 mapping.services_of(base).unique().count() - choices.kept.services_of(base).len()
             };
@@ -361,28 +355,26 @@ mod tests {
                 &names,
                 bases.as_deref(),
             );
-            assert_eq!(found, all, "seed {seed}");
+            assert_eq!(found, all);
             tried += 1;
-        }
+        });
         assert!(tried > 500, "{tried}");
     }
 
     #[test]
     fn rules_that_cannot_be_satisfied_have_no_valid_base() {
         let mut unsatisfiable = 0;
-        for seed in 0..3_000 {
-            let instance = Instance::any(seed, Size::TINY);
-            let _context = instance.context();
+        for_all(3_000, instances(Size::TINY), |instance, _| {
             let Instance { topology, mapping, rules, .. } = &instance;
             let empty = PrefixMapping::new(crate::notation::digits(0));
             let base = empty.digits().base(0).unwrap();
             let choices = Choices::new(&empty, topology, |_| true, |_, _| true).unwrap();
             let sets = choices.of(base, rules.replicas().into(), *rules);
             let is_full = |set: &u32| set.count_ones() == u32::from(rules.replicas());
-            assert_eq!(sets.iter().any(is_full), instance.is_satisfiable(), "seed {seed}");
+            assert_eq!(sets.iter().any(is_full), instance.is_satisfiable());
             unsatisfiable += u32::from(!instance.is_satisfiable());
             assert!(mapping.num_bases() <= 16);
-        }
+        });
         assert!(unsatisfiable > 300, "{unsatisfiable}");
     }
 }

@@ -8,7 +8,7 @@ use meta0::{
     Ratio, RebalanceOptions, Replica, Rules, Service, ServiceState, Tolerance, Topology,
 };
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{base, digits, filled, mapping, topology};
 
@@ -38,12 +38,10 @@ fn forced(instance: &Instance, base: &ExplainedBase, to: &str) -> usize {
 #[test]
 fn one_move_is_what_it_takes_to_force_a_base_there() {
     let (mut ones, mut more) = (0, 0);
-    for seed in 0..600 {
-        let mut instance = Instance::satisfiable(seed, Size::SMALL);
+    for_all(600, satisfiable(Size::SMALL), |mut instance, seed| {
         let options = BootstrapOptions::new(instance.rules).seed(seed);
         let digits = instance.mapping.digits();
         instance.mapping = PrefixMapping::bootstrap(&instance.topology, digits, &options).unwrap();
-        let _context = instance.context();
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let base = digits.base(usize::try_from(seed).unwrap() % digits.count()).unwrap();
@@ -66,7 +64,7 @@ fn one_move_is_what_it_takes_to_force_a_base_there() {
                 }
             }
         }
-    }
+    });
     assert!(ones > 500 && more > 500, "{ones} and {more}");
 }
 
@@ -99,10 +97,9 @@ fn may_exchange(instance: &Instance, base: Base, to: &str, from: Option<&str>) -
 
 #[test]
 fn every_exchange_is_tried_whatever_is_wrong_with_a_mapping() {
-    for seed in 0..600 {
-        let mut instance = Instance::satisfiable(seed, Size::SMALL).with_put_locked(seed);
+    for_all(600, satisfiable(Size::SMALL), |instance, seed| {
+        let mut instance = instance.with_put_locked(seed);
         instance.mapping = instance.mapping.resolve(&instance.topology);
-        let _context = instance.context();
         let Instance { topology, mapping, rules, tolerance } = &instance;
         // Those that are unavailable, down or unknown stay as well where they are held.
         let held = if seed % 2 == 0 { instance.some_services(seed) } else { Vec::new() };
@@ -112,7 +109,7 @@ fn every_exchange_is_tried_whatever_is_wrong_with_a_mapping() {
         let explained = mapping.explain_base(topology, base, &options).unwrap();
         let names = mapping.services_of(base).collect_vec();
         if !names.iter().all_unique() {
-            continue;
+            return;
         }
         assert!(explained.replicas().iter().map(Replica::name).eq(names.iter().copied()));
         assert_eq!(
@@ -155,14 +152,12 @@ fn every_exchange_is_tried_whatever_is_wrong_with_a_mapping() {
                 matches!(other.obstacle(), Some(Obstacle::AtBandEnd | Obstacle::Unbalances));
             assert!(!blames_loads || names.len() <= count(&is_held) + lacking, "{other}");
         }
-    }
+    });
 }
 
 #[test]
 fn a_load_is_what_a_recount_says() {
-    for seed in 0..400 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(400, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let mapping = &mapping.resolve(topology);
@@ -195,15 +190,13 @@ fn a_load_is_what_a_recount_says() {
                 assert_eq!(shares.domains(full.level)[place], Ratio::whole(most));
             }
         }
-    }
+    });
 }
 
 #[test]
 fn the_load_of_a_domain_is_that_of_a_check() {
     let mut unavailable = 0;
-    for seed in 0..200 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(200, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let report = mapping.check(topology, &CheckOptions::new(*rules));
         for load in Level::ALL.into_iter().flat_map(|level| report.domain_loads(level)) {
@@ -217,7 +210,7 @@ fn the_load_of_a_domain_is_that_of_a_check() {
                 unavailable += load.unavailable();
             }
         }
-    }
+    });
     assert!(unavailable > 50, "{unavailable}");
 }
 

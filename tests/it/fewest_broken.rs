@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use meta0::{Base, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Rule, Standing, crowded_by};
 use crate::oracle::{self, Restrictions, takes_too_much};
 
@@ -86,9 +86,7 @@ fn row(mapping: &PrefixMapping, base: Base) -> BTreeSet<&str> {
 #[test]
 fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves() {
     let (mut broken, mut without_room) = (0, 0);
-    for seed in 0..6_000 {
-        let instance = Instance::satisfiable(seed, Size::TINY);
-        let _context = instance.context();
+    for_all(6_000, satisfiable(Size::TINY), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let (held, mut drained) = if seed % 2 == 0 {
             (instance.some_services(seed), instance.some_services(seed + 1_000_000))
@@ -98,7 +96,7 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
         drained.retain(|name| !held.contains(name));
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let options = options.hold(held.iter().copied()).drain(drained.iter().copied());
-        let Ok(plan) = mapping.rebalance(topology, &options) else { continue };
+        let Ok(plan) = mapping.rebalance(topology, &options) else { return };
         let whole = topology;
         let indices: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
         let topology = &topology.drained(&indices);
@@ -132,6 +130,6 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
         assert_eq!(plan.moves() as u64, least.moves, "{held:?} {drained:?}");
         assert!(plan.is_minimal(), "{:?}", plan.lower_bound());
         plan.verify(mapping, whole).unwrap();
-    }
+    });
     assert!(broken > 10_000 && without_room > 200, "{broken} {without_room}");
 }

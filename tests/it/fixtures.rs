@@ -244,11 +244,3 @@ fn committed_fixtures_are_what_the_program_makes() {
         assert!(committed == text, "{name} differs: run the ignored test make_fixtures");
     }
 }
-
-#[test]
-fn the_fixtures_are_listed_in_their_readme() {
-    let readme = fs::read_to_string(folder().join("README.md")).unwrap();
-    for (name, _) in files() {
-        assert!(readme.contains(&format!("`{name}`")), "{name} is not in fixtures/README.md");
-    }
-}

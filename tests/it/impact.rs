@@ -7,11 +7,11 @@ use meta0::{
     BootstrapOptions, CheckOptions, CheckReport, Digits, DomainsLost, Harm, Level, LossOptions,
     Plan, PrefixMapping, RebalanceOptions, Rules, Service, Topology, WorstOptions,
 };
-use rand::SeedableRng;
-use rand::rngs::StdRng;
-use rand::seq::index;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::subsequence;
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::{digits, topology};
 
 /// The bases that are hurt when some services are down, as the definition reads.
@@ -89,17 +89,14 @@ fn assert_as_plain(instance: &Instance, level: Level, count: usize, harm: Harm) 
 
 #[test]
 fn the_worst_losses_are_those_of_all() {
-    for seed in 0..400 {
-        let size = if seed % 16 == 0 { Size::MIDDLE } else { Size::SMALL };
-        let instance = Instance::any(seed, size);
-        let _context = instance.context();
+    for_all(400, instances(Size::SMALL).every(16, Size::MIDDLE), |instance, seed| {
         let level = Level::ALL[usize::try_from(seed % 4).unwrap()];
         let harm = if seed % 3 == 0 { Harm::Dead } else { Harm::WithoutQuorum };
         let is_small = instance.topology.domains(level).len() <= 8;
         for count in 0..=if is_small { 4 } else { 2 } {
             assert_as_plain(&instance, level, count, harm);
         }
-    }
+    });
 }
 
 /// Bases that are well spread and all up, as a search has nothing to go by there.
@@ -156,9 +153,7 @@ fn fewest_rounds(domains: &[&str], may_be_down: impl Fn(&[&str]) -> bool) -> usi
 #[test]
 fn every_round_of_a_restart_keeps_every_quorum() {
     let mut gaps = 0;
-    for seed in 0..400 {
-        let instance = Instance::any(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(400, instances(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         let level = [Level::Host, Level::Volume, Level::Rack][usize::try_from(seed % 3).unwrap()];
         let services = if seed % 4 == 0 {
@@ -196,14 +191,12 @@ fn every_round_of_a_restart_keeps_every_quorum() {
             assert!(restart.at_least() <= fewest && fewest <= rounds.len(), "{fewest}: {restart}");
             gaps += rounds.len() - fewest;
         }
-    }
+    });
     assert!(gaps < 10, "{gaps} rounds too many");
 }
 #[test]
 fn a_loss_is_what_a_recount_and_a_rebalance_say() {
-    for seed in 0..300 {
-        let instance = Instance::any(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(300, instances(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let names = instance.some_services(seed);
         let services = names.iter().map(|name| topology.find(name).unwrap()).collect_vec();
@@ -230,34 +223,35 @@ fn a_loss_is_what_a_recount_and_a_rebalance_say() {
         let is_clean = loss.after().map(CheckReport::is_clean);
         assert_eq!(is_clean, plan.is_ok().then_some(true));
         assert!(mapping.lose(topology, &services, &options.temporary()).unwrap().plan().is_none());
-    }
+    });
 }
 
-/// In a random mapping, the first losses that the search tries are seldom the worst. So a bound that
-/// is too low would hide it.
-#[test]
-fn the_search_skips_no_loss_that_is_worse() {
-    const HOSTS: usize = 12;
-    let names: Vec<_> = (0..HOSTS).map(|host| format!("h{host}")).collect();
-    let cluster = topology(&names.iter().map(|name| format!("{name}={name}.v")).join(" "));
-    for seed in 0..120 {
-        let mut rng = StdRng::seed_from_u64(seed);
-        let digits = digits(1 + u8::from(seed % 2 == 0));
-        let rows =
-            digits.bases().map(|_| index::sample(&mut rng, HOSTS, 3).into_vec()).collect_vec();
+const HOSTS: usize = 12;
+
+/// The hosts of each of 16 or 256 bases.
+fn rows() -> impl Strategy<Value = Vec<Vec<usize>>> {
+    let row = || subsequence((0..HOSTS).collect_vec(), 3);
+    prop_oneof![vec(row(), 16), vec(row(), 256)]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(120))]
+
+    /// In a random mapping, the first losses that the search tries are seldom the worst. So a bound that
+    /// is too low would hide it.
+    #[test]
+    fn the_search_skips_no_loss_that_is_worse(rows in rows(), count in 4..=5_usize) {
+        let names: Vec<_> = (0..HOSTS).map(|host| format!("h{host}")).collect();
+        let cluster = topology(&names.iter().map(|name| format!("{name}={name}.v")).join(" "));
+        let digits = digits(1 + u8::from(rows.len() > 16));
         let services = rows.iter().map(|row| row.iter().map(|&host| names[host].as_str()));
         let mapping = PrefixMapping::from_rows(digits, digits.bases().zip(services)).unwrap();
         let stopped = |lost: Vec<usize>| {
-            let is_stopped =
-                |row: &&Vec<usize>| row.iter().filter(|it| lost.contains(it)).count() > 1;
-            rows.iter().filter(is_stopped).count()
+            rows.iter().filter(|row| row.iter().filter(|it| lost.contains(it)).count() > 1).count()
         };
-        for count in [4, 5] {
-            let worst = (0..HOSTS).combinations(count).map(stopped).max().unwrap();
-            let found = mapping.worst_losses(&cluster, &WorstOptions::new(Level::Host, count));
-            assert_eq!(found.at_most() as usize, worst, "seed {seed}, {count} hosts");
-            assert!(found.is_exact(), "seed {seed}, {count} hosts");
-        }
+        let worst = (0..HOSTS).combinations(count).map(stopped).max().unwrap();
+        let found = mapping.worst_losses(&cluster, &WorstOptions::new(Level::Host, count));
+        prop_assert_eq!((found.at_most() as usize, found.is_exact()), (worst, true));
     }
 }
 

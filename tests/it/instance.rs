@@ -6,9 +6,10 @@
 //! orderly, then is damaged.
 //!
 //! An [`Instance`] prints as the lines that build it, so that one that fails
-//! pastes as a test: see [`Instance::context`].
+//! pastes as a test.
 
 mod draw;
+mod strategy;
 #[cfg(test)]
 mod tests;
 
@@ -21,6 +22,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use self::draw::Draw;
+pub(crate) use self::strategy::{for_all, instances, satisfiable};
 use crate::{bands, judge, notation};
 
 /// How large instances get.
@@ -49,18 +51,6 @@ pub(crate) struct Instance {
     pub(crate) mapping: PrefixMapping,
     pub(crate) rules: Rules,
     pub(crate) tolerance: Tolerance,
-}
-
-/// Prints an instance when the test that holds it fails.
-pub(crate) struct Context(Instance);
-
-impl Drop for Context {
-    #[expect(clippy::print_stderr, reason = "what fails says on what")]
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            eprintln!("{:?}", self.0);
-        }
-    }
 }
 
 impl fmt::Debug for Instance {
@@ -121,11 +111,6 @@ impl Instance {
     /// Whether the rules can be satisfied.
     pub(crate) fn is_satisfiable(&self) -> bool {
         bands::is_satisfiable(self.topology.services(), self.rules)
-    }
-
-    /// What prints the instance when the test fails before the end of its block.
-    pub(crate) fn context(&self) -> Context {
-        Context(self.clone())
     }
 
     /// Some bases of the mapping, perhaps none.

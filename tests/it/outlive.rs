@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Way};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, topology};
 
 fn services(way: &Way) -> usize {
@@ -13,10 +13,9 @@ fn services(way: &Way) -> usize {
 #[test]
 fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
     let (mut found, mut grown) = (0, 0);
-    let questions = Level::ALL.into_iter().cartesian_product([1, 2]).cycle();
-    for (seed, (level, losses)) in (0..1_000).zip(questions) {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    let questions = Level::ALL.into_iter().cartesian_product([1, 2]).collect_vec();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
+        let (level, losses) = questions[usize::try_from(seed % 8).unwrap()];
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = RebalanceOptions::new(*rules);
         let ways = mapping.ways_to_outlive(topology, level, losses, &options).unwrap();
@@ -41,7 +40,7 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
             }
             found += 1;
         }
-    }
+    });
     assert!(found > 1_000 && grown > 200, "{found} ways, {grown} with more services");
 }
 
@@ -113,9 +112,8 @@ fn one_replica_more_may_save_half_the_moves() {
 #[test]
 fn no_number_of_replicas_is_cheaper_than_the_first_way() {
     let (mut tried, mut raised) = (0, 0);
-    for (seed, losses) in (0..600).zip([1, 1, 2].into_iter().cycle()) {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(600, satisfiable(Size::SMALL), |instance, seed| {
+        let losses = if seed % 3 == 2 { 2 } else { 1 };
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let ways = mapping.ways_to_outlive(topology, Level::Host, losses, &options).unwrap();
@@ -128,10 +126,10 @@ fn no_number_of_replicas_is_cheaper_than_the_first_way() {
                 continue;
             };
             let moves = first.expect("a way without services").outlook().plan().moves();
-            assert!(moves <= plan.moves(), "seed {seed}: {moves}, and {} by {rules}", plan.moves());
+            assert!(moves <= plan.moves(), "{moves}, and {} by {rules}", plan.moves());
             tried += 1;
         }
-    }
+    });
     assert!(tried > 500 && raised > 100, "{tried}, {raised}");
 }
 

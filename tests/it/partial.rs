@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use meta0::{Base, Partial, PrefixMapping};
 
+use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{digits, mapping, topology};
 use crate::plan::plans;
 
@@ -113,7 +114,8 @@ fn short(mapping: &PrefixMapping) -> PrefixMapping {
 
 #[test]
 fn one_pass_writes_what_each_wave_does() {
-    for (seed, instance, plans) in plans(150) {
+    for_all(150, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         let is_long = seed % 8 == 0;
         let before = if is_long { &instance.mapping } else { &short(&instance.mapping) };
         for (number, plan) in plans.into_iter().enumerate() {
@@ -121,15 +123,15 @@ fn one_pass_writes_what_each_wave_does() {
             let plan = if is_long { plan } else { before.diff(&after()).unwrap() };
             let plan = if number % 2 == 0 { plan } else { plan.max_per_service(1) };
             let partials: Vec<_> = plan.wave_partials(before).unwrap().collect();
-            assert_eq!(partials.len(), plan.waves().len(), "seed {seed}");
+            assert_eq!(partials.len(), plan.waves().len());
             for (wave, partial) in partials.into_iter().enumerate() {
                 let forward = plan.wave_json(before, wave).unwrap();
-                assert_eq!(partial.forward.into_json(), forward, "seed {seed}");
+                assert_eq!(partial.forward.into_json(), forward);
                 let rollback = plan.wave_rollback_json(before, wave).unwrap();
-                assert_eq!(partial.rollback.into_json(), rollback, "seed {seed}");
+                assert_eq!(partial.rollback.into_json(), rollback);
             }
         }
-    }
+    });
 }
 
 #[test]

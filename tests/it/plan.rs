@@ -9,29 +9,24 @@ use meta0::{
 };
 use serde_json::Value;
 
-use crate::instance::{Instance, Leavers, Size};
+use crate::instance::{Instance, Leavers, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{filled, mapping, topology};
 use crate::restricted::crowded_rack;
 
-/// Each instance with the plans that are made for it, whole and restricted.
-pub(crate) fn plans(seeds: u64) -> impl Iterator<Item = (u64, Instance, Vec<Plan>)> {
-    (0..seeds).map(|seed| {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
-        let Instance { topology, mapping, rules, .. } = &instance;
-        let Leavers { services, bases } = instance.leavers(seed);
-        let names: Vec<_> = services.iter().map(String::as_str).collect();
-        let mut options = DecommissionOptions::new(*rules);
-        if let Some(bases) = bases {
-            options = options.bases(bases);
-        }
-        let decommission = mapping.decommission(topology, &names, &options).ok();
-        let rebalances = restrictions(&instance, seed)
-            .map(|options| mapping.rebalance(topology, &options).expect("rules that can be kept"));
-        let plans = rebalances.into_iter().chain(decommission).collect();
-        (seed, instance, plans)
-    })
+/// The plans for an instance, complete and restricted.
+pub(crate) fn plans(instance: &Instance, seed: u64) -> Vec<Plan> {
+    let Instance { topology, mapping, rules, .. } = instance;
+    let Leavers { services, bases } = instance.leavers(seed);
+    let names: Vec<_> = services.iter().map(String::as_str).collect();
+    let mut options = DecommissionOptions::new(*rules);
+    if let Some(bases) = bases {
+        options = options.bases(bases);
+    }
+    let decommission = mapping.decommission(topology, &names, &options).ok();
+    let rebalances = restrictions(instance, seed)
+        .map(|options| mapping.rebalance(topology, &options).expect("rules that can be kept"));
+    rebalances.into_iter().chain(decommission).collect()
 }
 
 /// A whole rebalance; one with services and bases held; and both with limits.
@@ -49,17 +44,19 @@ fn restrictions(instance: &Instance, seed: u64) -> [RebalanceOptions; 6] {
 
 #[test]
 fn apply_then_inverse_is_the_identity() {
-    for (seed, Instance { topology, mapping, .. }, plans) in plans(1_500) {
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
+        let Instance { topology, mapping, .. } = instance;
         if mapping.resolve(&topology) != mapping {
-            continue;
+            return;
         }
         for plan in plans {
             let after = mapping.apply(&plan).unwrap();
-            assert_eq!(after.apply(&plan.inverse()).unwrap(), mapping, "seed {seed}");
-            assert_eq!(plan.inverse().digest(), after.digest(), "seed {seed}");
-            assert_eq!(plan.digest(), mapping.digest(), "seed {seed}");
+            assert_eq!(after.apply(&plan.inverse()).unwrap(), mapping);
+            assert_eq!(plan.inverse().digest(), after.digest());
+            assert_eq!(plan.digest(), mapping.digest());
         }
-    }
+    });
 }
 
 #[test]
@@ -74,43 +71,44 @@ fn a_plan_for_another_mapping_is_refused() {
 
 #[test]
 fn counts_are_those_of_the_changes() {
-    for (seed, _, plans) in plans(1_500) {
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         for plan in plans {
             let moves = plan.changes().filter(|change| change.to.is_some());
             let by_base = moves.map(|change| change.base).counts();
-            assert_eq!(plan.moves(), by_base.values().sum::<usize>(), "seed {seed}");
-            assert_eq!(plan.moved_bases(), by_base.len(), "seed {seed}");
+            assert_eq!(plan.moves(), by_base.values().sum::<usize>());
+            assert_eq!(plan.moved_bases(), by_base.len());
             let multi = by_base.into_values().filter(|count| *count > 1).count();
-            assert_eq!(plan.multi_move_bases(), multi, "seed {seed}");
+            assert_eq!(plan.multi_move_bases(), multi);
             let removals = plan.changes().filter(|change| change.to.is_none()).count();
-            assert_eq!(plan.removals(), removals, "seed {seed}");
+            assert_eq!(plan.removals(), removals);
             let in_waves: usize = plan.waves().map(|wave| wave.changes().count()).sum();
-            assert_eq!(in_waves, plan.changes().len(), "seed {seed}");
+            assert_eq!(in_waves, plan.changes().len());
             let changed: BTreeSet<_> = plan.changes().map(|change| change.base).collect();
-            assert_eq!(plan.changed_bases().collect::<BTreeSet<_>>(), changed, "seed {seed}");
-            assert_eq!(plan.is_empty(), changed.is_empty(), "seed {seed}");
+            assert_eq!(plan.changed_bases().collect::<BTreeSet<_>>(), changed);
+            assert_eq!(plan.is_empty(), changed.is_empty());
         }
-    }
+    });
 }
 
 #[test]
 fn waves_are_safe_at_every_step() {
-    for (seed, instance, plans) in plans(1_500) {
-        let _context = instance.context();
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         for plan in plans {
             assert_waves_are_safe(&instance, &plan);
             let narrow = usize::try_from(1 + seed % 3).unwrap();
             assert_waves_are_safe(&instance, &plan.max_per_service(narrow));
         }
-    }
+    });
 }
 
 /// Only others like them keep the first changes of bases that don't work out of a wave.
 #[test]
 fn bases_that_do_not_work_begin_before_all_others() {
     let mut waited = 0;
-    for (seed, instance, plans) in plans(1_500) {
-        let _context = instance.context();
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         let Instance { topology, mapping, .. } = &instance;
         let first = mapping.bases_to_revive(topology);
         for plan in plans.into_iter().map(|it| it.max_per_live_service(1, mapping, topology)) {
@@ -136,10 +134,10 @@ fn bases_that_do_not_work_begin_before_all_others() {
                 };
                 let mut passed = waves[..number].iter();
                 waited += passed.len();
-                assert!(passed.all(|wave| wave.iter().any(keeps_out)), "seed {seed}");
+                assert!(passed.all(|wave| wave.iter().any(keeps_out)));
             }
         }
-    }
+    });
     assert!(waited > 100, "{waited}");
 }
 
@@ -254,36 +252,39 @@ fn sets(rows: BTreeMap<Base, Vec<String>>) -> Vec<BTreeSet<String>> {
 
 #[test]
 fn waves_and_changes_go_both_ways_and_know_their_number() {
-    for (seed, _, plans) in plans(200) {
+    for_all(200, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         for plan in plans.into_iter().map(|plan| plan.max_per_service(2)) {
             let waves: Vec<_> = plan.waves().map(|wave| wave.changes().collect_vec()).collect();
             let back = plan.waves().rev().map(|wave| wave.changes().rev().collect_vec());
             let back: Vec<_> = back.flatten().collect();
-            assert!(back.iter().rev().eq(waves.iter().flatten()), "seed {seed}");
-            assert!(plan.changes().rev().eq(back), "seed {seed}");
+            assert!(back.iter().rev().eq(waves.iter().flatten()));
+            assert!(plan.changes().rev().eq(back));
             for (number, changes) in waves.iter().enumerate() {
                 let wave = plan.wave(number).unwrap();
                 assert_eq!((wave.len(), wave.changes().len()), (changes.len(), changes.len()));
-                assert!(wave.changes().eq(changes.iter().copied()), "seed {seed}");
+                assert!(wave.changes().eq(changes.iter().copied()));
             }
             assert_eq!(plan.waves().len(), waves.len());
             assert!(plan.wave(waves.len()).is_none());
         }
-    }
+    });
 }
 
 #[test]
 fn a_diff_leads_from_one_mapping_to_the_other() {
-    for (seed, Instance { topology, mapping, .. }, plans) in plans(500) {
+    for_all(500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
+        let Instance { topology, mapping, .. } = instance;
         let before = mapping.resolve(&topology);
         for plan in plans {
             let after = mapping.apply(&plan).unwrap().resolve(&topology);
             let diff = before.diff(&after).unwrap();
-            assert_eq!(before.apply(&diff).unwrap(), after, "seed {seed}");
-            assert_eq!(diff.moves(), judge::moves_between(&before, &after), "seed {seed}");
-            assert!(after.diff(&after).unwrap().is_empty(), "seed {seed}");
+            assert_eq!(before.apply(&diff).unwrap(), after);
+            assert_eq!(diff.moves(), judge::moves_between(&before, &after));
+            assert!(after.diff(&after).unwrap().is_empty());
         }
-    }
+    });
 }
 
 #[test]

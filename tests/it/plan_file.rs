@@ -8,7 +8,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Map, Value, json};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, mapping, topology};
 
 /// A seed as a number below `count`.
@@ -52,9 +52,7 @@ fn plans(instance: &Instance, seed: u64) -> Vec<Plan> {
 #[test]
 fn what_is_written_is_read_back() {
     let mut read = 0;
-    for seed in 0..800 {
-        let instance = Instance::satisfiable(seed, [Size::TINY, Size::SMALL][index(seed, 2)]);
-        let _context = instance.context();
+    for_all(800, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
         for plan in plans(&instance, seed) {
             let text = plan.to_json();
             let found = Plan::from_json(&text).unwrap();
@@ -67,15 +65,13 @@ fn what_is_written_is_read_back() {
             assert_eq!(Plan::read_json(value.to_string().as_bytes()).unwrap(), plan);
             read += 1;
         }
-    }
+    });
     assert!(read > 10_000, "{read}");
 }
 
 #[test]
 fn what_was_read_is_what_it_says() {
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         for plan in plans(&instance, seed).iter().filter(|plan| plan.goal().is_some()) {
             let read = Plan::from_json(plan.to_json()).unwrap();
             let verified =
@@ -90,7 +86,7 @@ fn what_was_read_is_what_it_says() {
             let after = instance.mapping.apply(plan).unwrap();
             assert_eq!(instance.mapping.apply(&read).unwrap(), after);
         }
-    }
+    });
 }
 
 /// A rebalance of five bases that says everything, as text.
@@ -136,15 +132,14 @@ fn keys_stand_in_their_order() {
         starting_empty digest digest_after moves removals lower_bound minimal certificate waves steps";
     let order: Vec<_> = all.split_whitespace().collect();
     let mut seen = std::collections::BTreeSet::new();
-    for seed in 0..200 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
+    for_all(200, satisfiable(Size::SMALL), |instance, seed| {
         for plan in plans(&instance, seed) {
             let keys = keys(&plan.to_json());
             let places = keys.iter().map(|key| order.iter().position(|it| it == key).unwrap());
             assert!(places.is_sorted_by(|a, b| a < b), "{keys:?}");
             seen.extend(keys);
         }
-    }
+    });
     assert_eq!(seen.len(), order.len());
 }
 

@@ -2,7 +2,7 @@
 
 use meta0::{Level, RebalanceOptions, Rules, Topology};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 
 /// What a topology could come to: each domain drained, or down.
 fn what_ifs(topology: &Topology) -> impl Iterator<Item = Topology> {
@@ -14,10 +14,7 @@ fn what_ifs(topology: &Topology) -> impl Iterator<Item = Topology> {
 #[test]
 fn plans_from_a_prepared_mapping_are_the_same() {
     let mut planned = 0;
-    for seed in 0..300 {
-        let size = if seed % 10 == 0 { Size::MIDDLE } else { Size::SMALL };
-        let instance = Instance::satisfiable(seed, size);
-        let _context = instance.context();
+    for_all(300, satisfiable(Size::SMALL).every(10, Size::MIDDLE), |instance, seed| {
         let Instance { topology, rules, tolerance, .. } = &instance;
         // Half of them name some services by their ids.
         let mapping = &instance.mapping;
@@ -29,10 +26,10 @@ fn plans_from_a_prepared_mapping_are_the_same() {
         for topology in what_ifs(topology) {
             for options in [&options, &held, &others] {
                 let plan = mapping.rebalance(&topology, options);
-                assert_eq!(prepared.rebalance(&topology, options), plan, "seed {seed}");
+                assert_eq!(prepared.rebalance(&topology, options), plan);
                 planned += usize::from(plan.is_ok_and(|plan| !plan.is_empty()));
             }
         }
-    }
+    });
     assert!(planned > 10_000, "{planned}");
 }

@@ -9,6 +9,7 @@ use meta0::{
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
+use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{digits, filled, mapping, show, topology};
 use crate::plan::plans;
 
@@ -69,15 +70,15 @@ fn has_twins(mapping: &PrefixMapping) -> bool {
 
 /// Plans half done: by what changes, and what the mapping is then.
 fn halves(
-    seeds: u64,
+    cases: u32,
     mut show: impl FnMut(&str, &Topology, &PrefixMapping, &Plan, &[bool], &PrefixMapping),
 ) {
     let mut seen = 0;
-    for (seed, instance, plans) in plans(seeds) {
-        let _context = instance.context();
+    for_all(cases, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         let (topology, before) = (&instance.topology, &instance.mapping);
         if has_twins(&before.resolve(topology)) {
-            continue;
+            return;
         }
         for (number, plan) in plans.into_iter().enumerate() {
             let plan = if seed % 2 == 0 { plan } else { plan.max_per_service(1 + number % 2) };
@@ -85,11 +86,11 @@ fn halves(
                 seen += 1;
                 let done = flags(&plan, some_done(&plan, seen));
                 let now = made(before, topology, &plan, &done);
-                show(&format!("seed {seed}, plan {number}"), topology, before, &plan, &done, &now);
+                show(&format!("plan {number}"), topology, before, &plan, &done, &now);
             }
         }
-    }
-    assert!(seen > seeds, "{seen}");
+    });
+    assert!(seen > cases.into(), "{seen}");
 }
 
 #[test]
@@ -167,18 +168,18 @@ fn the_rest_is_what_it_says() {
 
 #[test]
 fn a_plan_splits_at_each_wave() {
-    for (seed, instance, plans) in plans(500) {
-        let _context = instance.context();
+    for_all(500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         let before = instance.mapping.resolve(&instance.topology);
         for plan in plans.into_iter().map(|plan| plan.max_per_service(1)) {
             let waves = plan.waves().len();
             for wave in [0, 1, waves / 2, waves, usize::MAX] {
                 let (first, rest) = plan.split_at(&before, wave).unwrap();
                 let middle = before.apply(&first).unwrap();
-                assert_eq!(middle, before.apply_waves(&plan, wave).unwrap(), "seed {seed}");
-                assert_eq!(rest.digest(), first.digest_afterwards(), "seed {seed}");
+                assert_eq!(middle, before.apply_waves(&plan, wave).unwrap());
+                assert_eq!(rest.digest(), first.digest_afterwards());
                 assert_eq!(middle.apply(&rest).unwrap(), before.apply(&plan).unwrap());
-                assert!(first.changes().chain(rest.changes()).eq(plan.changes()), "seed {seed}");
+                assert!(first.changes().chain(rest.changes()).eq(plan.changes()));
                 assert_eq!(first.waves().len(), wave.min(waves));
                 assert_eq!((first.goal(), first.lower_bound()), (None, None));
                 assert_eq!(middle.apply(&first.inverse()).unwrap(), before);
@@ -186,7 +187,7 @@ fn a_plan_splits_at_each_wave() {
                 rest.verify(&middle, &instance.topology).unwrap();
             }
         }
-    }
+    });
 }
 
 #[test]
@@ -240,10 +241,11 @@ fn what_somebody_else_changed_is_told() {
 #[test]
 fn a_base_that_named_a_service_twice_is_told_after_each_wave() {
     let mut seen = 0;
-    for (seed, instance, plans) in plans(1_500) {
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
         let before = instance.mapping.resolve(&instance.topology);
         if !has_twins(&before) {
-            continue;
+            return;
         }
         for plan in plans.into_iter().flat_map(|plan| [plan.inverse(), plan.max_per_service(1)]) {
             let start = if plan.goal().is_some() {
@@ -254,14 +256,14 @@ fn a_base_that_named_a_service_twice_is_told_after_each_wave() {
             for wave in 0..=plan.waves().len() {
                 let now = start.apply_waves(&plan, wave).unwrap();
                 let progress = plan.progress(&now);
-                assert_eq!(progress.waves_done(), wave, "seed {seed}");
-                assert!(progress.is_on_the_way(), "seed {seed}");
+                assert_eq!(progress.waves_done(), wave);
+                assert!(progress.is_on_the_way());
                 let rest = plan.rest_from(&now).unwrap();
-                assert_eq!(now.apply(&rest).unwrap(), start.apply(&plan).unwrap(), "seed {seed}");
+                assert_eq!(now.apply(&rest).unwrap(), start.apply(&plan).unwrap());
                 seen += 1;
             }
         }
-    }
+    });
     assert!(seen > 1_000, "{seen}");
 }
 

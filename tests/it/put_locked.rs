@@ -5,7 +5,7 @@ use meta0::{
     VerifyError,
 };
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, mapping, show, topology};
 use crate::rebalance::rules;
 
@@ -19,10 +19,8 @@ fn locked_but<'a>(instance: &'a Instance, others: &[&str]) -> Vec<&'a str> {
 #[test]
 fn a_rebalance_holds_them_unless_they_are_drained_by_name() {
     let mut holding = 0;
-    for seed in 0..2_000 {
-        let free = Instance::satisfiable(seed, Size::SMALL);
+    for_all(2_000, satisfiable(Size::SMALL), |free, seed| {
         let instance = free.clone().with_put_locked(seed);
-        let _context = instance.context();
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let drained = instance.some_services(seed + 1_000_000);
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance).drain(&drained);
@@ -31,23 +29,21 @@ fn a_rebalance_holds_them_unless_they_are_drained_by_name() {
         let plan = mapping.rebalance(topology, &options);
         let by_name = mapping.rebalance(&free.topology, &options.hold(&held));
         assert_eq!(plan, by_name);
-        let Ok(plan) = plan else { continue };
+        let Ok(plan) = plan else { return };
         assert!(plan.held().eq(held.iter().copied()));
         if let Err(error) = plan.verify(mapping, topology) {
             panic!("{error}");
         }
         holding += u32::from(!held.is_empty());
-    }
+    });
     assert!(holding > 500, "{holding}");
 }
 
 #[test]
 fn a_decommission_gives_them_nothing() {
     let mut planned = 0;
-    for seed in 0..1_000 {
-        let free = Instance::satisfiable(seed, Size::SMALL);
+    for_all(1_000, satisfiable(Size::SMALL), |free, seed| {
         let instance = free.clone().with_put_locked(seed);
-        let _context = instance.context();
         let Instance { topology, mapping, rules, .. } = &instance;
         let leavers = instance.leavers(seed);
         let names: Vec<_> = leavers.services.iter().map(String::as_str).collect();
@@ -72,7 +68,7 @@ fn a_decommission_gives_them_nothing() {
             plan.verify(mapping, topology).unwrap();
             planned += 1;
         }
-    }
+    });
     assert!(planned > 500, "{planned}");
 }
 

@@ -5,7 +5,7 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::judge;
 use crate::notation::{digits, mapping, show, topology};
 use crate::oracle;
@@ -58,54 +58,46 @@ fn the_vectors_take_their_fewest_moves() {
 #[test]
 fn moves_are_as_few_as_the_oracles() {
     for (size, seeds) in [(Size::TINY, 2_000), (Size::SMALL, 3_000), (Size::MIDDLE, 100)] {
-        for seed in 0..seeds {
-            let instance = Instance::satisfiable(seed, size);
-            let _context = instance.context();
+        for_all(seeds, satisfiable(size), |instance, seed| {
             let Instance { topology, mapping, rules, tolerance } = instance;
             let (plan, _) = rebalance_within(&mapping, &topology, rules, tolerance);
             let least = oracle::least_moves(&mapping, &topology, rules, tolerance);
             assert_eq!(plan.moves() as u64, least, "seed {seed} of {size:?}");
-        }
+        });
     }
 }
 
 #[test]
 fn rules_that_cannot_be_satisfied_are_refused() {
-    for seed in 0..2_000 {
-        let instance = Instance::any(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(2_000, instances(Size::SMALL), |instance, _| {
         let plan =
             instance.mapping.rebalance(&instance.topology, &RebalanceOptions::new(instance.rules));
-        assert_eq!(plan.is_ok(), instance.is_satisfiable(), "seed {seed}");
-    }
+        assert_eq!(plan.is_ok(), instance.is_satisfiable());
+    });
 }
 
 #[test]
 fn a_second_rebalance_moves_nothing() {
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (_, after) = rebalance(&mapping, &topology, rules);
         let (again, same) = rebalance(&after, &topology, rules);
-        assert!(again.is_empty(), "seed {seed}");
-        assert_eq!(again.waves().len(), 0, "seed {seed}");
-        assert_eq!(same, after, "seed {seed}");
-    }
+        assert!(again.is_empty());
+        assert_eq!(again.waves().len(), 0);
+        assert_eq!(same, after);
+    });
 }
 
 #[test]
 fn shuffled_input_gives_the_same_plan() {
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (plan, after) = rebalance(&mapping, &topology, rules);
         let (topology, mapping) = shuffled(&topology, &mapping, seed);
         let (same, same_after) = rebalance(&mapping, &topology, rules);
-        assert!(plan.changes().eq(same.changes()), "seed {seed}");
-        assert_eq!(show(&after), show(&same_after), "seed {seed}");
-    }
+        assert!(plan.changes().eq(same.changes()));
+        assert_eq!(show(&after), show(&same_after));
+    });
 }
 
 /// The same services and the same rows, given in another order.
@@ -126,19 +118,17 @@ fn shuffled(topology: &Topology, mapping: &PrefixMapping, seed: u64) -> (Topolog
 
 #[test]
 fn no_base_leaves_a_service_to_come_back() {
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (plan, _) = rebalance(&mapping, &topology, rules);
         let mut left: Vec<_> = plan.changes().filter_map(|c| Some((c.base, c.from?))).collect();
         let mut taken: Vec<_> = plan.changes().filter_map(|c| Some((c.base, c.to?))).collect();
         left.sort_unstable();
         taken.sort_unstable();
-        assert!(taken.windows(2).all(|pair| pair[0] != pair[1]), "seed {seed}: taken twice");
+        assert!(taken.windows(2).all(|pair| pair[0] != pair[1]), "taken twice");
         let returns = taken.iter().any(|change| left.binary_search(change).is_ok());
-        assert!(!returns, "seed {seed}: left and taken");
-    }
+        assert!(!returns, "left and taken");
+    });
 }
 
 #[test]
@@ -232,9 +222,7 @@ fn a_plan_that_moves_nothing_is_empty() {
 /// The table of a mapping stays wide after a base had more replicas.
 #[test]
 fn plans_do_not_depend_on_how_a_mapping_was_made() {
-    for seed in 0..300 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(300, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let base = mapping.digits().base(0).unwrap();
         let mut wide = mapping.clone();
@@ -248,5 +236,5 @@ fn plans_do_not_depend_on_how_a_mapping_was_made() {
                 [&wide, mapping].map(|it| it.rebalance(topology, &options).unwrap().to_json());
             assert_eq!(of_wide, plan);
         }
-    }
+    });
 }

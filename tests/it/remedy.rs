@@ -3,7 +3,7 @@
 use meta0::{Addition, Level, Location, MinDist, Remedy, Rules, Topology};
 
 use crate::bands::is_satisfiable;
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::topology;
 
 /// The cluster and the rules with a remedy.
@@ -60,8 +60,8 @@ fn less(rules: Rules, remedy: &Remedy) -> Option<Remedy> {
 #[test]
 fn each_remedy_works_and_nothing_less_of_its_kind_does() {
     let mut found = 0;
-    for seed in 0..20_000 {
-        let Instance { topology, rules, .. } = Instance::any(seed, Size::SMALL);
+    for_all(20_000, instances(Size::SMALL), |instance, _| {
+        let Instance { topology, rules, .. } = instance;
         let is_kept =
             |(topology, rules): (Topology, Rules)| is_satisfiable(topology.services(), rules);
         let remedies = topology.remedies(rules);
@@ -72,7 +72,7 @@ fn each_remedy_works_and_nothing_less_of_its_kind_does() {
             assert!(!less.is_some_and(is_kept), "less than {remedy} by {rules}");
             found += 1;
         }
-    }
+    });
     assert!(found > 1_000, "{found}");
 }
 

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use meta0::{Level, RebalanceOptions, ReplaceError, Rules, Service, Topology};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{filled, mapping, topology};
 use crate::plan::assert_waves_are_safe;
@@ -21,13 +21,11 @@ fn grown(seed: u64, instance: &Instance) -> Option<(Topology, String)> {
 #[test]
 fn the_outcome_is_valid_and_balanced_and_no_base_is_worse_between() {
     let (mut planned, mut minimal) = (0, 0);
-    for seed in 0..4_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
-        let Some((topology, old)) = grown(seed, &instance) else { continue };
+    for_all(4_000, satisfiable(Size::SMALL), |instance, seed| {
+        let Some((topology, old)) = grown(seed, &instance) else { return };
         let options = RebalanceOptions::new(instance.rules).tolerance(instance.tolerance);
         let before = instance.mapping.resolve(&topology);
-        let Ok(plan) = before.replace(&topology, &old, "new", &options) else { continue };
+        let Ok(plan) = before.replace(&topology, &old, "new", &options) else { return };
         let drained = topology.drained(&topology.select(&old));
         let after = before.apply(&plan).unwrap();
         judge::assert_valid_and_balanced(&after, &drained, instance.rules, instance.tolerance);
@@ -38,7 +36,7 @@ fn the_outcome_is_valid_and_balanced_and_no_base_is_worse_between() {
         assert_waves_are_safe(&Instance { topology, mapping: before, ..instance }, &plan);
         planned += 1;
         minimal += u32::from(plan.is_minimal());
-    }
+    });
     assert!(planned > 2_000 && minimal > planned / 2, "{minimal} of {planned}");
 }
 
@@ -74,17 +72,15 @@ fn a_replacement_breaks_the_same_rules_as_a_rebalance() {
 #[test]
 fn a_replacement_beside_held_services_is_what_it_says() {
     let mut planned = 0;
-    for seed in 0..3_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
-        let Some((topology, old)) = grown(seed, &instance) else { continue };
+    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
+        let Some((topology, old)) = grown(seed, &instance) else { return };
         let held = instance.some_services(seed).into_iter().filter(|name| *name != old);
         let options =
             RebalanceOptions::new(instance.rules).tolerance(instance.tolerance).hold(held);
-        let Ok(plan) = instance.mapping.replace(&topology, &old, "new", &options) else { continue };
+        let Ok(plan) = instance.mapping.replace(&topology, &old, "new", &options) else { return };
         plan.verify(&instance.mapping, &topology).unwrap();
         planned += 1;
-    }
+    });
     assert!(planned > 1_000, "{planned}");
 }
 

@@ -7,7 +7,7 @@ use meta0::{
 };
 
 use crate::bands::Bands;
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Standing};
 use crate::notation::{base, digits, filled, mapping, show, topology};
 use crate::oracle::{self, Restrictions};
@@ -17,9 +17,7 @@ use crate::rebalance::rules;
 #[test]
 fn held_and_drained_services_cost_what_the_oracle_says() {
     let mut compared = 0;
-    for seed in 0..3_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
         let held = instance.some_services(seed);
         let mut drained = instance.some_services(seed + 1_000_000);
         drained.retain(|name| !held.contains(name));
@@ -29,16 +27,14 @@ fn held_and_drained_services_cost_what_the_oracle_says() {
             .drain(drained.iter().copied());
         let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
         compared += u32::from(costs_what_the_oracle_says(&instance, &options, restrictions));
-    }
+    });
     assert!(compared > 1_500, "{compared}");
 }
 
 #[test]
 fn held_bases_cost_what_the_oracle_says() {
     let mut compared = 0;
-    for seed in 0..3_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
         let held_bases = instance.some_bases(seed);
         let services = instance.some_services(seed);
         let (held, drained) = services.split_at(services.len() / 2);
@@ -49,7 +45,7 @@ fn held_bases_cost_what_the_oracle_says() {
             .hold_bases(held_bases.iter().copied());
         let restrictions = Restrictions { held, drained, held_bases: &held_bases };
         compared += u32::from(costs_what_the_oracle_says(&instance, &options, restrictions));
-    }
+    });
     assert!(compared > 1_500, "{compared}");
 }
 
@@ -123,15 +119,13 @@ fn assert_none_taken(
 #[test]
 fn most_moves_at_once_are_kept_to_and_nearly_all_are_made() {
     let (mut made, mut allowed) = (0, 0);
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = instance;
         let options = RebalanceOptions::new(rules).tolerance(tolerance);
         let whole = mapping.rebalance(&topology, &options).unwrap();
         for most in [0, 1, whole.moves() / 2, whole.moves()] {
             let plan = mapping.rebalance(&topology, &options.clone().max_moves(most)).unwrap();
-            assert!(plan.moves() <= most, "seed {seed}: {most}");
+            assert!(plan.moves() <= most, "{most}");
             (made, allowed) = (made + plan.moves(), allowed + most.min(whole.moves()));
             let after = mapping.apply(&plan).unwrap();
             assert_no_worse(&mapping, &after, &topology, rules, tolerance, seed);
@@ -139,15 +133,13 @@ fn most_moves_at_once_are_kept_to_and_nearly_all_are_made() {
                 judge::assert_valid_and_balanced(&after, &topology, rules, tolerance);
             }
         }
-    }
+    });
     assert!(made * 1000 >= allowed * 995, "{made} of {allowed}");
 }
 
 #[test]
 fn most_moves_of_a_base_are_kept_to() {
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = instance;
         for most in 0..3 {
             let options =
@@ -156,20 +148,23 @@ fn most_moves_of_a_base_are_kept_to() {
             let after = mapping.apply(&plan).unwrap();
             for base in plan.changed_bases() {
                 let moves = plan.changes().filter(|c| c.base == base && c.to.is_some()).count();
-                assert!(moves <= most, "seed {seed}: base {base}");
+                assert!(moves <= most, "base {base}");
             }
             assert_no_worse(&mapping, &after, &topology, rules, tolerance, seed);
         }
-    }
+    });
 }
 
 /// Of more than 256 bases, most are repaired at once, and not one by one.
 #[test]
 fn limits_make_nothing_worse_if_many_bases_are_invalid() {
-    let instances = (0..).map(|seed| (seed, Instance::satisfiable(seed, Size::LARGE)));
-    let is_large = |it: &Instance| count_invalid(&it.mapping, &it.topology, it.rules) > 600;
-    for (seed, instance) in instances.filter(|(_, it)| is_large(it)).take(24) {
+    let mut large = 0;
+    for_all(40, satisfiable(Size::LARGE), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
+        if count_invalid(mapping, topology, *rules) <= 600 {
+            return;
+        }
+        large += 1;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let all = mapping.rebalance(topology, &options).unwrap().moves();
         for (most, per_base) in [(all / 3, 5), (all - all / 9, 5), (all, 1)] {
@@ -180,11 +175,12 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             let after = mapping.apply(&plan).unwrap();
             assert_no_worse(mapping, &after, topology, *rules, *tolerance, seed);
             let budget = *plan.verify(mapping, topology).unwrap().budget().unwrap();
-            assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules), "seed {seed}");
+            assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules));
             let missed = budget.to_mend().saturating_sub(budget.least_to_mend());
-            assert!(per_base == 1 || missed * 100 <= budget.to_mend_before(), "seed {seed}");
+            assert!(per_base == 1 || missed * 100 <= budget.to_mend_before());
         }
-    }
+    });
+    assert!(large >= 12, "{large}");
 }
 
 /// In these clusters, an early path takes a domain out of its band, and no later one corrects this.
@@ -480,9 +476,7 @@ fn grown_tenfold(rules: Rules) -> (PrefixMapping, Topology) {
 
 #[test]
 fn an_option_that_can_not_bind_changes_nothing() {
-    for seed in 0..400 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(400, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let free = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let whole = mapping.rebalance(topology, &free).unwrap().moves();
@@ -507,11 +501,11 @@ fn an_option_that_can_not_bind_changes_nothing() {
         for (at, (without, with)) in alike.into_iter().enumerate() {
             let [without, with] =
                 [without, &with].map(|options| mapping.rebalance(topology, options).unwrap());
-            assert!(without.changes().eq(with.changes()), "seed {seed}: {at}");
+            assert!(without.changes().eq(with.changes()), "{at}");
             let left = |plan: &meta0::Plan| plan.shortfall().map(|left| left.report().clone());
-            assert_eq!(left(&without), left(&with), "seed {seed}: {at}");
+            assert_eq!(left(&without), left(&with), "{at}");
         }
-    }
+    });
 }
 
 #[test]
@@ -611,9 +605,7 @@ fn a_name_that_is_nothing_or_two_things_is_refused() {
 #[test]
 fn two_limits_are_kept_to_whatever_is_held() {
     let mut worse = 0;
-    for seed in 0..1_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let held = instance.some_services(seed);
         let drained = instance.some_services(seed + 1).into_iter().filter(|it| !held.contains(it));
@@ -621,7 +613,7 @@ fn two_limits_are_kept_to_whatever_is_held() {
             RebalanceOptions::new(*rules).hold(&held).hold_bases(instance.some_bases(seed));
         let drained: Vec<_> = if seed % 2 == 0 { drained.collect() } else { Vec::new() };
         let options = options.drain(&drained);
-        let Ok(whole) = mapping.rebalance(topology, &options) else { continue };
+        let Ok(whole) = mapping.rebalance(topology, &options) else { return };
         let [most, per_base] = [seed % 20, seed / 20 % 4].map(|it| usize::try_from(it).unwrap());
         let limited = options.max_moves(most).max_moves_per_base(per_base);
         let plan = mapping.rebalance(topology, &limited).unwrap();
@@ -637,11 +629,11 @@ fn two_limits_are_kept_to_whatever_is_held() {
             let (others, tolerance) = ([mapping, most], Tolerance::default());
             if worse_load(&others, &after, topology, *rules, tolerance, seed).is_some() {
                 let [was, is] = [mapping, &after].map(|it| count_invalid(it, topology, *rules));
-                assert!(is < was, "seed {seed}");
+                assert!(is < was);
                 worse += 1;
             }
         }
-    }
+    });
     assert!(worse < 10, "{worse}");
 }
 
@@ -669,12 +661,10 @@ fn a_part_of_the_moves_goes_to_all_services_alike() {
 /// Beside held services, small plans one after the other make as many bases valid as one plan.
 #[test]
 fn evening_by_evening_all_bases_become_valid() {
-    for seed in 0..400 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(400, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = RebalanceOptions::new(*rules).hold(instance.some_services(seed));
-        let Ok(whole) = mapping.rebalance(topology, &options) else { continue };
+        let Ok(whole) = mapping.rebalance(topology, &options) else { return };
         // A dead base needs all its replicas at once, and perhaps a move that keeps loads even.
         let evening = options.clone().max_moves(usize::from(rules.replicas()) + 1);
         let mut now = mapping.clone();
@@ -687,6 +677,6 @@ fn evening_by_evening_all_bases_become_valid() {
         }
         let whole = mapping.apply(&whole).unwrap();
         let [at_last, at_once] = [&now, &whole].map(|it| count_invalid(it, topology, *rules));
-        assert!(at_last <= at_once, "seed {seed}");
-    }
+        assert!(at_last <= at_once);
+    });
 }

@@ -9,7 +9,7 @@ use meta0::{
 };
 use proptest::prelude::*;
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 
 /// The same in more words: the level is said, the caps that can't bind are, and of the
@@ -27,9 +27,7 @@ fn in_more_words(rules: Rules) -> Rules {
 
 #[test]
 fn equal_rules_are_planned_and_judged_alike() {
-    for seed in 0..600 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(600, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let wordy = in_more_words(rules);
         assert_eq!(rules, wordy);
@@ -49,7 +47,7 @@ fn equal_rules_are_planned_and_judged_alike() {
         let [one, other] =
             both.map(|rules| mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap());
         assert_eq!(one, other);
-    }
+    });
 }
 
 #[test]

@@ -8,7 +8,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{digits, filled, mapping, topology};
 
@@ -66,9 +66,7 @@ fn a_held_service_keeps_its_replicas_while_it_is_down() {
 #[test]
 fn hundreds_of_random_rounds_keep_every_guarantee() {
     let (mut played, mut refused) = (0, 0);
-    for seed in 0..60 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(60, satisfiable(Size::SMALL), |instance, seed| {
         let mapping = instance.mapping.resolve(&instance.topology);
         let mut story = Scenario::new(instance.topology.clone(), mapping, instance.rules);
         let mut rng = StdRng::seed_from_u64(seed);
@@ -86,7 +84,7 @@ fn hundreds_of_random_rounds_keep_every_guarantee() {
                 Err(other) => panic!("{other}"),
             }
         }
-    }
+    });
     assert!(played > 300 && refused > 0, "{played} played, {refused} refused");
 }
 

@@ -7,7 +7,7 @@ use std::error::Error;
 use meta0::{MissingLocation, Service, Topology, read_services};
 use serde_json::{Value, json};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 
 #[track_caller]
 fn read(text: &str) -> Vec<Service> {
@@ -390,8 +390,8 @@ fn two_services_of_one_name_form_no_topology() {
 
 #[test]
 fn an_edited_topology_is_that_of_the_edited_list() {
-    for seed in 0..300 {
-        let Instance { topology, .. } = Instance::satisfiable(seed, Size::SMALL);
+    for_all(300, satisfiable(Size::SMALL), |instance, seed| {
+        let Instance { topology, .. } = instance;
         let all = topology.services();
         let at = usize::try_from(seed).unwrap() % all.len();
         let service = &all[at];
@@ -424,14 +424,14 @@ fn an_edited_topology_is_that_of_the_edited_list() {
             assert_eq!(heavy, topology.with_weight_named([name], 9.try_into().unwrap()).unwrap());
         }
         assert!(without.with_score(service.address(), 1).is_err());
-    }
+    });
 }
 
 #[test]
 fn a_topology_is_read_as_it_is_written() {
-    for seed in 0..300 {
-        let Instance { topology, .. } = Instance::any(seed, Size::SMALL).with_put_locked(seed);
+    for_all(300, instances(Size::SMALL), |instance, seed| {
+        let Instance { topology, .. } = instance.with_put_locked(seed);
         let json = serde_json::to_string(&topology).unwrap();
         assert_eq!(Topology::new(read(&json)), Ok(topology));
-    }
+    });
 }

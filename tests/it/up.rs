@@ -7,7 +7,7 @@ use itertools::Itertools;
 use meta0::{Base, CheckOptions, Digits, PrefixMapping, Service, Topology};
 use proptest::prelude::*;
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances};
 
 /// How many services a base names, and how many of them are up.
 fn count(mapping: &PrefixMapping, topology: &Topology, base: Base) -> (usize, usize) {
@@ -24,9 +24,7 @@ fn count(mapping: &PrefixMapping, topology: &Topology, base: Base) -> (usize, us
 #[test]
 fn bases_are_dead_or_without_quorum_by_a_recount() {
     let mut found = [0, 0];
-    for seed in 0..2_000 {
-        let instance = Instance::any(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(2_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let bases = |holds: fn(usize, usize) -> bool| -> Vec<_> {
             let counts = |base: &Base| count(mapping, topology, *base);
@@ -40,7 +38,7 @@ fn bases_are_dead_or_without_quorum_by_a_recount() {
         assert_eq!([report.dead(), report.without_quorum()], counts);
         assert_eq!(mapping.dead_bases(topology), dead);
         assert_eq!(mapping.bases_without_quorum(topology), without);
-    }
+    });
     assert!(found[0] > 100 && found[1] > 2 * found[0], "{found:?}");
 }
 

@@ -8,7 +8,7 @@ use meta0::{
     Verified,
 };
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::topology;
 
 /// What verifying a plan for an instance finds.
@@ -22,23 +22,18 @@ fn verified(instance: &Instance, plan: &Plan) -> Verified {
 
 #[test]
 fn a_rebalance_is_what_it_says() {
-    for seed in 0..4_000 {
-        let size = [Size::TINY, Size::SMALL, Size::MIDDLE][seed % 3];
-        let instance = Instance::satisfiable(seed as u64, size);
-        let _context = instance.context();
+    for_all(4_000, satisfiable(Size::SMALL).every(3, Size::MIDDLE), |instance, _| {
         let options = RebalanceOptions::new(instance.rules).tolerance(instance.tolerance);
         let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
         let verified = verified(&instance, &plan);
         assert!(verified.is_minimal() && verified.report().unwrap().is_clean());
-    }
+    });
 }
 
 #[test]
 fn a_restricted_rebalance_is_what_it_says() {
     let mut compared = 0;
-    for seed in 0..6_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(6_000, satisfiable(Size::SMALL), |instance, seed| {
         let services = instance.some_services(seed);
         let (held, drained) = services.split_at(services.len() / 2);
         let mut options = RebalanceOptions::new(instance.rules)
@@ -48,22 +43,20 @@ fn a_restricted_rebalance_is_what_it_says() {
         if seed % 2 == 0 {
             options = options.hold_bases(instance.some_bases(seed));
         }
-        let Ok(plan) = instance.mapping.rebalance(&instance.topology, &options) else { continue };
+        let Ok(plan) = instance.mapping.rebalance(&instance.topology, &options) else { return };
         compared += 1;
         assert!(verified(&instance, &plan).is_minimal());
         let limited = options.max_moves(plan.moves() / 2).max_moves_per_base(1);
         let plan = instance.mapping.rebalance(&instance.topology, &limited).unwrap();
         verified(&instance, &plan);
-    }
+    });
     assert!(compared > 3_000, "{compared}");
 }
 
 #[test]
 fn a_decommission_is_what_it_says() {
     let mut compared = 0;
-    for seed in 0..6_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(6_000, satisfiable(Size::SMALL), |instance, seed| {
         let leavers = instance.leavers(seed);
         let names: Vec<_> = leavers.services.iter().map(String::as_str).collect();
         let strategies = [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability];
@@ -81,7 +74,7 @@ fn a_decommission_is_what_it_says() {
             assert!(verified.is_minimal());
             assert_eq!(plan.certificate().is_some(), strategy == Strategy::Optimal);
         }
-    }
+    });
     assert!(compared > 3_000, "{compared}");
 }
 

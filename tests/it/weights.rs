@@ -7,7 +7,7 @@ use meta0::{
     Service, ServiceLoad, Shares, Topology, VerifyError,
 };
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{digits, mapping, topology};
 
@@ -27,9 +27,7 @@ fn with_weights(topology: &Topology, of: impl Fn(&Service) -> u16) -> Topology {
 
 #[test]
 fn equal_weights_give_the_same_as_none() {
-    for seed in 0..600 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(600, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
         let written = |weight: u16| {
             let topology = with_weights(topology, |_| weight);
@@ -42,27 +40,27 @@ fn equal_weights_give_the_same_as_none() {
             (new, plan.to_json(), report)
         };
         assert_eq!(written(7), written(1));
-    }
+    });
 }
 
 #[test]
 fn only_the_proportions_of_weights_count() {
-    for seed in 0..600 {
-        let Instance { topology, mapping, rules, .. } = Instance::satisfiable(seed, Size::MIDDLE);
+    for_all(600, satisfiable(Size::MIDDLE), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = instance;
         let shares = |topology: &Topology| Shares::new(topology, mapping.digits(), rules).unwrap();
         let larger = with_weights(&topology, |service| service.weight().get() * 131);
         assert_eq!(shares(&larger), shares(&topology));
-    }
+    });
 }
 
 #[test]
 fn a_bootstrap_follows_weights() {
-    for seed in 0..600 {
-        let Instance { topology, mapping, rules, .. } = Instance::satisfiable(seed, Size::MIDDLE);
+    for_all(600, satisfiable(Size::MIDDLE), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = instance;
         let options = BootstrapOptions::new(rules);
         let new = PrefixMapping::bootstrap(&topology, mapping.digits(), &options).unwrap();
         judge::assert_valid_and_balanced(&new, &topology, rules, "0".parse().unwrap());
-    }
+    });
 }
 
 #[test]
@@ -82,9 +80,8 @@ fn a_heavier_service_takes_more_beside_others_only() {
 
 #[test]
 fn a_plan_keeps_its_weights_for_lists_without_any() {
-    for seed in 0..300 {
-        let Instance { topology, mapping, rules, tolerance } =
-            Instance::satisfiable(seed, Size::SMALL);
+    for_all(300, satisfiable(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, tolerance } = instance;
         let options = RebalanceOptions::new(rules).tolerance(tolerance);
         let plan = mapping.rebalance(&topology, &options).unwrap();
         let plan = Plan::from_json(plan.to_json()).unwrap();
@@ -100,7 +97,7 @@ fn a_plan_keeps_its_weights_for_lists_without_any() {
             let refused = plan.verify(&mapping, &other).unwrap_err();
             assert!(matches!(refused, VerifyError::Weight { .. }), "{refused}");
         }
-    }
+    });
 }
 
 #[test]

@@ -7,7 +7,7 @@ use meta0::{
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{digits, topology};
 
 /// The tokens of a domain down to its level, empty where its services have none.
@@ -35,10 +35,7 @@ fn random(topology: &Topology, seed: u64) -> Certificate {
 
 #[test]
 fn no_numbers_prove_more_than_the_optimum() {
-    for seed in 0..2_000 {
-        let size = [Size::TINY, Size::SMALL][usize::from(seed % 2 == 1)];
-        let instance = Instance::satisfiable(seed, size);
-        let _context = instance.context();
+    for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let mut options = RebalanceOptions::new(*rules);
         if seed % 3 == 0 {
@@ -54,21 +51,20 @@ fn no_numbers_prove_more_than_the_optimum() {
             // The planner can stop at a weaker bound that equals its number of moves.
             assert_eq!(Some(best), plan.lower_bound().map(|bound| bound as i128));
         }
-        for seed in [seed, !seed] {
-            let certificate = random(topology, seed);
+        for certificate in [seed, !seed].map(|seed| random(topology, seed)) {
             let found = prove(&certificate);
             assert!(found <= best, "{found} of {best}: {certificate}");
         }
-    }
+    });
 }
 
 #[test]
 fn a_certificate_is_read_as_it_is_written() {
-    for seed in 0..300 {
-        let certificate = random(&Instance::any(seed, Size::SMALL).topology, seed);
+    for_all(300, instances(Size::SMALL), |instance, seed| {
+        let certificate = random(&instance.topology, seed);
         let json = serde_json::to_string(&certificate).unwrap();
         assert_eq!(serde_json::from_str::<Certificate>(&json).unwrap(), certificate);
-    }
+    });
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Topology};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 
 /// The bases that have no quorum where the services of some domains are gone, for the worst
 /// choice of them for each base.
@@ -34,9 +34,7 @@ fn left_without_quorum(
 
 #[test]
 fn bases_at_risk_are_those_that_some_loss_stops() {
-    for seed in 0..300 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(300, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let report = mapping.check(&topology, &CheckOptions::new(rules));
         for (level, losses) in Level::ALL.into_iter().cartesian_product(0..=3) {
@@ -46,14 +44,14 @@ fn bases_at_risk_are_those_that_some_loss_stops() {
             let is_tolerated = report.tolerated(level).is_some_and(|most| losses <= most);
             assert_eq!(at_risk.is_empty(), is_tolerated, "{losses} of {level}");
         }
-    }
+    });
 }
 
 #[test]
 fn rules_that_tolerate_losses_make_mappings_that_do() {
     let mut made = 0;
-    for seed in 0..1_000 {
-        let Instance { topology, mapping, rules, .. } = Instance::any(seed, Size::SMALL);
+    for_all(1_000, instances(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = instance;
         for (level, losses) in Level::ALL.into_iter().cartesian_product(1..=2) {
             let Ok(rules) = rules.tolerating(level, losses) else {
                 assert!(losses > rules.replicas() - rules.quorum());
@@ -68,7 +66,7 @@ fn rules_that_tolerate_losses_make_mappings_that_do() {
             assert_eq!(left, 0, "{losses} of {level}, by {rules}");
             made += 1;
         }
-    }
+    });
     assert!(made > 200, "{made}");
 }
 

@@ -169,7 +169,6 @@ fn withstands(sizes: &[usize], quorum: usize) -> Option<u32> {
 fn assert_agrees(topology: Topology, mapping: PrefixMapping, rules: Rules, examples: usize) {
     let tolerance = Tolerance::default();
     let instance = Instance { topology, mapping, rules, tolerance };
-    let _context = instance.context();
     let Instance { topology, mapping, .. } = instance;
     let bands = Bands::new(&topology, mapping.digits(), rules, tolerance);
     let naive = Naive::new(&mapping, &topology, rules);

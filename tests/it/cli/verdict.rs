@@ -8,7 +8,7 @@ use meta0::{Level, Rules};
 use serde_json::{Value, json};
 
 use super::meta0;
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, instances};
 
 /// The arguments that stand for rules.
 fn flags(rules: Rules) -> String {
@@ -65,8 +65,8 @@ fn is_clean(state: &Value) -> bool {
 fn text_and_json_and_status_agree() {
     let folder = tempfile::tempdir().unwrap();
     let mut verdicts = BTreeSet::new();
-    for seed in 0..20 {
-        let Instance { topology, mapping, rules, .. } = Instance::any(seed, Size::SMALL);
+    for_all(20, instances(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = instance;
         let write = |name: &str, text: String| fs::write(folder.path().join(name), text).unwrap();
         write("s.json", json!(topology.services()).to_string());
         write("m.json", mapping.to_json());
@@ -97,12 +97,12 @@ fn text_and_json_and_status_agree() {
             format!("explain 0000 --mapping m.json {cluster}"),
             format!("lose --any 1 --mapping m.json {cluster}"),
         ] {
-            let Some(report) = run(folder.path(), &command) else { continue };
+            let Some(report) = run(folder.path(), &command) else { return };
             verdicts.insert(report["verdict"].to_string());
             if command.starts_with("check") {
                 assert_eq!(report["ok"], is_clean(&report["before"]), "{command}: {report}");
             }
         }
-    }
+    });
     assert!(verdicts.len() > 5, "{verdicts:?}");
 }

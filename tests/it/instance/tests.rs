@@ -3,22 +3,24 @@
 use std::collections::BTreeSet;
 
 use meta0::{Level, PrefixMapping, Rules};
+use proptest::test_runner::TestError;
 
 use super::draw::{Draw, Start};
-use super::{Instance, Size};
+use super::strategy::run;
+use super::{Instance, Size, for_all, instances, satisfiable};
 use crate::{judge, notation};
 
 #[test]
 fn every_kind_of_fault_comes_up() {
     let mut found = BTreeSet::new();
-    for seed in 0..300 {
-        let Instance { topology, mapping, rules, .. } = Instance::satisfiable(seed, Size::SMALL);
+    for_all(300, satisfiable(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = instance;
         let mapping = mapping.resolve(&topology);
         for base in mapping.digits().bases() {
             let standing = judge::Standing::of(mapping.services_of(base), &topology, rules);
             found.extend(standing.breaches.into_keys());
         }
-    }
+    });
     let kinds = [
         "crowded",
         "degradation",
@@ -59,9 +61,7 @@ fn every_kind_of_cap_comes_up() {
 
 #[test]
 fn a_balanced_start_is_balanced() {
-    for seed in 0..200 {
-        let instance = Instance::satisfiable(seed, Size::MIDDLE);
-        let _context = instance.context();
+    for_all(200, satisfiable(Size::MIDDLE), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = instance;
         let mut draw = Draw::new(seed, Size::MIDDLE);
         let rows = draw.start(Start::Balanced, &topology, rules, mapping.digits());
@@ -70,7 +70,7 @@ fn a_balanced_start_is_balanced() {
             balanced.assign_services(base, row.iter().map(String::as_str)).unwrap();
         }
         judge::assert_valid_and_balanced(&balanced, &topology, rules, tolerance);
-    }
+    });
 }
 
 /// Reads the lines that an instance prints.
@@ -106,13 +106,23 @@ fn read_back(text: &str) -> Instance {
 
 #[test]
 fn what_an_instance_prints_builds_it() {
-    for seed in 0..300 {
-        let instance = Instance::any(seed, Size::SMALL);
+    for_all(300, instances(Size::SMALL), |instance, _| {
         let back = read_back(&format!("{instance:?}"));
         let level = |instance: &Instance| instance.rules.get_level();
         assert_eq!(level(&back), level(&instance));
         // The level of the distance is the one that rules have unless they name it.
         let rules = back.rules.level(level(&instance));
         assert_eq!(Instance { rules, ..back }, instance);
-    }
+    });
+}
+
+#[test]
+fn a_failure_shrinks_to_one_base_and_few_services() {
+    let has_full_base = |it: &Instance| it.mapping.iter().any(|(_, row)| row.len() >= 3);
+    let result =
+        run(50, &instances(Size::MIDDLE), |instance, _| assert!(!has_full_base(&instance)));
+    let Err(TestError::Fail(_, case)) = result else { panic!("no failure") };
+    let Instance { topology, mapping, rules, .. } = case.instance;
+    assert_eq!((mapping.num_bases(), mapping.names().len()), (1, 3));
+    assert_eq!((topology.services().len(), rules), (1, Rules::new(1).unwrap()));
 }

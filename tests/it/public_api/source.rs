@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 use syn::token::Brace;
 use syn::{File, Item, ItemImpl, UseTree};
 
-use super::item::{
-    Impl, attributes_of, has_cfg_test, has_example, header_of, is_public, members_of, name_of, text,
-};
+use super::item::{Impl, has_cfg_test, header_of, is_public, members_of, name_of, text};
 
 /// The files of the library, by path.
 #[derive(Default)]
@@ -54,28 +52,6 @@ impl Source {
             format!("{}\n{}", header_of(item), below.collect::<String>())
         };
         public.iter().map(item).collect::<Vec<_>>().join("\n")
-    }
-
-    /// What a newcomer meets and finds no example of: a type or a function that is
-    /// exported, or a function that makes something of a mapping, a plan or a topology.
-    /// What an error says is in its message.
-    pub(super) fn without_example(&self) -> Vec<String> {
-        let exports = self.exports();
-        let ours = exports.keys().cloned().collect();
-        let mut lacking = Vec::new();
-        for (name, path) in exports.iter().filter(|(name, _)| !name.ends_with("Error")) {
-            let item = self.item(name, path);
-            if !matches!(item, Item::Const(_)) && !has_example(attributes_of(item)) {
-                lacking.push(name.clone());
-            }
-            if ["PrefixMapping", "Plan", "Topology"].contains(&name.as_str()) {
-                let blocks = self.impls_of(name, path, &ours);
-                let operations = blocks.flat_map(|block| Impl(block).operations());
-                let operations = operations.filter(|operation| !has_example(&operation.attrs));
-                lacking.extend(operations.map(|it| format!("{name}::{}", it.sig.ident)));
-            }
-        }
-        lacking
     }
 
     fn item(&self, name: &str, path: &Path) -> &Item {

@@ -1,8 +1,6 @@
 //! Forged plans: an honest one as JSON, one thing of it changed, and the rest made to
 //! fit. What `Plan::verify` still accepts has to be true.
 
-use std::sync::LazyLock;
-
 use meta0::{
     CheckOptions, DecommissionError, DecommissionOptions, Goal, Plan, PrefixMapping,
     RebalanceOptions, Service, Topology, Verified,
@@ -12,7 +10,7 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::assert_valid_and_balanced;
 
 /// A plan as JSON, and what it is a plan for.
@@ -26,9 +24,7 @@ pub(crate) struct Forger {
 
 impl Forger {
     /// An honest plan that changes something, of a kind that the seed says.
-    pub(crate) fn new(seed: u64) -> Option<Self> {
-        let instance =
-            Instance::satisfiable(seed, [Size::TINY, Size::SMALL][usize::from(seed % 2 == 1)]);
+    pub(crate) fn new(instance: Instance, seed: u64) -> Option<Self> {
         let plan = honest(&instance, seed)?;
         Some(Self::of(instance, &plan, seed))
     }
@@ -351,23 +347,20 @@ fn assert_true(it: &Forger, plan: &Plan, verified: &Verified) {
 /// Forges thousands of plans in one way; how many of them are still accepted, each of
 /// which is true, and how many there were.
 fn forge(forgery: Forgery) -> (usize, usize) {
-    static HONEST: LazyLock<Vec<(u64, Forger)>> =
-        LazyLock::new(|| (0..2_000).filter_map(|seed| Some((seed, Forger::new(seed)?))).collect());
     let (mut accepted, mut all) = (0, 0);
-    for (seed, Forger { instance, before, plan: honest, .. }) in HONEST.iter() {
-        let _context = instance.context();
-        let (plan, rng) = (honest.clone(), StdRng::seed_from_u64(*seed));
-        let mut it = Forger { instance: instance.clone(), before: before.clone(), plan, rng };
+    for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
+        let Some(mut it) = Forger::new(instance, seed) else { return };
+        let honest = it.plan.clone();
         forgery(&mut it);
-        if it.plan == *honest {
-            continue;
+        if it.plan == honest {
+            return;
         }
         all += 1;
         if let Some((plan, verified)) = it.verify() {
             assert_true(&it, &plan, &verified);
             accepted += 1;
         }
-    }
+    });
     assert!(all > 500, "{all}");
     (accepted, all)
 }
@@ -434,15 +427,14 @@ fn exchange(it: &mut Forger) -> Option<()> {
 #[test]
 fn a_plan_two_moves_too_long_is_refused() {
     let (mut forged, mut valid) = (0, 0);
-    for seed in 0..8_000 {
-        let Some(mut it) = Forger::new(seed) else { continue };
-        let _context = it.instance.context();
+    for_all(8_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
+        let Some(mut it) = Forger::new(instance, seed) else { return };
         if exchange(&mut it).is_none() {
-            continue;
+            return;
         }
         let claims = it.rng.random();
         it.make_consistent(claims);
-        let Ok(plan) = serde_json::from_value::<Plan>(it.plan.clone()) else { continue };
+        let Ok(plan) = serde_json::from_value::<Plan>(it.plan.clone()) else { return };
         let goal = plan.goal().unwrap();
         let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
         let after = it.instance.mapping.apply(&plan).unwrap();
@@ -450,7 +442,7 @@ fn a_plan_two_moves_too_long_is_refused() {
         valid += usize::from(after.check(&target, &options).is_clean());
         assert!(it.verify().is_none());
         forged += 1;
-    }
+    });
     assert!(forged > 2_000 && valid > 300, "{valid} of {forged}");
 }
 
@@ -458,11 +450,9 @@ fn a_plan_two_moves_too_long_is_refused() {
 #[test]
 fn a_name_is_not_what_a_plan_says_that_it_is() {
     let mut forged = 0;
-    for seed in 0..3_000 {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let _context = instance.context();
+    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
         let is_dead = |name: &&str| instance.topology.find(name).is_none();
-        let Some(dead) = instance.mapping.names().find(is_dead) else { continue };
+        let Some(dead) = instance.mapping.names().find(is_dead) else { return };
         let service = &instance.topology.services()[0];
         let renamed = instance.topology.services().iter().map(|service| match service.address() {
             address if address == instance.topology.services()[0].address() => {
@@ -472,16 +462,16 @@ fn a_name_is_not_what_a_plan_says_that_it_is() {
             }
             _ => service.clone(),
         });
-        let Ok(renamed) = Topology::new(renamed) else { continue };
+        let Ok(renamed) = Topology::new(renamed) else { return };
         let options = RebalanceOptions::new(instance.rules).tolerance(instance.tolerance);
         let plan = instance.mapping.rebalance(&renamed, &options).unwrap();
         if instance.mapping.names().any(|name| service.id() == Some(name)) {
-            continue;
+            return;
         }
         let plan = Plan::from_json(plan.to_json()).unwrap();
         assert!(plan.verify(&instance.mapping, &renamed).unwrap().is_minimal());
         assert!(plan.verify(&instance.mapping, &instance.topology).is_err());
         forged += 1;
-    }
+    });
     assert!(forged > 500, "{forged}");
 }
