@@ -1,5 +1,5 @@
-//! Plans which servers of an OpenIO SDS namespace hold which container databases, and proves that
-//! no plan copies fewer.
+//! Plans which meta1 services of an OpenIO SDS namespace hold each base, with the fewest moves. A
+//! base is a meta1 database, which records where containers are.
 //!
 //! # Where to begin
 //!
@@ -29,8 +29,9 @@
 //!
 //! # The problem
 //!
-//! A namespace spreads its containers over up to 65,536 *bases*. Each base has several *replicas*,
-//! on different services. A *mapping* lists the services of each base.
+//! A namespace has up to 65,536 *bases*. Each base has several *replicas*, on different services. A
+//! *mapping* lists the services of each base. Each type defines its own terms, and `docs/usage.md`
+//! lists them all.
 //!
 //! A mapping must keep rules: the distance between the replicas of a base, their maximum number in
 //! a host, rack or site, and the number of domains that can fail. It should also give every service
@@ -53,37 +54,6 @@
 //! The [`guide`] has a short program for each task: a mapping in memory, a thousand what-if
 //! questions, your own strategy, a stored plan, a plan that is carried out, a dashboard, and a
 //! proof checked by hand.
-//!
-//! # Terms
-//!
-//! - [`Prefix`]: the first 4 hex digits of a container ID. [`Base`]: one meta1 database, which is
-//!   all prefixes with the same first [`Digits`].
-//! - [`Service`]: a meta1 server. It has an address, an optional ID, a score, a [`Location`] of up
-//!   to four tokens (`site.rack.host.volume`), and it is up or down. It is *available* if it is up
-//!   and its score is above 0. If it is *put-locked*, it keeps its replicas and gets no new ones.
-//! - [`Level`]: site, rack, host or volume. [`Domain`]: all services with the same location down to
-//!   a level. [`Topology`]: the services and their domains.
-//! - *Cap* of a level: the maximum number of replicas of one base in a domain of this level.
-//!   [`Rules`]: the number of replicas of a base, and the caps. These rules set caps:
-//!   - [`MinDist`]: the minimum *distance* between two replicas of a base. The distance is 4 minus
-//!     the number of leading tokens that their locations share.
-//!   - *degradation*: the number of domains of a level that can fail while every base keeps its
-//!     *quorum*, which is `replicas / 2 + 1`.
-//!   - [`at_most`](Rules::at_most): the cap itself.
-//! - *Weight* of a service: how much it holds beside others of its domain
-//!   ([`Service::with_weight`]).
-//! - *Share*: the number of bases that a service or domain should hold; it can be a fraction
-//!   ([`Shares`]). [`Band`]: the range of fair loads, from the share rounded down to the share
-//!   rounded up.
-//! - *Valid* base: it has the wanted number of replicas on available services, and keeps all rules.
-//!   *Balanced* mapping: the load of every service and domain is in its band.
-//! - *Move*: a replica is copied to a service that did not hold the base. [`Wave`]: changes that
-//!   can run at the same time, at most one per base. [`Plan`]: the waves that lead from one mapping
-//!   to another.
-//! - [`Goal`]: the operation that a plan is for, with its options and all names resolved.
-//!   [`Certificate`]: a number for each service and each domain. Together they prove a lower bound
-//!   on the moves of every plan with the same goal. [`Verified`]: facts about a plan, computed only
-//!   from the services, the mapping and the plan.
 //!
 //! # The operations
 //!
@@ -115,18 +85,16 @@
 //! How many moves does it take to drain the rack `gra1.r03`?
 //!
 //! ```
-//! use meta0::{Digits, PrefixMapping, RebalanceOptions, Rules, Topology, MissingLocation, read_services};
+//! use meta0::{Digits, MinDist, MissingLocation, PrefixMapping, RebalanceOptions, Rules, Topology};
 //!
 //! fn main() -> Result<(), Box<dyn std::error::Error>> {
-//!     let services = std::fs::read_to_string("fixtures/services-1000-some-ids.conscience.json")?;
-//!     let topology = Topology::new(read_services(&services, MissingLocation::Refuse)?)?;
-//!     let text = std::fs::read_to_string("fixtures/mapping-1000-too-close.digits3.json")?;
-//!     let mapping = PrefixMapping::from_json(&text, Digits::try_from(3)?)?;
-//!
-//!     let rules = Rules::new(3)?.min_dist("4".parse()?);
-//!     let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules).drain(["gra1.r03"]))?;
+//!     let services = std::fs::read("fixtures/services-1000-some-ids.conscience.json")?;
+//!     let topology = Topology::new(meta0::read_services(services, MissingLocation::Refuse)?)?;
+//!     let json = std::fs::read("fixtures/mapping-1000-too-close.digits3.json")?;
+//!     let mapping = PrefixMapping::from_json(json, Digits::try_from(3)?)?;
+//!     let options = RebalanceOptions::new(Rules::new(3)?.min_dist(MinDist::SITE)).drain(["gra1.r03"]);
+//!     let plan = mapping.rebalance(&topology, &options)?;
 //!     assert_eq!((plan.moves(), plan.is_minimal()), (860, true));
-//!     println!("{:?}", plan.partial_json(&mapping)?); // the JSON to upload to meta0
 //!     Ok(())
 //! }
 //! ```

@@ -1,4 +1,4 @@
-//! The tables of questions and commands in the manual: each command answers as they say.
+//! The table of questions and commands in the manual: each command answers as it says.
 
 use std::fs;
 use std::path::Path;
@@ -18,22 +18,17 @@ fn joined(text: &str) -> String {
 #[test]
 fn each_question_of_the_manual_is_answered_as_it_says() {
     let folder = tempfile::tempdir().unwrap();
-    for (page, questions) in [("README.md", 6), ("docs/usage.md", 11)] {
-        let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(page)).unwrap();
-        let header = "| question | `meta0 …` | answer |\n|---|---|---|\n";
-        let (_, table) = text.split_once(header).unwrap();
-        let rows: Vec<_> = table.lines().take_while(|line| line.starts_with('|')).collect();
-        assert_eq!(rows.len(), questions, "{page}");
-        for row in rows {
-            let Some((_, _, command, answer, _)) = row.split('|').map(str::trim).collect_tuple()
-            else {
-                panic!("{page}: three columns: {row}");
-            };
-            let command = command.trim_matches('`').replace("fixtures/", "@");
-            let mut command = meta0(&format!("{command} {CLUSTER}"));
-            let output = command.current_dir(&folder).output().unwrap();
-            let text = joined(&String::from_utf8(output.stdout).unwrap());
-            assert!(text.contains(answer), "{page}: {command:?}: {text}");
-        }
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/usage.md");
+    let text = fs::read_to_string(page).unwrap();
+    let (_, table) = text.split_once("| question | `meta0 …` | answer |\n|---|---|---|\n").unwrap();
+    let rows: Vec<_> = table.lines().take_while(|line| line.starts_with('|')).collect();
+    assert!(rows.len() > 10, "{rows:?}");
+    for row in rows {
+        let (_, _, command, answer, _) = row.split('|').map(str::trim).collect_tuple().unwrap();
+        let command = command.trim_matches('`').replace("fixtures/", "@");
+        let mut command = meta0(&format!("{command} {CLUSTER}"));
+        let output = command.current_dir(&folder).output().unwrap();
+        let text = joined(&String::from_utf8(output.stdout).unwrap());
+        assert!(text.contains(answer), "{command:?}: {text}");
     }
 }

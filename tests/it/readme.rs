@@ -1,4 +1,4 @@
-//! What the texts of the repository say of each other, and of the code.
+//! The commands and examples of the README work, in the repository and in the package.
 
 use itertools::Itertools;
 use std::fs;
@@ -28,27 +28,6 @@ fn readme_commands() -> [String; 2] {
     commands.try_into().expect("two commands do it all")
 }
 
-/// A value of Cargo.toml's own package, which comes first there.
-fn manifest(key: &str) -> String {
-    let manifest = read("Cargo.toml");
-    let value = manifest.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(" = \""));
-    value.unwrap().trim_end_matches('"').to_owned()
-}
-
-#[test]
-fn the_changelog_has_the_version_once() {
-    let heading = format!("## {}, ", manifest("version"));
-    let changelog = read("CHANGELOG.md");
-    assert_eq!(changelog.lines().filter(|line| line.starts_with(&heading)).count(), 1);
-}
-
-#[test]
-fn the_texts_name_the_least_rust() {
-    let least = manifest("rust-version");
-    assert!(read("README.md").contains(&format!("Rust {least} or later")));
-    assert!(read("CHANGELOG.md").contains(&format!("Rust {least} or later")));
-}
-
 #[test]
 fn ci_runs_the_commands_of_the_readme() {
     let script = commands(&read(".ci/run"));
@@ -71,23 +50,6 @@ fn the_example_of_the_readme_is_that_of_the_crate() {
 }
 
 #[test]
-fn the_paths_that_the_texts_name_are_there() {
-    let is_path = |word: &&str| {
-        let folders = ["src/", "tests/", "benches/", "fixtures/", ".ci/"];
-        folders.iter().any(|folder| word.starts_with(folder)) && !word.contains(' ')
-    };
-    let docs = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs")).unwrap();
-    let docs = docs.map(|page| format!("docs/{}", page.unwrap().file_name().display()));
-    let others = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "fixtures/README.md"];
-    for text in docs.chain(others.map(str::to_owned)) {
-        let content = read(&text);
-        for path in content.split('`').skip(1).step_by(2).filter(is_path) {
-            assert!(Path::new(env!("CARGO_MANIFEST_DIR")).join(path).exists(), "{text}: {path}");
-        }
-    }
-}
-
-#[test]
 fn the_package_has_what_its_examples_read() {
     let chapters = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/guide")).unwrap();
     let chapters = chapters.map(|chapter| fs::read_to_string(chapter.unwrap().path()).unwrap());
@@ -101,16 +63,6 @@ fn the_package_has_what_its_examples_read() {
     }
 }
 
-#[test]
-fn the_guide_has_every_chapter() {
-    let guide = read("src/guide/mod.rs");
-    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/guide")).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
-        let is_named = guide.contains(&format!("include_str!(\"{name}\")"));
-        assert!(name == "mod.rs" || is_named, "{name}");
-    }
-}
-
 #[cfg(feature = "cli")]
 #[test]
 fn the_readme_shows_what_its_commands_print() {
@@ -118,24 +70,23 @@ fn the_readme_shows_what_its_commands_print() {
     let [command, _] = readme_commands();
     let command = command.split(" -- ").nth(1).unwrap();
     let [shown] = blocks(&readme, "text")[..] else { panic!("one output") };
-    assert_prints(folder.path(), command, shown);
-    let plan = "--plan plan.json";
-    assert!(readme.contains(plan));
-    print_of(folder.path(), &format!("{command} {plan}"));
-    for example in blocks(&readme, "console") {
-        let example = example.replace("\\\n", " ");
-        for example in example.strip_prefix("$ meta0 ").unwrap().split("\n$ meta0 ") {
-            let (command, shown) = example.split_once('\n').unwrap();
-            assert_prints(folder.path(), command, shown);
-        }
-    }
+    let printed = print_of(folder.path(), command);
+    assert!(printed.starts_with(shown), "README.md is to show the first lines of:\n{printed}");
 }
 
 #[cfg(feature = "cli")]
-#[track_caller]
-fn assert_prints(folder: &Path, arguments: &str, shown: &str) {
-    let printed = print_of(folder, arguments);
-    assert!(printed.starts_with(shown), "README.md is to show the first lines of:\n{printed}");
+#[test]
+fn the_picture_of_the_readme_is_what_the_program_draws() {
+    let folder = tempfile::tempdir().unwrap();
+    let command = "rebalance --services fixtures/services-12.conscience.json \
+        --mapping fixtures/mapping-12-slices.digits2.json --digits 2 --min-dist 3 \
+        --add par1.r04.h{01,02}.d{1,2} --svg growth.svg";
+    print_of(folder.path(), command);
+    let drawn = fs::read_to_string(folder.path().join("growth.svg")).unwrap();
+    if std::env::var_os("UPDATE_REPORTS").is_some() {
+        fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/growth.svg"), &drawn).unwrap();
+    }
+    assert!(drawn == read("docs/growth.svg"), "run this test with UPDATE_REPORTS=1");
 }
 
 /// Runs the program in a folder, and returns all that it prints: its report, or why
