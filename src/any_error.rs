@@ -1,7 +1,8 @@
 //! One error for programs that use many operations.
 
-use std::error::Error;
-use std::{fmt, io};
+use std::io;
+
+use thiserror::Error;
 
 use crate::cluster::{
     DecimalWeightError, InputError, LocationError, PrefixError, RatioError, RulesError,
@@ -40,120 +41,64 @@ use crate::util::WordError;
 /// assert!(matches!(moves("[]"), Err(AnyError::Json(_))));
 /// # Ok::<(), AnyError>(())
 /// ```
-#[derive(Debug)]
+#[derive(Debug, Error)]
+#[error(transparent)]
 #[non_exhaustive]
 pub enum AnyError {
     /// Reading or writing failed.
-    Io(io::Error),
+    Io(#[from] io::Error),
     /// An [`ApplyError`].
-    Apply(ApplyError),
+    Apply(#[from] ApplyError),
     /// An [`AssignError`].
-    Assign(AssignError),
+    Assign(#[from] AssignError),
     /// A [`BootstrapError`].
-    Bootstrap(BootstrapError),
+    Bootstrap(#[from] BootstrapError),
     /// A [`CertificateError`].
-    Certificate(CertificateError),
+    Certificate(#[from] CertificateError),
     /// A [`DecommissionError`].
-    Decommission(DecommissionError),
+    Decommission(#[from] DecommissionError),
     /// A [`DiffError`].
-    Diff(DiffError),
+    Diff(#[from] DiffError),
     /// An [`InputError`].
-    Input(InputError),
+    Input(#[from] InputError),
     /// A [`JsonError`].
-    Json(JsonError),
+    Json(#[from] JsonError),
     /// A [`LocationError`].
-    Location(LocationError),
+    Location(#[from] LocationError),
     /// A [`PlanFileError`].
-    PlanFile(PlanFileError),
+    PlanFile(#[from] PlanFileError),
     /// A [`PrefixError`].
-    Prefix(PrefixError),
+    Prefix(#[from] PrefixError),
     /// A [`RatioError`].
-    Ratio(RatioError),
+    Ratio(#[from] RatioError),
     /// A [`ReaddressError`].
-    Readdress(ReaddressError),
+    Readdress(#[from] ReaddressError),
     /// A [`RebalanceError`].
-    Rebalance(RebalanceError),
+    Rebalance(#[from] RebalanceError),
     /// A [`ReplaceError`].
-    Replace(ReplaceError),
+    Replace(#[from] ReplaceError),
     /// A [`RestError`].
-    Rest(RestError),
+    Rest(#[from] RestError),
     /// A [`RulesError`].
-    Rules(RulesError),
+    Rules(#[from] RulesError),
     /// A [`RulesFileError`].
-    RulesFile(RulesFileError),
+    RulesFile(#[from] RulesFileError),
     /// A [`RunError`].
-    Run(RunError),
+    Run(#[from] RunError),
     /// A [`ScenarioError`].
-    Scenario(ScenarioError),
+    Scenario(#[from] ScenarioError),
     /// A [`ServiceListError`].
-    ServiceList(ServiceListError),
+    ServiceList(#[from] ServiceListError),
     /// A [`DecimalWeightError`].
-    DecimalWeight(DecimalWeightError),
+    DecimalWeight(#[from] DecimalWeightError),
     /// A [`ToleranceError`].
-    Tolerance(ToleranceError),
+    Tolerance(#[from] ToleranceError),
     /// A [`TopologyError`].
-    Topology(TopologyError),
+    Topology(#[from] TopologyError),
     /// An [`Unsatisfiable`].
-    Unsatisfiable(Unsatisfiable),
+    Unsatisfiable(#[from] Unsatisfiable),
     /// A [`VerifyError`].
-    Verify(VerifyError),
+    Verify(#[from] VerifyError),
     /// A [`WordError`].
-    Word(WordError),
-}
-
-macro_rules! errors {
-    ($($variant:ident($error:ty),)*) => {
-        impl fmt::Display for AnyError {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                match self {
-                    $(Self::$variant(error) => error.fmt(f),)*
-                }
-            }
-        }
-
-        impl Error for AnyError {
-            fn source(&self) -> Option<&(dyn Error + 'static)> {
-                match self {
-                    $(Self::$variant(error) => error.source(),)*
-                }
-            }
-        }
-
-        $(impl From<$error> for AnyError {
-            fn from(error: $error) -> Self {
-                Self::$variant(error)
-            }
-        })*
-    };
-}
-
-errors! {
-    Io(io::Error),
-    Apply(ApplyError),
-    Assign(AssignError),
-    Bootstrap(BootstrapError),
-    Certificate(CertificateError),
-    Decommission(DecommissionError),
-    Diff(DiffError),
-    Input(InputError),
-    Json(JsonError),
-    Location(LocationError),
-    PlanFile(PlanFileError),
-    Prefix(PrefixError),
-    Ratio(RatioError),
-    Readdress(ReaddressError),
-    Rebalance(RebalanceError),
-    Replace(ReplaceError),
-    Rest(RestError),
-    Rules(RulesError),
-    RulesFile(RulesFileError),
-    Run(RunError),
-    Scenario(ScenarioError),
-    ServiceList(ServiceListError),
-    DecimalWeight(DecimalWeightError),
-    Tolerance(ToleranceError),
-    Topology(TopologyError),
-    Unsatisfiable(Unsatisfiable),
-    Verify(VerifyError),
-    Word(WordError),
+    Word(#[from] WordError),
 }

@@ -51,17 +51,17 @@
 //! share its bases with as few as four partners.
 
 use std::borrow::Cow;
-use std::error::Error;
-use std::fmt;
 use std::ops::Range;
 
 use rand_xoshiro::Xoshiro256PlusPlus;
 use rand_xoshiro::rand_core::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
+use thiserror::Error;
 
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology};
-use crate::mapping::{PrefixMapping, TABLE_LIMIT, by_width, write_too_many_replicas};
+use crate::mapping::{PrefixMapping, TABLE_LIMIT, by_width};
 use crate::placement::{Shares, Unsatisfiable};
+use crate::planner::RebalanceError;
 use crate::util::Name;
 
 /// The maximum number of blocks. With this many random orders, two services have bases in common
@@ -179,12 +179,14 @@ impl PrefixMapping {
 }
 
 /// The reason why there is no mapping.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum BootstrapError {
     /// The topology can't satisfy the rules. The field has the proof.
+    #[error(transparent)]
     Unsatisfiable(Unsatisfiable),
     /// A mapping has no room for this many replicas of each base.
+    #[error("{}", RebalanceError::TooManyReplicas { replicas: *replicas, digits: *digits })]
     TooManyReplicas {
         /// The number of replicas.
         replicas: usize,
@@ -192,19 +194,6 @@ pub enum BootstrapError {
         digits: Digits,
     },
 }
-
-impl fmt::Display for BootstrapError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unsatisfiable(proof) => proof.fmt(f),
-            Self::TooManyReplicas { replicas, digits } => {
-                write_too_many_replicas(f, *replicas, *digits)
-            }
-        }
-    }
-}
-
-impl Error for BootstrapError {}
 
 /// A node of the tree of domains, down to the parts.
 enum Branch {

@@ -4,17 +4,15 @@
 //! other strategies place one replica after another.
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::fmt;
 
+use thiserror::Error;
+
 use crate::cluster::{Base, Digits, Topology};
-use crate::mapping::{PrefixMapping, write_other_digits, write_too_many_replicas};
+use crate::mapping::PrefixMapping;
 use crate::placement::{Band, Unsatisfiable};
 use crate::plan::Plan;
-use crate::planner::{
-    Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task, write_ambiguous,
-    write_nobody, write_too_many_names,
-};
+use crate::planner::{Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task};
 use crate::proof::{DecommissionOptions, Goal, Strategy};
 use crate::util::{Name, Shown, plural};
 
@@ -241,17 +239,23 @@ pub struct Stuck {
 /// assert_eq!(stuck[0].beside, ["b"]);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum DecommissionError {
     /// The remaining services can't satisfy the rules. The field has the proof.
+    #[error(transparent)]
     Unsatisfiable(Unsatisfiable),
     /// No service can take some of the freed replicas.
+    #[error(fmt = write_stuck)]
     NowhereToGo {
         /// The bases, grouped by reason.
         stuck: Vec<Stuck>,
     },
     /// The closure chose none of the services that the rules allow.
+    #[error(
+        "the strategy chose none of {} for base {}",
+        plural(*candidates as u64, "service"), base.first_prefix()
+    )]
     Declined {
         /// The base of the freed replica.
         base: Base,
@@ -259,12 +263,16 @@ pub enum DecommissionError {
         candidates: usize,
     },
     /// A service is neither in the topology nor in the mapping.
+    #[error("{}", RebalanceError::UnknownService { service: service.clone() })]
     UnknownService {
         /// The name, as the caller gave it.
         service: String,
     },
     /// A name has two meanings: a service, or a name that only the mapping has, and a location of
     /// other services.
+    #[error("{}", RebalanceError::AmbiguousService {
+        service: service.clone(), address: address.clone(), located: *located
+    })]
     AmbiguousService {
         /// The name.
         service: String,
@@ -275,11 +283,13 @@ pub enum DecommissionError {
         located: usize,
     },
     /// None of the services holds this base.
+    #[error("base {} is on none of the services to decommission", base.first_prefix())]
     NotHeld {
         /// The base.
         base: Base,
     },
     /// A base has another number of digits than the mapping.
+    #[error("{}", RebalanceError::OtherDigits { base: *base, digits: *digits })]
     OtherDigits {
         /// The base.
         base: Base,
@@ -287,6 +297,7 @@ pub enum DecommissionError {
         digits: Digits,
     },
     /// A mapping has no room for this many replicas of each base.
+    #[error("{}", RebalanceError::TooManyReplicas { replicas: *replicas, digits: *digits })]
     TooManyReplicas {
         /// The number of replicas.
         replicas: usize,
@@ -294,6 +305,7 @@ pub enum DecommissionError {
         digits: Digits,
     },
     /// The mapping and the topology together have too many names.
+    #[error("{}", RebalanceError::TooManyNames { count: *count })]
     TooManyNames {
         /// The number of names.
         count: usize,
@@ -321,49 +333,20 @@ impl DecommissionError {
     }
 }
 
-impl fmt::Display for DecommissionError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unsatisfiable(proof) => proof.fmt(f),
-            Self::NowhereToGo { stuck } => {
-                let count: usize = stuck.iter().map(|stuck| stuck.bases.len()).sum();
-                write!(f, "no service can take the replicas of {}", plural(count as u64, "base"))?;
-                for Stuck { freed, room, beside, bases } in stuck.iter().take(4) {
-                    let name = |base: &Base| base.first_prefix().to_string();
-                    let some: Vec<_> = bases.iter().take(4).map(name).collect();
-                    let more = if bases.len() > 4 { ", …" } else { "" };
-                    write!(
-                        f,
-                        "; {} ({}{more}): {freed} to move, room for {room} beside {}",
-                        bases.len(),
-                        some.join(", "),
-                        Shown(&beside.join(", "))
-                    )?;
-                }
-                if stuck.len() > 4 {
-                    write!(f, "; and {} more groups of bases", stuck.len() - 4)
-                } else {
-                    Ok(())
-                }
-            }
-            Self::Declined { base, candidates } => {
-                let (base, services) = (base.first_prefix(), plural(*candidates as u64, "service"));
-                write!(f, "the strategy chose none of {services} for base {base}")
-            }
-            Self::UnknownService { service } => write_nobody(f, service),
-            Self::AmbiguousService { service, address, located } => {
-                write_ambiguous(f, service, address.as_deref(), *located)
-            }
-            Self::NotHeld { base } => {
-                write!(f, "base {} is on none of the services to decommission", base.first_prefix())
-            }
-            Self::OtherDigits { base, digits } => write_other_digits(f, *base, *digits),
-            Self::TooManyReplicas { replicas, digits } => {
-                write_too_many_replicas(f, *replicas, *digits)
-            }
-            Self::TooManyNames { count } => write_too_many_names(f, *count),
-        }
+/// Writes the message of [`DecommissionError::NowhereToGo`].
+fn write_stuck(stuck: &[Stuck], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    const SHOWN: usize = 4;
+    let count: usize = stuck.iter().map(|stuck| stuck.bases.len()).sum();
+    write!(f, "no service can take the replicas of {}", plural(count as u64, "base"))?;
+    for Stuck { freed, room, beside, bases } in stuck.iter().take(SHOWN) {
+        let names: Vec<_> =
+            bases.iter().take(SHOWN).map(|it| it.first_prefix().to_string()).collect();
+        let more = if bases.len() > SHOWN { ", …" } else { "" };
+        write!(f, "; {} ({}{more}): ", bases.len(), names.join(", "))?;
+        write!(f, "{freed} to move, room for {room} beside {}", Shown(&beside.join(", ")))?;
     }
+    if stuck.len() > SHOWN {
+        write!(f, "; and {} more groups of bases", stuck.len() - SHOWN)?;
+    }
+    Ok(())
 }
-
-impl Error for DecommissionError {}

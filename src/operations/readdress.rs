@@ -4,8 +4,8 @@
 //! dead. Nothing has to be copied: the new addresses replace the old ones.
 
 use std::collections::BTreeMap;
-use std::error::Error;
-use std::fmt;
+
+use thiserror::Error;
 
 use crate::mapping::PrefixMapping;
 use crate::plan::Plan;
@@ -68,31 +68,22 @@ impl PrefixMapping {
 }
 
 /// The reason why services can't get new addresses.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum ReaddressError {
     /// The mapping doesn't have an old address.
+    #[error("no base is on {}", Shown(address))]
     Unknown {
         /// The address.
         address: String,
     },
     /// A base would have two replicas at one address.
+    #[error("base {base} would have two replicas on one address")]
     Taken {
         /// The first prefix of the base.
         base: String,
     },
     /// The mapping would have too many services.
+    #[error("a mapping can have at most 65535 services")]
     TooMany,
 }
-
-impl fmt::Display for ReaddressError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unknown { address } => write!(f, "no base is on {}", Shown(address)),
-            Self::Taken { base } => write!(f, "base {base} would have two replicas on one address"),
-            Self::TooMany => f.write_str("a mapping can have at most 65535 services"),
-        }
-    }
-}
-
-impl Error for ReaddressError {}

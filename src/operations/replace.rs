@@ -18,8 +18,7 @@
 //! A rebalance that drains the old services is planned too. If the replacement doesn't have more
 //! moves, the proof of this rebalance is valid for both.
 
-use std::error::Error;
-use std::fmt;
+use thiserror::Error;
 
 use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
@@ -207,12 +206,17 @@ impl Task<'_> {
 }
 
 /// The reason why services can't be replaced.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum ReplaceError {
     /// The rebalance failed.
-    Rebalance(RebalanceError),
+    #[error(transparent)]
+    Rebalance(#[from] RebalanceError),
     /// There are more old services than new ones, or fewer.
+    #[error(
+        "{} can't replace {old}: name as many new services as old ones",
+        plural(*new as u64, "new service")
+    )]
     Unpaired {
         /// The number of old services.
         old: usize,
@@ -220,54 +224,23 @@ pub enum ReplaceError {
         new: usize,
     },
     /// A service is both old and new.
+    #[error("service {service} can't replace itself: name another one")]
     Same {
         /// The address of the service.
         service: String,
     },
     /// A new service can't get replicas: it is unavailable, drained, held, put-locked or unknown.
+    #[error(
+        "service {service} can't receive replicas: it is unavailable, drained, held, put-locked or \
+         unknown"
+    )]
     Closed {
         /// The address of the service.
         service: String,
     },
     /// The options limit moves.
+    #[error(
+        "the moves of a replacement can't be limited: it moves all replicas of the old services"
+    )]
     Limited,
-}
-
-impl From<RebalanceError> for ReplaceError {
-    fn from(error: RebalanceError) -> Self {
-        Self::Rebalance(error)
-    }
-}
-
-impl fmt::Display for ReplaceError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Rebalance(error) => error.fmt(f),
-            Self::Unpaired { old, new } => write!(
-                f,
-                "{} can't replace {old}: name as many new services as old ones",
-                plural(*new as u64, "new service")
-            ),
-            Self::Same { service } => {
-                write!(f, "service {service} can't replace itself: name another one")
-            }
-            Self::Closed { service } => write!(
-                f,
-                "service {service} can't receive replicas: it is unavailable, drained, held, \
-                 put-locked or unknown"
-            ),
-            Self::Limited => f.write_str(
-                "the moves of a replacement can't be limited: it moves all replicas of the old services",
-            ),
-        }
-    }
-}
-
-impl Error for ReplaceError {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        match self {
-            Self::Rebalance(error) => error.source(),
-            _ => None,
-        }
-    }
 }

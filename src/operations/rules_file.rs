@@ -2,14 +2,15 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::error::Error;
-use std::fmt::{self, Display};
+use std::fmt;
+use std::fmt::Display;
 use std::num::{NonZeroU16, NonZeroU64};
 use std::str::FromStr;
 
 use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
+use thiserror::Error;
 
 use crate::cluster::{
     Base, DecimalWeight, Digits, Level, LoadLevel, MinDist, PrefixError, Rules, RulesError,
@@ -318,21 +319,26 @@ impl<'de> Deserialize<'de> for Degradation {
 }
 
 /// Why a [`RulesFile`] gives no rules or weights.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum RulesFileError {
     /// No base could ever satisfy the rules.
+    #[error(transparent)]
     Rules(RulesError),
     /// A held base has a wrong name.
-    HeldBase(PrefixError),
+    #[error("held_bases: {0}")]
+    HeldBase(#[source] PrefixError),
     /// Text that is no [`Degradation`].
+    #[error("{} is not a degradation: expected a whole number, 0 to 65535, or auto", Shown(text))]
     Degradation {
         /// The text.
         text: String,
     },
     /// A weight is for an unknown service or location.
-    Weight(TopologyError),
+    #[error("weight: {0}")]
+    Weight(#[source] TopologyError),
     /// A weight is above 65,535.
+    #[error("weight: {} has weight {weight}: expected 1 to 65535", Shown(name))]
     LargeWeight {
         /// Whose weight it is.
         name: String,
@@ -340,47 +346,15 @@ pub enum RulesFileError {
         weight: u64,
     },
     /// The weights are in the list of services.
+    #[error(
+        "weight_from: the weights are in the list of services, under {}: give them to the \
+         topology with Topology::with_weight, and clear this key",
+        Shown(key)
+    )]
     WeightFrom {
         /// The key of the weights in the list.
         key: String,
     },
-}
-
-impl Display for RulesFileError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Rules(error) => error.fmt(f),
-            Self::HeldBase(error) => write!(f, "held_bases: {error}"),
-            Self::Degradation { text } => write!(
-                f,
-                "{} is not a degradation: expected a whole number, 0 to {}, or auto",
-                Shown(text),
-                u16::MAX
-            ),
-            Self::Weight(error) => write!(f, "weight: {error}"),
-            Self::LargeWeight { name, weight } => {
-                let (name, most) = (Shown(name), u16::MAX);
-                write!(f, "weight: {name} has weight {weight}: expected 1 to {most}")
-            }
-            Self::WeightFrom { key } => write!(
-                f,
-                "weight_from: the weights are in the list of services, under {}: give them to the \
-                 topology with Topology::with_weight, and clear this key",
-                Shown(key)
-            ),
-        }
-    }
-}
-
-impl Error for RulesFileError {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        match self {
-            Self::Rules(error) => error.source(),
-            Self::HeldBase(error) => Some(error),
-            Self::Weight(error) => Some(error),
-            Self::Degradation { .. } | Self::LargeWeight { .. } | Self::WeightFrom { .. } => None,
-        }
-    }
 }
 
 /// Reads a value that people write as a number or as text.

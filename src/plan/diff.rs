@@ -5,9 +5,9 @@
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
-use std::error::Error;
-use std::fmt;
 use std::ops::Range;
+
+use thiserror::Error;
 
 use crate::cluster::Digits;
 use crate::mapping::PrefixMapping;
@@ -177,10 +177,11 @@ fn change_at(
 }
 
 /// The reason why there is no plan between two mappings.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum DiffError {
     /// The mappings have different digits.
+    #[error("the old mapping has {old} digits, the new one {new}: read both with the same")]
     OtherDigits {
         /// The digits of the old mapping.
         old: Digits,
@@ -188,29 +189,12 @@ pub enum DiffError {
         new: Digits,
     },
     /// Together, the mappings have more names than one mapping can have.
+    #[error("the two mappings name {count} services: at most {LIMIT} fit")]
     TooManyNames {
         /// The number of names.
         count: usize,
     },
 }
-
-impl fmt::Display for DiffError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OtherDigits { old, new } => {
-                write!(
-                    f,
-                    "the old mapping has {old} digits, the new one {new}: read both with the same"
-                )
-            }
-            Self::TooManyNames { count } => {
-                write!(f, "the two mappings name {count} services: at most {LIMIT} fit")
-            }
-        }
-    }
-}
-
-impl Error for DiffError {}
 
 #[cfg(test)]
 mod tests {

@@ -207,8 +207,7 @@ impl fmt::Display for Progress {
             write!(f, ", and {next} of the next wave")?;
         }
         if !self.foreign.is_empty() {
-            f.write_str("; ")?;
-            write_foreign(f, &self.foreign)?;
+            write!(f, "; {}", describe_foreign(&self.foreign))?;
         }
         if self.elsewhere_changed == Some(true) {
             write!(f, "; {CHANGED_ELSEWHERE}")?;
@@ -217,10 +216,10 @@ impl fmt::Display for Progress {
     }
 }
 
-/// Writes the number of foreign bases, and the names of the first few.
-pub(super) fn write_foreign(f: &mut fmt::Formatter<'_>, bases: &[Base]) -> fmt::Result {
+/// The number of foreign bases, and the names of the first few.
+pub(super) fn describe_foreign(bases: &[Base]) -> String {
     let were = if bases.len() == 1 { "was" } else { "were" };
     let count = plural(bases.len() as u64, "base");
     let names = first_few(bases.iter().map(|base| base.first_prefix()), NAMED);
-    write!(f, "at least {count} {were} changed by somebody else: {names}")
+    format!("at least {count} {were} changed by somebody else: {names}")
 }

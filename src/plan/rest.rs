@@ -22,14 +22,13 @@
 //! minimum of its base by at most one, since no set gets cheaper by more. So the bound falls by at
 //! most the number of completed moves, and the bound that the rest claims is still true.
 
-use std::error::Error;
-use std::fmt;
+use thiserror::Error;
 
 use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
 use crate::plan::position::Position;
-use crate::plan::progress::{CHANGED_ELSEWHERE, write_foreign};
+use crate::plan::progress::{CHANGED_ELSEWHERE, describe_foreign};
 use crate::plan::{ApplyError, Change, Origin, Plan};
 use crate::proof::Goal;
 use crate::util::{PlanName, distinct_sorted, plural};
@@ -362,10 +361,11 @@ pub(super) fn without_gone(goal: &Goal, mapping: &PrefixMapping, topology: &Topo
 }
 
 /// The reason why a plan can't be continued or undone from a mapping.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum RestError {
     /// The mapping has other digits than the plan.
+    #[error("the plan has {} and the mapping {mapping}", plural(plan.get().into(), "digit"))]
     OtherDigits {
         /// The digits of the plan.
         plan: Digits,
@@ -373,31 +373,12 @@ pub enum RestError {
         mapping: Digits,
     },
     /// Some bases are in none of the plan's states. There is at least one, and they ascend.
+    #[error("{}: make a new plan from the current mapping", describe_foreign(bases))]
     Foreign {
         /// The bases.
         bases: Vec<Base>,
     },
     /// Replicas that the plan doesn't change have changed.
+    #[error("{CHANGED_ELSEWHERE}: make a new plan from the current mapping")]
     ChangedElsewhere,
 }
-
-impl fmt::Display for RestError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OtherDigits { plan, mapping } => {
-                return write!(
-                    f,
-                    "the plan has {} and the mapping {mapping}",
-                    plural(plan.get().into(), "digit")
-                );
-            }
-            Self::Foreign { bases } => write_foreign(f, bases)?,
-            Self::ChangedElsewhere => {
-                f.write_str(CHANGED_ELSEWHERE)?;
-            }
-        }
-        f.write_str(": make a new plan from the current mapping")
-    }
-}
-
-impl Error for RestError {}

@@ -32,7 +32,6 @@ mod waiver;
 pub use error::RebalanceError;
 pub use one_by_one::{Candidate, Freed};
 
-pub(crate) use error::{write_ambiguous, write_nobody, write_too_many_names};
 pub(crate) use flow::{Milestone, MoveLimits};
 pub(crate) use one_by_one::Replacement;
 pub(crate) use roles::Role;

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::FORMAT;
-use super::error::Refusal;
+use super::error::Invalid;
 use super::object::{Command, List, Name, Object, OfObject, StrategyName};
 use super::path::Path;
 use super::waves::BaseName;
@@ -17,7 +17,7 @@ use crate::util::PlanName;
 macro_rules! take {
     ($object:ident.$key:ident) => {
         $object.$key.take().ok_or_else(|| {
-            Refusal::new(Path::default(), concat!("key \"", stringify!($key), "\" is missing"))
+            Invalid::new(Path::default(), concat!("key \"", stringify!($key), "\" is missing"))
         })
     };
 }
@@ -38,10 +38,10 @@ const OF_ALL: [&str; 10] = [
 
 impl Object {
     /// Makes the plan.
-    pub(super) fn into_plan(mut self) -> Result<Plan, Refusal> {
+    pub(super) fn into_plan(mut self) -> Result<Plan, Invalid> {
         let format = take!(self.format)?;
         if format != FORMAT {
-            return Err(Refusal::other_format(Path::key("format"), &format));
+            return Err(Invalid::other_format(&format));
         }
         let command = take!(self.command)?;
         let digits = take!(self.digits)?;
@@ -65,13 +65,13 @@ impl Object {
         let plan =
             plan.with_starting_empty(&starting_empty.unwrap_or_default()).map_err(|base| {
                 let message = format!("the plan doesn't change base {base}");
-                Refusal::new(Path::key("starting_empty"), message)
+                Invalid::new(Path::key("starting_empty"), message)
             })?;
         self.refuse_miscounts(&plan)?;
         Ok(plan)
     }
 
-    fn origin(&mut self, command: Command, digits: Digits) -> Result<Origin, Refusal> {
+    fn origin(&mut self, command: Command, digits: Digits) -> Result<Origin, Invalid> {
         let goal = match command {
             Command::Rebalance => Goal::Rebalance(self.rebalance(digits)?),
             Command::Decommission => self.decommission(digits)?,
@@ -82,7 +82,7 @@ impl Object {
         Ok(Origin::Goal(Box::new(goal)))
     }
 
-    fn rules(&mut self) -> Result<Rules, Refusal> {
+    fn rules(&mut self) -> Result<Rules, Invalid> {
         let rules = RulesObject {
             replicas: take!(self.replicas)?,
             min_dist: take!(self.min_dist)?,
@@ -93,20 +93,20 @@ impl Object {
         };
         rules
             .try_into()
-            .map_err(|error: RulesError| Refusal::new(Path::key(error.key()), error.to_string()))
+            .map_err(|error: RulesError| Invalid::new(Path::key(error.key()), error.to_string()))
     }
 
     /// The drained services and the held ones.
-    fn services(&mut self) -> Result<(Vec<String>, Vec<String>), Refusal> {
+    fn services(&mut self) -> Result<(Vec<String>, Vec<String>), Invalid> {
         let (drained, held) = (names(take!(self.drained)?), names(take!(self.held)?));
         if let Some(service) = held.iter().find(|name| drained.binary_search(name).is_ok()) {
             let message = format!("{service:?} is both held and drained: expected one of the two");
-            return Err(Refusal::new(Path::key("held"), message));
+            return Err(Invalid::new(Path::key("held"), message));
         }
         Ok((drained, held))
     }
 
-    fn rebalance(&mut self, digits: Digits) -> Result<RebalanceOptions, Refusal> {
+    fn rebalance(&mut self, digits: Digits) -> Result<RebalanceOptions, Invalid> {
         let (drained, held) = self.services()?;
         let mut options = RebalanceOptions::new(self.rules()?)
             .tolerance(take!(self.tolerance)?)
@@ -120,7 +120,7 @@ impl Object {
         })
     }
 
-    fn decommission(&mut self, digits: Digits) -> Result<Goal, Refusal> {
+    fn decommission(&mut self, digits: Digits) -> Result<Goal, Invalid> {
         let mut options = DecommissionOptions::new(self.rules()?).tolerance(take!(self.tolerance)?);
         let (drained, held) = self.services()?;
         let services = self.leaving.take().map_or_else(|| drained.clone(), names);
@@ -129,7 +129,7 @@ impl Object {
             options = options.bases(bases);
         } else if let Some(service) = services.iter().find(stays) {
             let message = format!("{service:?} loses all its bases: expected it in \"drained\"");
-            return Err(Refusal::new(Path::key("leaving"), message));
+            return Err(Invalid::new(Path::key("leaving"), message));
         }
         let options = options.drain(drained).hold(held).strategy(match self.strategy.take() {
             None | Some(StrategyName::Custom) => Strategy::Optimal,
@@ -140,7 +140,7 @@ impl Object {
     }
 
     /// The bound and its certificate. A file has both or neither.
-    fn proof(&mut self, command: Command, has_strategy: bool) -> Result<Option<Proof>, Refusal> {
+    fn proof(&mut self, command: Command, has_strategy: bool) -> Result<Option<Proof>, Invalid> {
         let (bound, certificate) = (take!(self.lower_bound)?.0, take!(self.certificate)?.0);
         let is_wanted =
             matches!(command, Command::Rebalance | Command::Decommission) && !has_strategy;
@@ -155,19 +155,19 @@ impl Object {
             (None, None) => ("lower_bound", "expected a bound and its certificate"),
             (Some(_), Some(_)) => ("lower_bound", "expected null: this strategy has no proof"),
         };
-        Err(Refusal::new(Path::key(key), message))
+        Err(Invalid::new(Path::key(key), message))
     }
 
     /// Rejects a key that is left after the goal was read, except for those of all plans.
-    fn refuse_rest(&self, command: Command) -> Result<(), Refusal> {
+    fn refuse_rest(&self, command: Command) -> Result<(), Invalid> {
         let rest = serde_json::to_value(self).expect("the keys are texts");
         let mut rest = rest.as_object().into_iter().flat_map(|rest| rest.keys());
         let Some(key) = rest.find(|key| !OF_ALL.contains(&&***key)) else { return Ok(()) };
         let message = format!("a plan of command {} can't have this key", json!(command));
-        Err(Refusal::new(Path::key(key), message))
+        Err(Invalid::new(Path::key(key), message))
     }
 
-    fn refuse_miscounts(&mut self, plan: &Plan) -> Result<(), Refusal> {
+    fn refuse_miscounts(&mut self, plan: &Plan) -> Result<(), Invalid> {
         let counts = [
             ("moves", take!(self.moves)?, plan.moves()),
             ("removals", take!(self.removals)?, plan.removals()),
@@ -175,7 +175,7 @@ impl Object {
         for (key, said, count) in counts {
             if said != count {
                 let message = format!("expected {count}, the number in the waves");
-                return Err(Refusal::new(Path::key(key), message));
+                return Err(Invalid::new(Path::key(key), message));
             }
         }
         let is_minimal = plan.is_minimal();
@@ -183,7 +183,7 @@ impl Object {
             Ok(())
         } else {
             let message = format!("expected {is_minimal}, according to the bound and the moves");
-            Err(Refusal::new(Path::key("minimal"), message))
+            Err(Invalid::new(Path::key("minimal"), message))
         }
     }
 }
@@ -193,7 +193,7 @@ fn to_bases(
     changes: &mut [RawChange<PlanName>],
     ends: &[usize],
     digits: Digits,
-) -> Result<(), Refusal> {
+) -> Result<(), Invalid> {
     for (at, change) in changes.iter_mut().enumerate() {
         let Some(base) = base(Prefix::new(change.base), digits) else {
             let wave = ends.partition_point(|&end| end <= at);
@@ -211,16 +211,16 @@ fn base(prefix: Prefix, digits: Digits) -> Option<Base> {
     Some(Base::of(prefix, digits)).filter(|base| base.first_prefix() == prefix)
 }
 
-fn not_a_base(path: Path, digits: Digits) -> Refusal {
+fn not_a_base(path: Path, digits: Digits) -> Invalid {
     let message = format!("this is not a base of {digits} digits: expected its first prefix");
-    Refusal::new(path, message)
+    Invalid::new(path, message)
 }
 
 fn bases(
     list: Option<List<BaseName>>,
     key: &str,
     digits: Digits,
-) -> Result<Option<Vec<Base>>, Refusal> {
+) -> Result<Option<Vec<Base>>, Invalid> {
     let Some(List(prefixes)) = list else { return Ok(None) };
     let bases = prefixes.into_iter().map(|BaseName(prefix)| {
         base(prefix, digits).ok_or_else(|| not_a_base(Path::key(key), digits))

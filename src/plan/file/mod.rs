@@ -17,12 +17,11 @@ mod write;
 use std::io;
 
 use serde::Serialize;
-use serde::de::{Deserialize, Deserializer, Error, IgnoredAny};
+use serde::de::{Deserialize, Deserializer, Error};
 
 pub use error::PlanFileError;
-use error::Refusal;
+use error::Text;
 use object::{Object, OfObject};
-use path::Path;
 
 use crate::plan::Plan;
 use crate::proxy::Step;
@@ -31,8 +30,6 @@ const FORMAT: &str = "meta0-plan/1";
 
 /// The number of bytes that are written at once.
 const PIECE: usize = 64 << 10;
-
-const BYTE_ORDER_MARK: &[u8] = "\u{FEFF}".as_bytes();
 
 impl Plan {
     /// The plan as a JSON object, with one change on each line.
@@ -127,13 +124,10 @@ impl Plan {
     ///
     /// [`PlanFileError`], with the path and the byte offset of the rejected value.
     pub fn from_json(text: impl AsRef<[u8]>) -> Result<Self, PlanFileError> {
-        let (json, skipped) = text_of(text.as_ref())?;
-        let mut source = serde_json::Deserializer::from_str(json);
-        let read = OfObject::<Object>::deserialize(&mut source)
-            .and_then(|read| source.end().map(|()| read));
-        let OfObject(object) = read.map_err(|error| refusal(&error, json, skipped))?;
-        let refused = |refusal| PlanFileError::refused(refusal, json, skipped);
-        object.into_plan().map_err(refused)
+        let text = Text::new(text.as_ref())?;
+        let read = serde_json::from_str::<OfObject<Object>>(text.json);
+        let OfObject(object) = read.map_err(|error| text.explain(&error))?;
+        object.into_plan().map_err(|invalid| text.locate(invalid))
     }
 
     /// Like [`Plan::from_json`], but reads a file or a pipe until its end.
@@ -155,29 +149,5 @@ impl<'de> Deserialize<'de> for Plan {
     /// byte offset.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         OfObject::<Object>::deserialize(deserializer)?.0.into_plan().map_err(Error::custom)
-    }
-}
-
-/// The JSON in a text, and the number of bytes before it.
-fn text_of(bytes: &[u8]) -> Result<(&str, usize), PlanFileError> {
-    let json = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
-    let skipped = bytes.len() - json.len();
-    match str::from_utf8(json) {
-        Ok(json) => Ok((json, skipped)),
-        Err(error) => Err(PlanFileError::encoding(skipped + error.valid_up_to())),
-    }
-}
-
-/// The error of a text that is no object of a plan. Invalid JSON anywhere in the text comes first,
-/// then another format.
-fn refusal(error: &serde_json::Error, json: &str, skipped: usize) -> PlanFileError {
-    if let Err(source) = serde_json::from_str::<IgnoredAny>(json) {
-        return PlanFileError::syntax(source, json, skipped);
-    }
-    let path = Path::key("format");
-    let found = path.find(json).and_then(|text| serde_json::from_str::<String>(text).ok());
-    match found.filter(|found| found != FORMAT) {
-        Some(found) => PlanFileError::refused(Refusal::other_format(path, &found), json, skipped),
-        None => PlanFileError::data(error, json, skipped),
     }
 }

@@ -48,7 +48,7 @@ impl Path {
     }
 
     /// The innermost key or value that has a byte of a document, and the offset of its start.
-    pub(super) fn of_byte(document: &str, byte: usize) -> (Self, usize) {
+    pub(super) fn at_byte(document: &str, byte: usize) -> (Self, usize) {
         let (mut path, mut value) = (Self::default(), document.trim_ascii());
         loop {
             let has = |part: &str| part_range(document, part).contains(&byte);
@@ -163,13 +163,13 @@ mod tests {
             (r#"{"b": []}"#, "[\"odd key\"]"),
         ] {
             let start = DOCUMENT.find(part).unwrap();
-            let (found, offset) = Path::of_byte(DOCUMENT, start);
+            let (found, offset) = Path::at_byte(DOCUMENT, start);
             assert_eq!((found.to_string().as_str(), offset), (path, start));
             assert_eq!(found.offset(DOCUMENT), start);
             assert_eq!(found.find(DOCUMENT), Some(part));
         }
         let key = DOCUMENT.find("\"base\"").unwrap();
-        assert_eq!(Path::of_byte(DOCUMENT, key + 3).1, key);
+        assert_eq!(Path::at_byte(DOCUMENT, key + 3).1, key);
     }
 
     #[test]
@@ -178,6 +178,6 @@ mod tests {
         let waves = Path::key("waves");
         assert_eq!(waves.clone().at(7).offset(DOCUMENT), waves.offset(DOCUMENT));
         assert_eq!(waves.at(1).at(0).then("base").element().to_string(), "waves[1][0]");
-        assert!(Path::of_byte("17", 1).0.is_root());
+        assert!(Path::at_byte("17", 1).0.is_root());
     }
 }

@@ -6,9 +6,9 @@ use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::error::Refusal;
+use super::PlanFileError;
+use super::error::{Invalid, Text};
 use super::path::Path;
-use super::{PlanFileError, text_of};
 use crate::plan::{ApplyError, Plan};
 use crate::proxy::{Step, StepKind};
 
@@ -28,37 +28,34 @@ impl Plan {
         text: &[u8],
         steps: impl FnOnce(String) -> Result<I, ApplyError>,
     ) -> Result<usize, PlanFileError> {
-        let (json, skipped) = text_of(text)?;
+        let text = Text::new(text)?;
         // `Plan::to_json` ends like this. The waves, most of such a file, were checked before.
-        if json.trim_ascii_end().ends_with("\"steps\":[]}") {
+        if text.json.trim_ascii_end().ends_with("\"steps\":[]}") {
             return Ok(0);
         }
         let file: OfFile<'_> =
-            serde_json::from_str(json).map_err(|error| super::refusal(&error, json, skipped))?;
-        let refused = |refusal| PlanFileError::refused(refusal, json, skipped);
+            serde_json::from_str(text.json).map_err(|error| text.explain(&error))?;
         let Some(first) = file.steps.first() else { return Ok(0) };
         if is_outdated(&file.steps) {
             let message =
                 "these steps are of an earlier release, and can lose writes: make new ones";
-            let mut error = refused(Refusal::new(Path::key("steps"), message));
+            let mut error = text.locate(Invalid::new(Path::key("steps"), message));
             error.has_outdated_steps = true;
             return Err(error);
         }
-        let namespace = namespace(first).unwrap_or_default();
-        let apply = |source| {
-            refused(Refusal::of(Path::key("digest"), "the steps can't be checked", source))
-        };
-        let mut steps = steps(namespace).map_err(apply)?;
+        let mut steps = steps(namespace(first).unwrap_or_default()).map_err(|source| {
+            let invalid = Invalid::new(Path::key("digest"), "the steps can't be checked");
+            text.locate(invalid).caused_by(source)
+        })?;
         for (at, found) in file.steps.iter().enumerate() {
             let path = Path::key("steps").at(at);
-            let step = steps.next();
-            compare(found, step.as_ref(), path).map_err(refused)?;
+            compare_step(found, steps.next().as_ref(), path).map_err(|it| text.locate(it))?;
         }
         match steps.next() {
             Some(step) => {
                 let (kind, base) = (step.kind().to_string(), step.base());
                 let expected = format!("more, next {kind:?} of base {base}");
-                Err(refused(differs(Path::key("steps"), &expected)))
+                Err(text.locate(differs(Path::key("steps"), &expected)))
             }
             None => Ok(file.steps.len()),
         }
@@ -83,12 +80,12 @@ fn namespace(step: &RawValue) -> Option<String> {
     Some(rest.split('/').next()?.to_owned())
 }
 
-fn differs(path: Path, expected: &str) -> Refusal {
-    Refusal::new(path, format!("this step does not belong to the plan: expected {expected}"))
+fn differs(path: Path, expected: &str) -> Invalid {
+    Invalid::new(path, format!("this step does not belong to the plan: expected {expected}"))
 }
 
 /// Rejects a step that differs from that of the plan.
-fn compare(found: &RawValue, step: Option<&Step>, path: Path) -> Result<(), Refusal> {
+fn compare_step(found: &RawValue, step: Option<&Step>, path: Path) -> Result<(), Invalid> {
     let Some(step) = step else {
         return Err(differs(path, "no further step"));
     };

@@ -1,60 +1,31 @@
 //! Errors of rounds.
 
-use std::error::Error;
-use std::fmt;
+use thiserror::Error;
 
 use crate::cluster::TopologyError;
 use crate::operations::{DecommissionError, ReplaceError};
 use crate::planner::RebalanceError;
 
 /// The reason why a round fails.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum ScenarioError {
     /// No service or location of the cluster has this name.
+    #[error("no service or location is named {service:?}")]
     UnknownService {
         /// The name.
         service: String,
     },
     /// A service can't join.
-    Topology(TopologyError),
+    #[error(transparent)]
+    Topology(#[from] TopologyError),
     /// A rebalance failed.
-    Rebalance(RebalanceError),
+    #[error(transparent)]
+    Rebalance(#[from] RebalanceError),
     /// A replacement failed.
-    Replace(ReplaceError),
+    #[error(transparent)]
+    Replace(#[from] ReplaceError),
     /// A decommission failed.
-    Decommission(DecommissionError),
-}
-
-impl fmt::Display for ScenarioError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::UnknownService { service } => {
-                write!(f, "no service or location is named {service:?}")
-            }
-            Self::Topology(error) => error.fmt(f),
-            Self::Rebalance(error) => error.fmt(f),
-            Self::Replace(error) => error.fmt(f),
-            Self::Decommission(error) => error.fmt(f),
-        }
-    }
-}
-
-impl Error for ScenarioError {}
-
-macro_rules! from_error {
-    ($($error:ident => $variant:ident),*) => {$(
-        impl From<$error> for ScenarioError {
-            fn from(error: $error) -> Self {
-                Self::$variant(error)
-            }
-        }
-    )*};
-}
-
-from_error! {
-    TopologyError => Topology,
-    RebalanceError => Rebalance,
-    ReplaceError => Replace,
-    DecommissionError => Decommission
+    #[error(transparent)]
+    Decommission(#[from] DecommissionError),
 }
