@@ -5,13 +5,14 @@
 //! any other before anything changes.
 
 use std::borrow::Cow;
-use std::error::Error;
-use std::fmt;
+use std::collections::BTreeMap;
 
-use crate::cluster::Topology;
+use thiserror::Error;
+
+use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::plan::{Origin, Plan};
+use crate::plan::{Change, Origin, Plan};
 use crate::util::PlanName;
 
 impl PrefixMapping {
@@ -23,7 +24,7 @@ impl PrefixMapping {
     ///
     /// # Errors
     ///
-    /// [`ApplyError`] when the plan was made for another mapping.
+    /// [`ApplyError`] when the plan was made for another mapping, or its changes were edited.
     ///
     /// # Examples
     ///
@@ -53,12 +54,11 @@ impl PrefixMapping {
     ///
     /// # Errors
     ///
-    /// [`ApplyError`] when the plan was made for another mapping.
+    /// [`ApplyError`] when the plan was made for another mapping, or its changes were edited.
     pub fn apply_waves(&self, plan: &Plan, waves: usize) -> Result<Self, ApplyError> {
         let mapping = plan.accept(self)?;
-        let end = plan.end_of(waves);
-        let refused = ApplyError { wanted: plan.before, found: plan.before };
-        mapping.edit(&plan.names, &plan.changes[..end]).ok_or(refused)
+        let changes = &plan.changes[..plan.end_of(waves)];
+        mapping.edit(&plan.names, changes).ok_or_else(|| plan.explain_failed_edit(&mapping))
     }
 }
 
@@ -79,11 +79,32 @@ impl Plan {
         mapping: &'a PrefixMapping,
     ) -> Result<Cow<'a, PrefixMapping>, ApplyError> {
         let mapping = mapping.renamed(&self.aliases);
-        let found = mapping.digest();
-        if self.digits != mapping.digits() || self.before != found {
-            return Err(ApplyError { wanted: self.before, found });
+        let (wanted, found) = (self.before, mapping.digest());
+        if wanted != found {
+            return Err(ApplyError(Mismatch::OtherMapping { wanted, found }));
+        }
+        if self.digits != mapping.digits() {
+            return Err(ApplyError(Mismatch::Digits {
+                plan: self.digits,
+                mapping: mapping.digits(),
+            }));
         }
         Ok(mapping)
+    }
+
+    /// Finds out why the changes can't be applied to a mapping that has the right digest.
+    fn explain_failed_edit(&self, mapping: &PrefixMapping) -> ApplyError {
+        let mut rows = BTreeMap::<_, Vec<_>>::new();
+        for Change { base, from, to } in self.changes() {
+            let row = rows.entry(base).or_insert_with(|| mapping.services_of(base).collect());
+            match row.iter().position(|&name| Some(name) == from) {
+                Some(at) => _ = row.swap_remove(at),
+                None if from.is_some() => return ApplyError(Mismatch::AbsentReplica { base }),
+                None => {}
+            }
+            row.extend(to);
+        }
+        ApplyError(Mismatch::TooLarge)
     }
 
     /// Returns the plan that undoes this one, the last wave first.
@@ -115,22 +136,28 @@ impl Plan {
     }
 }
 
-/// The error for a plan that was made for another mapping.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ApplyError {
-    wanted: u64,
-    found: u64,
-}
+/// The error for a plan that doesn't fit a mapping.
+///
+/// Either the plan was made for another mapping, or its file was edited so that its changes are
+/// impossible. The message says which.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+#[error(transparent)]
+pub struct ApplyError(Mismatch);
 
-impl fmt::Display for ApplyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { wanted, found } = self;
-        write!(
-            f,
-            "the plan is for another mapping ({wanted:016x}, not {found:016x}): use the mapping \
-             that it was made for, or make a new plan"
-        )
-    }
-}
+const EDITED: &str = "the plan was edited or damaged: use the original file, or make a new plan";
 
-impl Error for ApplyError {}
+/// In all cases but the first, the mapping has the digest that the plan asks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+enum Mismatch {
+    #[error(
+        "the plan is for another mapping ({wanted:016x}, not {found:016x}): use the mapping that \
+         it was made for, or make a new plan"
+    )]
+    OtherMapping { wanted: u64, found: u64 },
+    #[error("\"digits\" is {plan} in the plan, but {mapping} in its mapping, so {EDITED}")]
+    Digits { plan: Digits, mapping: Digits },
+    #[error("a change removes a replica that base {} doesn't have, so {EDITED}", base.first_prefix())]
+    AbsentReplica { base: Base },
+    #[error("the plan adds more services or replicas than a mapping can have: make a new plan")]
+    TooLarge,
+}

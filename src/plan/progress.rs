@@ -6,8 +6,8 @@ use serde::Serialize;
 
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::Plan;
 use crate::plan::position::{Position, Stage};
+use crate::plan::{ApplyError, Plan};
 use crate::util::{first_few, grouped, plural};
 
 /// How much of a plan is done. [`Plan::progress`] returns it, and has an example.
@@ -25,6 +25,10 @@ pub struct Progress {
     open: usize,
     foreign: Vec<Base>,
     elsewhere_changed: Option<bool>,
+    /// Set if the mapping is still the one of the plan, but the changes don't fit it. Then the plan
+    /// is at fault for the foreign bases.
+    #[serde(skip)]
+    misfit: Option<ApplyError>,
 }
 
 impl Plan {
@@ -34,10 +38,10 @@ impl Plan {
     ///
     /// While the plan is carried out, a base passes through several states. The changes that lead
     /// to its current state are done, and the later ones are left. A base in none of its states is
-    /// *foreign*: somebody else changed it, or changes were made in another order. If the mapping
-    /// has other digits than the plan, all bases of the plan are foreign. A move gives a base its
-    /// new service before the old one leaves. Until then, the change is left, and a rest or an undo
-    /// of the plan only does its part.
+    /// *foreign*: somebody else changed it, changes were made in another order, or the plan was
+    /// edited. If the mapping has other digits than the plan, all bases of the plan are foreign. A
+    /// move gives a base its new service before the old one leaves. Until then, the change counts
+    /// as left, and the rest or the undo of the plan has only half of it.
     ///
     /// The result is exact if [`is_elsewhere_changed`](Progress::is_elsewhere_changed) is
     /// `Some(false)`. Then `now` is the mapping before the plan with the completed changes, and
@@ -74,7 +78,10 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn progress(&self, now: &PrefixMapping) -> Progress {
-        Progress::new(self, &self.position(now))
+        let position = self.position(now);
+        let may_be_edited = !position.foreign.is_empty() && self.accept(now).is_ok();
+        let misfit = may_be_edited.then(|| now.apply(self).err()).flatten();
+        Progress::new(self, &position, misfit)
     }
 
     /// The state of each base.
@@ -88,7 +95,7 @@ impl Plan {
 }
 
 impl Progress {
-    fn new(plan: &Plan, position: &Position) -> Self {
+    fn new(plan: &Plan, position: &Position, misfit: Option<ApplyError>) -> Self {
         let done = |some: &[Option<Stage>]| {
             some.iter().filter(|stage| **stage == Some(Stage::Done)).count()
         };
@@ -106,6 +113,7 @@ impl Progress {
             open: open(&position.stages),
             foreign: position.foreign.iter().map(|&base| plan.base(base)).collect(),
             elsewhere_changed: position.is_elsewhere_changed,
+            misfit,
         }
     }
 
@@ -206,7 +214,9 @@ impl fmt::Display for Progress {
             let next = of(self.next_done, self.next_done + self.next_open, "change");
             write!(f, ", and {next} of the next wave")?;
         }
-        if !self.foreign.is_empty() {
+        if let Some(misfit) = self.misfit {
+            write!(f, "; {misfit}")?;
+        } else if !self.foreign.is_empty() {
             write!(f, "; {}", describe_foreign(&self.foreign))?;
         }
         if self.elsewhere_changed == Some(true) {

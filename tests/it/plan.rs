@@ -332,3 +332,24 @@ fn waves_are_cut_into_smaller_ones() {
     let nothing = old.diff(&old).unwrap();
     assert_eq!(nothing.clone().max_per_wave(3), nothing);
 }
+
+#[test]
+fn an_edited_plan_is_not_blamed_on_its_mapping() {
+    let (old, new) = (mapping(1, "0: a b | 1: a b"), mapping(1, "0: a c | 1: a d"));
+    let text = old.diff(&new).unwrap().to_json();
+    let edited = |from: &str, to: &str| Plan::from_json(text.replace(from, to)).unwrap();
+    let advice = "so the plan was edited or damaged: use the original file, or make a new plan";
+
+    let plan = edited(r#""from":"b","to":"d""#, r#""from":"x","to":"d""#);
+    let wanted = format!("a change removes a replica that base 1000 doesn't have, {advice}");
+    let topology = topology("a=h1.d b=h2.d c=h3.d d=h4.d");
+    assert_eq!(old.apply(&plan).unwrap_err().to_string(), wanted);
+    assert_eq!(plan.split_at(&old, 1).unwrap_err().to_string(), wanted);
+    assert_eq!(plan.verify(&old, &topology).unwrap_err().to_string(), wanted);
+    assert_eq!(plan.progress(&old).to_string(), format!("0 of 2 changes done; {wanted}"));
+    assert!(new.apply(&plan).unwrap_err().to_string().starts_with("the plan is for another"));
+
+    let error = old.apply(&edited(r#""digits":1"#, r#""digits":2"#)).unwrap_err();
+    let wanted = format!("\"digits\" is 2 in the plan, but 1 in its mapping, {advice}");
+    assert_eq!(error.to_string(), wanted);
+}
