@@ -1,19 +1,21 @@
-//! Applies plans to mappings, and inverts plans.
+//! Applies a plan to a mapping and to a topology, and derives its inverse and its subsets.
 //!
 //! A plan is for one mapping. Applied to another, it could remove replicas that a base doesn't
 //! have, or undo changes that were made since. So a plan has the digest of its mapping, and rejects
-//! any other before anything changes.
+//! any other before anything changes. It also has the weights of the services, since lists of
+//! services usually don't.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::num::NonZeroU16;
 
 use thiserror::Error;
 
-use crate::cluster::{Base, Digits, Topology};
+use crate::cluster::{Base, Digits, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
 use crate::plan::{Change, Origin, Plan};
-use crate::util::PlanName;
+use crate::util::{PlanName, distinct_sorted, renumbered};
 
 impl PrefixMapping {
     /// Returns the mapping after a plan.
@@ -63,17 +65,8 @@ impl PrefixMapping {
 }
 
 impl Plan {
-    /// Returns the topology on which to check the mapping after the plan.
-    ///
-    /// The drained services of the plan are unavailable there, and all services have the weights of
-    /// the plan ([`Plan::weigh`]). [`Plan::weigh`] has an example.
-    #[must_use]
-    pub fn target(&self, topology: &Topology) -> Topology {
-        let drained = self.drained().filter_map(|name| topology.find(name));
-        self.weigh(topology).drained(&drained.collect::<Vec<_>>())
-    }
-
-    /// Returns the mapping in the names of the plan, if the plan was made for it.
+    /// Checks that the plan was made for a mapping. Returns the mapping with the names of the plan:
+    /// addresses in place of service IDs.
     pub(crate) fn accept<'a>(
         &self,
         mapping: &'a PrefixMapping,
@@ -131,8 +124,181 @@ impl Plan {
         Self {
             aliases: self.aliases.clone(),
             has_copies: self.has_copies,
-            ..Self::of_waves(self.digits, names, changes, ends, digests, Origin::Undo)
+            ..Self::from_waves(self.digits, names, changes, ends, digests, Origin::Undo)
         }
+    }
+
+    /// Returns the plan without the changes of some bases. `mapping` is the one before the plan.
+    ///
+    /// The result has no goal and no proof, unless no base is left out. [`Plan::rest_on`] has an
+    /// example.
+    ///
+    /// # Errors
+    ///
+    /// [`ApplyError`] when the plan was made for another mapping.
+    pub fn without_bases(
+        &self,
+        mapping: &PrefixMapping,
+        bases: &[Base],
+    ) -> Result<Self, ApplyError> {
+        let mapping = self.accept(mapping)?;
+        let subset = self.without(bases, &mapping);
+        Ok(if subset.changes.len() < self.changes.len() { subset } else { self.clone() })
+    }
+
+    /// Like [`Plan::without_bases`], for a mapping that already has the names of the plan.
+    pub(super) fn without(&self, bases: &[Base], mapping: &PrefixMapping) -> Self {
+        let mut is_kept = vec![true; self.digits.count()];
+        for base in bases.iter().filter(|base| base.digits() == self.digits) {
+            is_kept[base.index()] = false;
+        }
+        let kept =
+            |_, change: RawChange<PlanName>| is_kept[usize::from(change.base)].then_some(change);
+        let origin = if self.origin == Origin::Undo { Origin::Undo } else { Origin::Part };
+        self.subset(kept, (self.before, self.before), origin).rebased_on(mapping)
+    }
+
+    /// Recomputes both digests, so that the plan applies to `now`. This mapping must already have
+    /// the names of the plan.
+    pub(super) fn rebased_on(mut self, now: &PrefixMapping) -> Self {
+        self.before = now.digest();
+        let after = now.edit(&self.names, &self.changes);
+        self.after = after.map_or(self.before, |after| after.digest());
+        self
+    }
+
+    /// A plan with some changes of this one, in the same waves. `kept` gets each change with its
+    /// index, and returns the change to keep in its place, if any. `digests` are those of the
+    /// mappings before and after the new plan.
+    pub(super) fn subset(
+        &self,
+        kept: impl Fn(usize, RawChange<PlanName>) -> Option<RawChange<PlanName>>,
+        digests: (u64, u64),
+        origin: Origin,
+    ) -> Self {
+        let (mut changes, mut ends) = (Vec::new(), Vec::new());
+        for wave in 0..self.ends.len() {
+            let start = changes.len();
+            let wave = self.end_of(wave)..self.end_of(wave + 1);
+            changes.extend(wave.filter_map(|number| kept(number, self.changes[number])));
+            if changes.len() > start {
+                ends.push(changes.len());
+            }
+        }
+        let names = used_names(&self.names, &mut changes);
+        let bases = changes.iter().map(|change| change.base);
+        let starting_empty = bases.filter(|&base| self.starts_empty(base));
+        Self {
+            starting_empty: distinct_sorted(starting_empty),
+            aliases: self.aliases.clone(),
+            has_copies: self.has_copies,
+            ..Self::from_waves(self.digits, names, changes, ends, digests, origin)
+        }
+    }
+}
+
+/// Returns the names that the changes use, and renumbers the changes to refer to these.
+fn used_names(names: &[Box<str>], changes: &mut [RawChange<PlanName>]) -> Vec<Box<str>> {
+    let mut is_used = vec![false; names.len()];
+    for name in changes.iter().flat_map(|change| [change.from, change.to]) {
+        if let Some(is_used) = is_used.get_mut(name.index()) {
+            *is_used = true;
+        }
+    }
+    let (mut used, mut numbers) = (Vec::new(), vec![PlanName::NONE; names.len()]);
+    for (at, name) in names.iter().enumerate().filter(|(at, _)| is_used[*at]) {
+        numbers[at] = PlanName::new(used.len());
+        used.push(name.clone());
+    }
+    for name in changes.iter_mut().flat_map(|change| [&mut change.from, &mut change.to]) {
+        *name = renumbered(name.index(), &numbers, PlanName::NONE);
+    }
+    used
+}
+
+/// The services with a weight other than 1, by address, ascending. Empty if all services have the
+/// same weight, since only proportions count.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Weights(pub(super) Vec<(Box<str>, NonZeroU16)>);
+
+impl Weights {
+    pub(crate) fn of(topology: &Topology) -> Self {
+        if !topology.has_weights() {
+            return Self(Vec::new());
+        }
+        let services = topology.services().iter().filter(|it| it.weight() > NonZeroU16::MIN);
+        Self(services.map(|it| (it.address().into(), it.weight())).collect())
+    }
+
+    pub(super) fn get(&self, service: &Service) -> NonZeroU16 {
+        let found = self.0.binary_search_by(|(address, _)| (**address).cmp(service.address()));
+        found.map_or(NonZeroU16::MIN, |at| self.0[at].1)
+    }
+}
+
+impl Plan {
+    /// Returns the topology on which to check the mapping after the plan.
+    ///
+    /// The drained services of the plan are unavailable there, and all services have the weights of
+    /// the plan ([`Plan::weigh`]). [`Plan::weigh`] has an example.
+    #[must_use]
+    pub fn target(&self, topology: &Topology) -> Topology {
+        let drained = self.drained().filter_map(|name| topology.find(name));
+        self.weigh(topology).drained(&drained.collect::<Vec<_>>())
+    }
+
+    /// The [weights](Service::with_weight) that the plan was made for.
+    ///
+    /// Lists the services with a weight other than 1, by address, ascending. Empty if all services
+    /// had the same weight, and for a plan without a [goal](Plan::goal).
+    #[must_use]
+    pub fn weights(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU16)> + Clone {
+        self.weights.0.iter().map(|(address, weight)| (&**address, *weight))
+    }
+
+    /// Returns the topology with the weights of the plan, if it has none of its own.
+    ///
+    /// A topology has no weights if every service has weight 1, as in the lists of `OpenIO`. Any
+    /// other topology is returned unchanged, and [`Plan::verify`] rejects it if its weights differ
+    /// from those of the plan.
+    ///
+    /// [`Plan::verify`] and [`Plan::target`] call this method themselves.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{BootstrapOptions, CheckOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules};
+    /// use meta0::{Service, Topology};
+    ///
+    /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
+    /// let (rules, digits) = (Rules::new(3)?.level(Level::Site), Digits::try_from(2)?);
+    /// let listed = Topology::new((1..=9).map(service))?;
+    /// let mapping = PrefixMapping::bootstrap(&listed, digits, &BootstrapOptions::new(rules))?;
+    ///
+    /// let weighted = listed.with_weight("s1", "2".parse()?)?;
+    /// let plan = mapping.rebalance(&weighted, &RebalanceOptions::new(rules).drain(["s9"]))?;
+    /// assert!(plan.weights().map(|(name, weight)| (name, weight.get())).eq([("s1", 2)]));
+    /// assert_eq!(*plan.weigh(&listed), weighted);
+    /// assert!(plan.verify(&mapping, &listed)?.is_minimal());
+    /// assert!(plan.verify(&mapping, &listed.with_weight("s2", "2".parse()?)?).is_err());
+    ///
+    /// // The target has these weights, and the drained service is unavailable there.
+    /// let (after, options) = (mapping.apply(&plan)?, CheckOptions::new(rules));
+    /// assert!(after.check(&plan.target(&listed), &options).is_clean());
+    /// assert!(!after.check(&listed, &options).is_clean());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn weigh<'a>(&self, topology: &'a Topology) -> Cow<'a, Topology> {
+        let has_none = |service: &Service| service.weight() == NonZeroU16::MIN;
+        if self.weights.0.is_empty() || !topology.services().iter().all(has_none) {
+            return Cow::Borrowed(topology);
+        }
+        let weigh = |service: Service| {
+            let weight = self.weights.get(&service);
+            service.with_weight(weight)
+        };
+        Cow::Owned(topology.with_each(topology.by_location(), weigh))
     }
 }
 

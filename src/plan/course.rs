@@ -1,5 +1,7 @@
-//! The course of a base through a plan: its services before and after each of its changes, and
-//! whether the services that are up allow these changes.
+//! The course of a base through a plan: its services before and after each of its changes.
+//!
+//! The services that are up decide how the base can follow its course: by ordinary moves, by a
+//! restore, or not at all. If none is up, there is nothing to copy, and the base starts empty.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -8,7 +10,8 @@ use serde::Serialize;
 
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
-use crate::plan::senders::Senders;
+use crate::plan::position::Position;
+use crate::plan::schedule::Senders;
 use crate::plan::{ApplyError, Origin, Plan};
 use crate::util::Shown;
 
@@ -20,38 +23,35 @@ pub(crate) fn has_quorum(peers: &Peers, is_up: impl Fn(&str) -> bool) -> bool {
     peers.iter().filter(|peer| is_up(peer)).count() > peers.len() / 2
 }
 
-/// The courses of all bases of a plan. Each is made on demand.
+/// The courses of all bases of a plan. Each is computed on demand.
 #[derive(Debug, Clone)]
 pub(crate) struct Courses {
     plan: Plan,
     /// The mapping before the plan.
     before: PrefixMapping,
-    /// The changes of the plan by base, and in order for each base.
+    /// [`Plan::order_by_base`].
     order: Vec<usize>,
-    /// In the same order. Empty until they are chosen.
+    /// The sender of each change in `order`. Empty until [`Courses::with_senders`] is called.
     senders: Senders,
 }
 
 impl Courses {
-    /// Finds the mapping before a plan from the present one, which has the digits of the plan.
-    /// Foreign bases get no meaningful course.
+    /// Reconstructs the mapping before the plan from the current one, which must have the digits of
+    /// the plan. The courses of foreign bases are meaningless.
     pub(crate) fn new(plan: Plan, now: &PrefixMapping) -> Self {
         let now = now.renamed(&plan.aliases);
-        let position = plan.position(&now);
-        let done = |number, change| position.split(number, change)[0];
-        let back = plan.part(done, (0, 0), Origin::Part).inverse();
-        let before = now.edit(&back.names, &back.changes).unwrap_or_else(|| now.into_owned());
+        let position = Position::new(&plan, &now);
+        let undo = plan.subset(|at, it| position.done(at, it), (0, 0), Origin::Part).inverse();
+        let before = now.edit(&undo.names, &undo.changes).unwrap_or_else(|| now.into_owned());
         Self::starting_at(plan, before)
     }
 
     /// `before` is the mapping that the plan is for, with the names of the plan.
     pub(crate) fn starting_at(plan: Plan, before: PrefixMapping) -> Self {
-        let mut order: Vec<_> = (0..plan.changes.len()).collect();
-        order.sort_by_key(|&change| plan.changes[change].base);
-        Self { plan, before, order, senders: Senders::default() }
+        Self { order: plan.order_by_base(), plan, before, senders: Senders::default() }
     }
 
-    /// Chooses the services that send the copies while these are down.
+    /// Chooses the sender of each copy, among the services that are not in `down`.
     pub(crate) fn with_senders(mut self, down: &Peers) -> Self {
         let changes: Vec<_> = self.order.iter().map(|&at| self.plan.changes[at]).collect();
         self.senders = Senders::live(&self.plan, &changes, &self.before, |it| !down.contains(it));
@@ -80,7 +80,7 @@ impl Courses {
             waves.push(self.plan.ends.partition_point(|&end| end <= number));
         }
         let sender = |at: usize| {
-            let sender = (*self.senders.of_changes.get(first + at)?)?;
+            let sender = (*self.senders.by_change.get(first + at)?)?;
             Some(self.senders.names[sender as usize].to_string())
         };
         let senders = (0..waves.len()).map(sender).collect();
@@ -109,7 +109,7 @@ pub(crate) struct Station {
     pub(crate) is_joined: bool,
 }
 
-/// How a base gets to its next row.
+/// The method by which a base reaches its next row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Method {
     /// The base has a quorum: its master adds and drops one peer at a time.
@@ -133,7 +133,7 @@ impl Course {
         self.rows.iter().flatten().cloned().collect()
     }
 
-    /// The point at which the base has these services. `None` if it never has.
+    /// The point at which the base has exactly these services. `None` if there is no such point.
     pub(crate) fn station(&self, row: &Peers) -> Option<Station> {
         let is_between = |rows: &[Peers]| rows[0].union(&rows[1]).eq(row);
         match self.rows.iter().rposition(|other| other == row) {
@@ -144,23 +144,23 @@ impl Course {
         }
     }
 
-    /// How the base gets on from `row`, after `done` changes. A base that can't reach its last row
-    /// doesn't begin to change.
+    /// Chooses the method for a base that has the services `row` after `done` changes. Fails if the
+    /// base can't reach its last row, so that it isn't left half changed.
     pub(crate) fn method(
         &self,
         row: &Peers,
         done: usize,
         is_up: impl Fn(&str) -> bool,
     ) -> Result<Method, WithoutSteps> {
-        let is_electable = |row: &Peers| has_quorum(row, &is_up);
-        let unless = |method, is_possible: bool| {
+        let can_elect = |row: &Peers| has_quorum(row, &is_up);
+        let only_if = |method, is_possible: bool| {
             is_possible.then_some(method).ok_or(WithoutSteps::NoElection)
         };
         if self.last().is_empty() {
             return Err(WithoutSteps::LastReplica);
         }
         if row.is_empty() || !self.has_copies {
-            return unless(Method::Link, row.is_empty() || is_electable(self.last()));
+            return only_if(Method::Link, row.is_empty() || can_elect(self.last()));
         }
         let mut receivers = self.rows[done..].windows(2).flat_map(|it| it[1].difference(&it[0]));
         if let Some(service) = receivers.find(|service| !is_up(service)) {
@@ -168,22 +168,23 @@ impl Course {
         }
         let up = row.iter().filter(|service| is_up(service)).count();
         if up == 0 {
-            // Replicas that stay may have the data, so the base waits for them.
-            return unless(Method::StartEmpty, row.is_disjoint(self.last()));
+            // If a replica stays, it may still have the data. Then the base must wait for it.
+            return only_if(Method::StartEmpty, row.is_disjoint(self.last()));
         }
-        if is_electable(row) {
-            return unless(Method::Move, self.rows[done + 1..].iter().all(is_electable));
+        if can_elect(row) {
+            return only_if(Method::Move, self.rows[done + 1..].iter().all(can_elect));
         }
-        // Only a service that the survivors don't know reads its peers from meta0, and can be elected.
-        // A survivor has to stay: outside the row, it could elect a master with a peer that returns.
+        // A restore needs a new service: only that reads its peers from meta0, so only that can be
+        // elected. A survivor must also stay in the row. Otherwise it could elect a second master
+        // together with a peer that returns.
         let has_survivor = |later: &Peers| later.intersection(row).any(|service| is_up(service));
         let restores =
-            |later: &Peers| is_electable(later) && !later.is_subset(row) && has_survivor(later);
+            |later: &Peers| can_elect(later) && !later.is_subset(row) && has_survivor(later);
         let later = (done + 1..self.rows.len()).find(|&later| restores(&self.rows[later]));
         let later = later.ok_or(WithoutSteps::NoElection)?;
-        unless(
+        only_if(
             Method::Restore(later),
-            up >= row.len() / 2 && self.rows[later..].iter().all(is_electable),
+            up >= row.len() / 2 && self.rows[later..].iter().all(can_elect),
         )
     }
 }
@@ -216,11 +217,78 @@ impl Plan {
         Ok(self.changed_bases().filter_map(reason).collect())
     }
 
-    /// The services of the plan and of a mapping that a topology lacks or lists as down.
+    /// The services of the plan and of the mapping that are down, or not in the topology.
     pub(crate) fn down_in(&self, mapping: &PrefixMapping, topology: &Topology) -> Peers {
         let is_up = |name: &str| topology.find(name).is_some_and(|it| topology.at(it).is_up());
         let names = mapping.names().chain(self.names.iter().map(|name| &**name));
         names.filter(|name| !is_up(name)).map(str::to_owned).collect()
+    }
+
+    /// Dead bases of the plan, which start empty on their new services; ascending.
+    ///
+    /// Their old copies are kept, and have the data. So [`Plan::undo_on`] leaves these bases out.
+    /// To use the old copies again when their services are back, take the plan back with
+    /// [`RunOptions::back`](crate::RunOptions::back).
+    ///
+    /// A rebalance, a decommission and [`Plan::rest_on`] find these bases. For other plans,
+    /// [`Plan::starting_on`] does. If their services are back before the plan begins, use `rest_on`:
+    /// the bases are copied then, and no old copy is kept.
+    #[must_use]
+    pub fn starting_empty(&self) -> impl ExactSizeIterator<Item = Base> + Clone {
+        self.starting_empty.iter().map(|&base| self.base(base))
+    }
+
+    pub(super) fn starts_empty(&self, base: u16) -> bool {
+        self.starting_empty.binary_search(&base).is_ok()
+    }
+
+    /// Finds the bases that start empty if the plan begins while the services are as in `topology`.
+    /// [`Plan::starting_empty`] then returns these.
+    ///
+    /// They are [dead bases](PrefixMapping::dead_bases) that change all their services. `mapping` is
+    /// the one that the plan is for. If it has other digits, none is found. Takes as long as a pass
+    /// over the changes.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let service = |name: &str| Service::new(name, format!("host-{name}.d0").parse().unwrap());
+    /// let cluster = Topology::new(["a", "b", "c"].map(service))?;
+    /// let digits = Digits::try_from(0)?;
+    /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);
+    /// let (old, new) = (mapping(r#"{"0000": ["a"]}"#)?, mapping(r#"{"0000": ["b"]}"#)?);
+    ///
+    /// // While `a` is down, nothing can be copied.
+    /// let plan = old.diff(&new)?.starting_on(&old, &cluster.with_up("a", false)?);
+    /// assert_eq!(plan.starting_empty().len(), 1);
+    ///
+    /// // `a` is up again. An undo would copy the new database over the old one.
+    /// let (undo, left_out) = plan.undo_on(&new, &cluster)?;
+    /// assert!(undo.is_empty() && plan.starting_empty().eq(left_out));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn starting_on(mut self, mapping: &PrefixMapping, topology: &Topology) -> Self {
+        self.starting_empty.clear();
+        let is_up = topology.are_up(&topology.locate(&self.names));
+        if !self.has_copies || self.digits != mapping.digits() || !is_up.contains(&false) {
+            return self;
+        }
+        let mapping = mapping.renamed(&self.aliases);
+        // For each replica that leaves a service that is down: its base, and whether the change is
+        // a move.
+        let lost =
+            self.changes.iter().filter(|change| is_up.get(change.from.index()) == Some(&false));
+        let mut lost: Vec<_> = lost.map(|change| (change.base, change.to.is_some())).collect();
+        lost.sort_unstable();
+        let by_base = lost.chunk_by(|a, b| a.0 == b.0);
+        let starts = by_base.filter(|lost| {
+            let replicas = mapping.row(usize::from(lost[0].0)).len();
+            lost.len() == replicas && lost.iter().any(|&(_, is_move)| is_move)
+        });
+        self.starting_empty.extend(starts.map(|lost| lost[0].0));
+        self
     }
 }
 

@@ -77,14 +77,14 @@ impl PrefixMapping {
     }
 }
 
-/// One of the two mappings: its table, and the place of each of its names among all.
+/// One of the two mappings: its table, and the index of each of its names among the merged names.
 struct Side<'a> {
     cells: Cow<'a, [Name]>,
     places: Vec<PlanName>,
 }
 
 impl Side<'_> {
-    /// The merged name of a cell; none for an empty cell.
+    /// The merged name of a cell. An empty cell has `PlanName::NONE`.
     #[inline]
     fn name(&self, cell: Name) -> PlanName {
         renumbered(cell.index(), &self.places, PlanName::NONE)
@@ -118,7 +118,7 @@ fn places(some: &[Box<str>], all: &[&str]) -> Vec<PlanName> {
 fn compare(old: &Side<'_>, new: &Side<'_>, width: usize) -> Vec<RawChange<PlanName>> {
     let mut changes = Vec::new();
     let mut start = 0;
-    while let Some(same) = common(old, new, start) {
+    while let Some(same) = first_difference(old, new, start) {
         let index = (start + same) / width;
         let row = index * width..(index + 1) * width;
         start = row.end;
@@ -128,23 +128,23 @@ fn compare(old: &Side<'_>, new: &Side<'_>, width: usize) -> Vec<RawChange<PlanNa
     changes
 }
 
-/// The number of equal cells from `start` on; `None` if all are equal. This loop takes most of the
-/// time of a diff, so it runs over cells, not rows.
-fn common(old: &Side<'_>, new: &Side<'_>, start: usize) -> Option<usize> {
+/// The offset from `start` of the first cell that differs; `None` if all are equal. This loop takes
+/// most of the time of a diff, so it runs over cells, not rows.
+fn first_difference(old: &Side<'_>, new: &Side<'_>, start: usize) -> Option<usize> {
     let mut cells = old.cells[start..].iter().zip(&new.cells[start..]);
     cells.position(|(&from, &to)| old.name(from) != new.name(to))
 }
 
 /// Adds the changes from one row to another. Both ascend, so the first service that loses the base
-/// is paired with the first one that gets it. Of a name that one row has twice and the other once,
-/// one is unpaired.
+/// is paired with the first one that gets it. If one row has a name twice and the other once, the
+/// second occurrence counts as a difference.
 fn compare_rows(
     base: u16,
     mut from: impl Iterator<Item = PlanName>,
     mut to: impl Iterator<Item = PlanName>,
     changes: &mut Vec<RawChange<PlanName>>,
 ) {
-    let (mut gone, mut come) = (changes.len(), changes.len());
+    let (mut removed, mut added) = (changes.len(), changes.len());
     // `PlanName::NONE` is greater than all names.
     let mut next_old = || from.next().unwrap_or(PlanName::NONE);
     let mut next_new = || to.next().unwrap_or(PlanName::NONE);
@@ -153,18 +153,18 @@ fn compare_rows(
         match old.cmp(&new) {
             Ordering::Equal => (old, new) = (next_old(), next_new()),
             Ordering::Less => {
-                change_at(gone, base, changes).from = old;
-                (gone, old) = (gone + 1, next_old());
+                change_at(removed, base, changes).from = old;
+                (removed, old) = (removed + 1, next_old());
             }
             Ordering::Greater => {
-                change_at(come, base, changes).to = new;
-                (come, new) = (come + 1, next_new());
+                change_at(added, base, changes).to = new;
+                (added, new) = (added + 1, next_new());
             }
         }
     }
 }
 
-/// The change at `place`, or a new one if there is none.
+/// The change at `place`. If this is the end of the list, a blank change is appended first.
 fn change_at(
     place: usize,
     base: u16,
@@ -214,7 +214,7 @@ mod tests {
         rows
     }
 
-    fn left_over(row: &[usize], other: &[usize]) -> Vec<usize> {
+    fn unmatched(row: &[usize], other: &[usize]) -> Vec<usize> {
         let mut other = other.to_vec();
         let mut left = row.to_vec();
         left.retain(|name| {
@@ -225,18 +225,18 @@ mod tests {
     }
 
     #[test]
-    fn changes_pair_what_is_left_over_of_both_rows() {
+    fn changes_pair_the_unmatched_names_of_both_rows() {
         let rows = rows();
         assert_eq!(rows.len(), 35);
         for (from, to) in rows.iter().flat_map(|from| rows.iter().map(move |to| (from, to))) {
             let mut changes = Vec::new();
             let name = |&name: &usize| PlanName::new(name);
             compare_rows(0, from.iter().map(name), to.iter().map(name), &mut changes);
-            let (gone, come) = (left_over(from, to), left_over(to, from));
+            let (removed, added) = (unmatched(from, to), unmatched(to, from));
             let at = |left: &[usize], index: usize| left.get(index).map_or(PlanName::NONE, name);
             let change =
-                |index| RawChange { base: 0, from: at(&gone, index), to: at(&come, index) };
-            let wanted: Vec<_> = (0..gone.len().max(come.len())).map(change).collect();
+                |index| RawChange { base: 0, from: at(&removed, index), to: at(&added, index) };
+            let wanted: Vec<_> = (0..removed.len().max(added.len())).map(change).collect();
             assert_eq!(changes, wanted, "{from:?} {to:?}");
         }
     }

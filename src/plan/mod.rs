@@ -4,7 +4,6 @@
 //! diff, verify and continue plans, and divide them into waves.
 
 mod apply;
-mod change;
 mod course;
 mod diff;
 mod file;
@@ -12,20 +11,13 @@ mod partial;
 mod position;
 mod progress;
 mod rest;
-mod rows;
-mod safety;
-mod senders;
+mod schedule;
 mod shortfall;
-mod starting_empty;
-mod subset;
-mod turns;
 mod verify;
-mod verify_error;
 mod wave;
-mod weights;
 
 pub use apply::ApplyError;
-pub use change::Change;
+pub(crate) use apply::Weights;
 pub use course::WithoutSteps;
 pub(crate) use course::{Course, Courses, Method, Peers, Station, has_quorum};
 pub use diff::DiffError;
@@ -34,10 +26,8 @@ pub use partial::{Partial, WavePartial};
 pub use progress::Progress;
 pub use rest::RestError;
 pub use shortfall::Shortfall;
-pub use verify::Verified;
-pub use verify_error::VerifyError;
-pub use wave::Wave;
-pub(crate) use weights::Weights;
+pub use verify::{Verified, VerifyError};
+pub use wave::{Change, Wave};
 
 use std::fmt;
 
@@ -81,6 +71,7 @@ pub struct Plan {
     changes: Vec<RawChange<PlanName>>,
     /// The end of each wave in `changes`.
     ends: Vec<usize>,
+    /// The digests of the mapping before and after the plan.
     before: u64,
     after: u64,
     origin: Origin,
@@ -136,13 +127,13 @@ impl Plan {
         changes: Vec<RawChange<PlanName>>,
         origin: Origin,
     ) -> Self {
-        let (changes, ends) = turns::arrange(changes, 0, turns::AllTurns::unlimited());
-        Self::of_waves(digits, names, changes, ends, digests, origin)
+        let (changes, ends) = schedule::arrange(changes, 0, schedule::Capacity::unlimited());
+        Self::from_waves(digits, names, changes, ends, digests, origin)
     }
 
     /// Creates a plan from known waves, such as those of a file. They have to satisfy the
     /// invariants of [`Plan`].
-    pub(crate) const fn of_waves(
+    pub(crate) const fn from_waves(
         digits: Digits,
         names: Vec<Box<str>>,
         changes: Vec<RawChange<PlanName>>,
@@ -154,7 +145,7 @@ impl Plan {
             digits,
             names,
             aliases: Vec::new(),
-            weights: Weights::none(),
+            weights: Weights(Vec::new()),
             changes,
             ends,
             before,
@@ -214,21 +205,12 @@ impl Plan {
         self
     }
 
-    /// Service IDs that the mapping may have where the plan has addresses, each with its address.
-    pub(crate) fn aliases(&self) -> &[Alias] {
-        &self.aliases
-    }
-
     /// The service IDs that the mapping named when the plan was made, each with the address that
     /// the plan uses instead; ascending. The plan also applies to a mapping with these IDs.
     /// [`PrefixMapping::replaced_names`] has an example.
     #[must_use]
     pub fn replaced_names(&self) -> impl ExactSizeIterator<Item = (&str, &str)> + Clone {
         self.aliases.iter().map(|(name, address)| (&**name, &**address))
-    }
-
-    pub(crate) const fn origin(&self) -> &Origin {
-        &self.origin
     }
 
     /// The goal of the plan: the operation that made it, with its options.
@@ -262,7 +244,7 @@ impl Plan {
     }
 
     fn named(&self, change: RawChange<PlanName>) -> Change<'_> {
-        // `PlanName::NONE` is beyond all names.
+        // `PlanName::NONE` is out of range, so it becomes `None`.
         let name = |name: PlanName| self.names.get(name.index()).map(AsRef::as_ref);
         Change { base: self.base(change.base), from: name(change.from), to: name(change.to) }
     }
@@ -359,6 +341,13 @@ impl Plan {
         flags
     }
 
+    /// The indices of the changes, sorted by base. Those of one base stay in order.
+    fn order_by_base(&self) -> Vec<usize> {
+        let mut order: Vec<_> = (0..self.changes.len()).collect();
+        order.sort_by_key(|&change| self.changes[change].base);
+        order
+    }
+
     fn changed_numbers(&self) -> Vec<u16> {
         distinct_sorted(self.changes.iter().map(|change| change.base))
     }
@@ -444,16 +433,16 @@ impl PartialEq for Plan {
     /// Whether both plans are equal as files. The shortfall is not compared, since files don't have
     /// it.
     fn eq(&self, other: &Self) -> bool {
-        let whole = |plan: &Self| (plan.digits, plan.before, plan.after);
+        let identity = |plan: &Self| (plan.digits, plan.before, plan.after);
         let has_same_changes = || {
             if self.names == other.names {
                 self.changes == other.changes
             } else {
-                // Names without a change make no difference.
+                // A plan can have names that no change uses.
                 self.changes().eq(other.changes())
             }
         };
-        whole(self) == whole(other)
+        identity(self) == identity(other)
             && self.ends == other.ends
             && self.origin == other.origin
             && self.proof == other.proof

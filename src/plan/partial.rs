@@ -4,10 +4,14 @@
 //! bases that the plan changes. Concurrent changes of other bases are kept, and an empty plan
 //! writes nothing.
 
+use std::fmt::Write;
+
+use serde_json::Value;
+
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::rows::{Object, Rows, quoted};
 use crate::plan::{ApplyError, Plan};
+use crate::util::{PlanName, distinct_sorted};
 
 /// A JSON object for meta0 to merge, and the bases that no object can express.
 ///
@@ -38,6 +42,26 @@ impl Partial {
     #[must_use]
     pub fn unsaid(&self) -> &[Base] {
         &self.unsaid
+    }
+
+    /// Appends a base to an object that still lacks its closing brace. `row` has indices into the
+    /// JSON strings `names`. The object has only one line, since meta0 rejects newlines.
+    fn push(&mut self, base: Base, row: &[usize], names: &[String]) {
+        if row.is_empty() {
+            return self.unsaid.push(base);
+        }
+        let json = self.json.get_or_insert_default();
+        for prefix in base.prefixes() {
+            let separator = if json.is_empty() { '{' } else { ',' };
+            write!(json, "{separator}\"{prefix}\":").expect("writing to a string can't fail");
+            let mut separator = '[';
+            for same in row.chunk_by(|a, b| a == b) {
+                json.push(separator);
+                json.push_str(&names[same[0]]);
+                separator = ',';
+            }
+            json.push(']');
+        }
     }
 }
 
@@ -110,8 +134,8 @@ impl Plan {
     ) -> Result<impl ExactSizeIterator<Item = WavePartial> + use<'a>, ApplyError> {
         // Rejects a plan with contradictory changes before anything is written.
         drop(mapping.apply(self)?);
-        let mut writer = Writer::new(self, &*self.accept(mapping)?);
-        Ok((0..self.ends.len()).map(move |wave| writer.pass(self, wave)))
+        let mut writer = WaveWriter::new(self, &*self.accept(mapping)?);
+        Ok((0..self.ends.len()).map(move |wave| writer.next_wave(self, wave)))
     }
 
     /// Returns the object of [`Plan::partial`], without the bases that no object can express.
@@ -178,44 +202,60 @@ impl Plan {
     }
 }
 
-/// The object of some bases of a mapping, beside the bases that have no services.
+/// The object for some bases of a mapping. Bases without services are listed separately.
 fn partial(mapping: &PrefixMapping, bases: impl Iterator<Item = Base>) -> Partial {
     let (held, unsaid): (Vec<_>, _) = bases.partition(|&base| mapping.services_of(base).len() > 0);
     let json = (!held.is_empty()).then(|| mapping.to_json_of(held));
     Partial { json, unsaid }
 }
 
-/// Writes the objects of one wave after the other.
-struct Writer {
-    rows: Rows,
-    quoted: Vec<String>,
+/// Writes the objects of one wave after the other. It keeps only the rows of the changed bases, so a
+/// wave takes no pass over the whole mapping.
+struct WaveWriter {
+    /// The names of the mapping and of the plan as JSON strings, ascending by name.
+    names: Vec<String>,
+    /// The index in `names` of each name of the plan.
+    plan_places: Vec<usize>,
+    /// The changed bases, ascending, each with its services as ascending indices into `names`. A
+    /// service is in a row twice if the mapping names it twice.
+    rows: Vec<(u16, Vec<usize>)>,
 }
 
-impl Writer {
+impl WaveWriter {
     fn new(plan: &Plan, mapping: &PrefixMapping) -> Self {
-        let rows = Rows::new(plan, mapping);
-        Self { quoted: quoted(&rows.names), rows }
+        let names = distinct_sorted(mapping.names().chain(plan.names.iter().map(|it| &**it)));
+        let place = |name: &str| names.partition_point(|other| *other < name);
+        let mapping_places: Vec<_> = mapping.names().map(place).collect();
+        let row = |base: Base| {
+            let names = mapping.row(base.index()).iter();
+            (base.number(), names.map(|name| mapping_places[name.index()]).collect())
+        };
+        Self {
+            plan_places: plan.names.iter().map(|name| place(name)).collect(),
+            rows: plan.changed_bases().map(row).collect(),
+            names: names.into_iter().map(|name| Value::from(name).to_string()).collect(),
+        }
     }
 
-    /// Returns the objects of the next wave, and applies it.
-    fn pass(&mut self, plan: &Plan, wave: usize) -> WavePartial {
+    /// Applies a wave to the rows, and returns its objects. All earlier waves must be applied.
+    fn next_wave(&mut self, plan: &Plan, wave: usize) -> WavePartial {
         let mut partials = WavePartial::default();
-        let (mut before, mut after) = (Object::default(), Object::default());
-        for &change in &plan.changes[plan.end_of(wave)..plan.end_of(wave + 1)] {
-            let (at, base) = (self.rows.position(change.base), plan.base(change.base));
-            self.push(at, base, &mut before, &mut partials.rollback.unsaid);
-            self.rows.change(at, change);
-            self.push(at, base, &mut after, &mut partials.forward.unsaid);
+        let place = |name: PlanName| self.plan_places.get(name.index());
+        for change in &plan.changes[plan.end_of(wave)..plan.end_of(wave + 1)] {
+            let at = self.rows.partition_point(|(base, _)| *base < change.base);
+            let (base, row) = (plan.base(change.base), &mut self.rows[at].1);
+            partials.rollback.push(base, row, &self.names);
+            if let Some(at) = place(change.from).and_then(|from| row.binary_search(from).ok()) {
+                row.remove(at);
+            }
+            if let Some(to) = place(change.to) {
+                row.insert(row.partition_point(|other| other < to), *to);
+            }
+            partials.forward.push(base, row, &self.names);
         }
-        partials.rollback.json = before.close();
-        partials.forward.json = after.close();
+        for json in partials.forward.json.iter_mut().chain(&mut partials.rollback.json) {
+            json.push('}');
+        }
         partials
-    }
-
-    fn push(&self, at: usize, base: Base, object: &mut Object, unsaid: &mut Vec<Base>) {
-        match self.rows.row(at) {
-            [] => unsaid.push(base),
-            row => object.push(base, row, &self.quoted),
-        }
     }
 }

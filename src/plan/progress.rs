@@ -78,19 +78,10 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn progress(&self, now: &PrefixMapping) -> Progress {
-        let position = self.position(now);
+        let position = Position::new(self, &now.renamed(&self.aliases));
         let may_be_edited = !position.foreign.is_empty() && self.accept(now).is_ok();
         let misfit = may_be_edited.then(|| now.apply(self).err()).flatten();
         Progress::new(self, &position, misfit)
-    }
-
-    /// The state of each base.
-    pub(super) fn position(&self, now: &PrefixMapping) -> Position {
-        if self.digits == now.digits() {
-            Position::new(self, &now.renamed(&self.aliases))
-        } else {
-            Position::of_other_mapping(self)
-        }
     }
 }
 
@@ -101,8 +92,8 @@ impl Progress {
         };
         let open = |some: &[Option<Stage>]| some.iter().flatten().count() - done(some);
         let changes = |wave| &position.stages[plan.end_of(wave)..plan.end_of(wave + 1)];
-        let is_whole = |wave: &usize| done(changes(*wave)) == changes(*wave).len();
-        let waves_done = (0..plan.ends.len()).take_while(is_whole).count();
+        let is_complete = |wave: &usize| done(changes(*wave)) == changes(*wave).len();
+        let waves_done = (0..plan.ends.len()).take_while(is_complete).count();
         Self {
             waves: plan.ends.len(),
             waves_done,
@@ -208,7 +199,7 @@ impl fmt::Display for Progress {
             format!("{} of {}", grouped(some as u64), plural(all as u64, noun))
         };
         write!(f, "{} done", of(self.done, self.changes, "change"))?;
-        // A foreign base is in no wave.
+        // With foreign bases, the number of completed waves would be misleading.
         if !self.is_done() && self.foreign.is_empty() {
             write!(f, ": {}", of(self.waves_done, self.waves, "wave"))?;
             let next = of(self.next_done, self.next_done + self.next_open, "change");

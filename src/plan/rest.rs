@@ -1,4 +1,4 @@
-//! The rest of a partly completed plan, and the way back to its start.
+//! The rest of a partly completed plan, and the undo of its completed changes.
 //!
 //! # Why the rest keeps the proof
 //!
@@ -21,6 +21,8 @@
 //! A plan with limited moves may not be part of a minimal plan. A completed move still lowers the
 //! minimum of its base by at most one, since no set gets cheaper by more. So the bound falls by at
 //! most the number of completed moves, and the bound that the rest claims is still true.
+
+use std::borrow::Cow;
 
 use thiserror::Error;
 
@@ -55,7 +57,7 @@ impl Plan {
         let end = self.end_of(waves);
         let first = |number: usize, change: RawChange<PlanName>| (number < end).then_some(change);
         let rest = |number: usize, change: RawChange<PlanName>| (number >= end).then_some(change);
-        let first = self.part(first, (self.before, middle), Origin::Part);
+        let first = self.subset(first, (self.before, middle), Origin::Part);
         Ok((first, self.rest(rest, middle)))
     }
 
@@ -102,14 +104,15 @@ impl Plan {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn rest_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
-        let (position, digest) = self.way_from(now)?;
-        Ok(self.rest(|number, change| position.split(number, change)[1], digest))
+        let (now, position) = self.position_in(now)?;
+        self.check_no_other_changes(&position)?;
+        Ok(self.rest(|at, change| position.left(at, change), now.digest()))
     }
 
     /// Returns the plan that undoes the completed changes, the last wave first. `now` is the
     /// current mapping. [`Plan::rest_from`] has an example.
     ///
-    /// Bases that [started empty](Plan::starting_empty) stay as they are: the way back would copy
+    /// Bases that [started empty](Plan::starting_empty) stay as they are: an undo would copy
     /// them over their old copies, which have the data.
     ///
     /// Takes as long as [`Plan::progress`].
@@ -119,13 +122,10 @@ impl Plan {
     /// [`RestError`] when the mapping has other digits than the plan, or has changes that the plan
     /// doesn't have.
     pub fn undo_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
-        let (position, digest) = self.way_from(now)?;
-        let undo = self.way_back(&position, digest);
-        Ok(if self.starting_empty.is_empty() {
-            undo
-        } else {
-            undo.leading_from(&now.renamed(&self.aliases))
-        })
+        let (now, position) = self.position_in(now)?;
+        self.check_no_other_changes(&position)?;
+        let undo = self.undo(&position, now.digest());
+        Ok(if self.starting_empty.is_empty() { undo } else { undo.rebased_on(&now) })
     }
 
     /// Like [`Plan::rest_from`], but also works if somebody else has changed the mapping.
@@ -141,10 +141,13 @@ impl Plan {
     ///
     /// [`RestError::OtherDigits`].
     pub fn rest_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
-        match self.rest_from(now) {
-            Ok(rest) => Ok((rest, Vec::new())),
-            Err(_) => self.around(now, false),
-        }
+        let (now, position) = self.position_in(now)?;
+        let left = |at, change| position.left(at, change);
+        let rest = match position.is_elsewhere_changed {
+            Some(false) => self.rest(left, now.digest()),
+            _ => self.subset(left, (self.before, self.after), Origin::Part).rebased_on(&now),
+        };
+        Ok((rest, position.foreign.iter().map(|&base| self.base(base)).collect()))
     }
 
     /// Like [`Plan::undo_from`], but also works if somebody else has changed the mapping.
@@ -155,12 +158,15 @@ impl Plan {
     ///
     /// [`RestError::OtherDigits`].
     pub fn undo_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
-        if self.starting_empty.is_empty()
-            && let Ok(undo) = self.undo_from(now)
-        {
+        let (now, position) = self.position_in(now)?;
+        let undo = self.undo(&position, now.digest());
+        if self.starting_empty.is_empty() && position.is_elsewhere_changed == Some(false) {
             return Ok((undo, Vec::new()));
         }
-        self.around(now, true)
+        let done = (0..).zip(&self.changes).filter_map(|(at, &change)| position.done(at, change));
+        let started_empty = done.map(|change| change.base).filter(|&base| self.starts_empty(base));
+        let left_out = distinct_sorted(started_empty.chain(position.foreign.iter().copied()));
+        Ok((undo.rebased_on(&now), left_out.into_iter().map(|base| self.base(base)).collect()))
     }
 
     /// Like [`Plan::rest_around`], but leaves out bases that the current services don't allow to
@@ -211,9 +217,14 @@ impl Plan {
         topology: &Topology,
     ) -> Result<(Self, Vec<Base>), RestError> {
         let (rest, left_out) = self.rest_around(now)?;
-        let (rest, left_out) = rest.possible_on(now, topology, left_out);
-        let is_true = rest.goal().is_none() || rest.verify(now, topology).is_ok();
-        Ok((if is_true { rest } else { rest.without_claims() }, left_out))
+        let (rest, left_out) = rest.without_impossible(now, topology, left_out);
+        if rest.goal().is_none() || rest.verify(now, topology).is_ok() {
+            return Ok((rest, left_out));
+        }
+        Ok((
+            rest.subset(|_, change| Some(change), (rest.before, rest.after), Origin::Part),
+            left_out,
+        ))
     }
 
     /// Like [`Plan::undo_around`], but leaves out bases that the current services don't allow to
@@ -228,12 +239,12 @@ impl Plan {
         topology: &Topology,
     ) -> Result<(Self, Vec<Base>), RestError> {
         let (undo, left_out) = self.undo_around(now)?;
-        Ok(undo.possible_on(now, topology, left_out))
+        Ok(undo.without_impossible(now, topology, left_out))
     }
 
-    /// Removes the bases that can't be changed on these services from a plan for `now`, and adds
-    /// them to `left_out`.
-    fn possible_on(
+    /// Removes the bases that the services of `topology` can't change, and adds them to `left_out`.
+    /// The plan must be for the mapping `now`.
+    fn without_impossible(
         self,
         now: &PrefixMapping,
         topology: &Topology,
@@ -241,7 +252,7 @@ impl Plan {
     ) -> (Self, Vec<Base>) {
         let impossible = self.bases_without_steps(now, topology).unwrap_or_default();
         let mut impossible: Vec<_> = impossible.into_iter().map(|(base, _)| base).collect();
-        // Services that only change their address may be down, but not gone.
+        // A plan that only changes addresses accepts receivers that are down, but they must exist.
         let is_gone = |change: &Change<'_>| change.to.is_some_and(|it| topology.find(it).is_none());
         impossible.extend(self.changes().filter(is_gone).map(|change| change.base));
         let intended: Vec<_> = self.starting_empty().collect();
@@ -255,50 +266,30 @@ impl Plan {
         (possible, distinct_sorted(left_out.into_iter().chain(impossible)))
     }
 
-    /// The changes that are left, or for an undo the inverse of those that are done. Foreign bases
-    /// are left out, and returned beside the plan. So are those that an undo would overwrite.
-    fn around(&self, now: &PrefixMapping, is_undo: bool) -> Result<(Self, Vec<Base>), RestError> {
-        if self.digits != now.digits() {
-            return Err(RestError::OtherDigits { plan: self.digits, mapping: now.digits() });
-        }
-        let now = &*now.renamed(&self.aliases);
-        let position = Position::new(self, now);
-        let mut left_out = position.foreign.clone();
-        let way = if is_undo {
-            let begun = (0..).zip(&self.changes).filter(|&(number, &change)| {
-                self.starting_empty.binary_search(&change.base).is_ok()
-                    && position.split(number, change)[0].is_some()
-            });
-            left_out.extend(begun.map(|(_, change)| change.base));
-            self.way_back(&position, self.after)
-        } else {
-            let left = |number, change| position.split(number, change)[1];
-            self.part(left, (self.before, self.after), Origin::Part)
-        };
-        let left_out = distinct_sorted(left_out).into_iter().map(|base| self.base(base));
-        Ok((way.leading_from(now), left_out.collect()))
-    }
-
-    /// The inverse of the changes that are done, from the mapping with the digest `now`. Bases that
+    /// The inverse of the completed changes, for the mapping with the digest `now`. Bases that
     /// started empty are left out.
-    fn way_back(&self, position: &Position, now: u64) -> Self {
-        let done = |number, change: RawChange<PlanName>| {
-            let starts_empty = self.starting_empty.binary_search(&change.base).is_ok();
-            position.split(number, change)[0].filter(|_| !starts_empty)
-        };
-        self.part(done, (self.before, now), Origin::Part).inverse()
+    fn undo(&self, position: &Position, now: u64) -> Self {
+        let done = |at, change| position.done(at, change).filter(|it| !self.starts_empty(it.base));
+        self.subset(done, (self.before, now), Origin::Part).inverse()
     }
 
-    /// The progress of each base, and the digest of the mapping. Fails if something other than the
-    /// plan has changed it.
-    fn way_from(&self, now: &PrefixMapping) -> Result<(Position, u64), RestError> {
+    /// Returns the mapping with the names of the plan, and the progress of each base in it.
+    fn position_in<'a>(
+        &self,
+        now: &'a PrefixMapping,
+    ) -> Result<(Cow<'a, PrefixMapping>, Position), RestError> {
         if self.digits != now.digits() {
             return Err(RestError::OtherDigits { plan: self.digits, mapping: now.digits() });
         }
-        let now = &*now.renamed(&self.aliases);
-        let position = Position::new(self, now);
+        let now = now.renamed(&self.aliases);
+        let position = Position::new(self, &now);
+        Ok((now, position))
+    }
+
+    /// Fails if anything but the plan has changed the mapping.
+    fn check_no_other_changes(&self, position: &Position) -> Result<(), RestError> {
         match position.is_elsewhere_changed {
-            Some(false) => Ok((position, now.digest())),
+            Some(false) => Ok(()),
             Some(true) => Err(RestError::ChangedElsewhere),
             None => {
                 let bases = position.foreign.iter().map(|&base| self.base(base)).collect();
@@ -307,16 +298,17 @@ impl Plan {
         }
     }
 
-    /// The plan for the changes that are left, from the mapping with the digest `before`.
+    /// The plan of the changes that `left` keeps, with the goal and the proof of the whole plan.
+    /// `before` is the digest of the mapping that it starts from.
     fn rest(
         &self,
         left: impl Fn(usize, RawChange<PlanName>) -> Option<RawChange<PlanName>>,
         before: u64,
     ) -> Self {
-        let mut rest = self.part(left, (before, self.after), self.origin.clone());
+        let mut rest = self.subset(left, (before, self.after), self.origin.clone());
         let done = self.moves() - rest.moves();
         if let Origin::Goal(goal) = &self.origin {
-            rest.origin = Origin::Goal(Box::new(rest.left_of(goal, done)));
+            rest.origin = Origin::Goal(Box::new(rest.remaining_goal(goal, done)));
             rest.weights.clone_from(&self.weights);
         }
         rest.proof.clone_from(&self.proof);
@@ -328,7 +320,7 @@ impl Plan {
     }
 
     /// The goal of the whole plan, reduced by `done` moves. `self` is the rest of that plan.
-    fn left_of(&self, goal: &Goal, done: usize) -> Goal {
+    fn remaining_goal(&self, goal: &Goal, done: usize) -> Goal {
         match goal.clone() {
             Goal::Rebalance(options) => Goal::Rebalance(match options.get_max_moves() {
                 Some(most) => options.max_moves(most.saturating_sub(done)),
@@ -342,22 +334,6 @@ impl Plan {
             }
         }
     }
-}
-
-/// The goal without drained and leaving services that neither the topology nor the mapping has. The
-/// rest of a plan still names them after they are removed from the cluster.
-pub(super) fn without_gone(goal: &Goal, mapping: &PrefixMapping, topology: &Topology) -> Goal {
-    let is_there = |name: &String| mapping.has_name(name) || !topology.select(name).is_empty();
-
-    let mut goal = goal.clone();
-    match &mut goal {
-        Goal::Rebalance(options) => options.drain.retain(is_there),
-        Goal::Decommission { services, options } => {
-            services.retain(is_there);
-            options.drain.retain(is_there);
-        }
-    }
-    goal
 }
 
 /// The reason why a plan can't be continued or undone from a mapping.

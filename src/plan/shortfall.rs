@@ -9,6 +9,9 @@ use crate::cluster::Base;
 use crate::proof::Budget;
 use crate::util::{Shown, first_few, plural};
 
+/// The maximum number of held services that the text names.
+const SHOWN: usize = 3;
+
 /// The problems that a plan leaves because of its restrictions.
 ///
 /// Prints as one line, with the reasons. Serializes as an object with the keys `report`, `held`,
@@ -42,7 +45,8 @@ impl Shortfall {
         &self.held_bases
     }
 
-    /// The number of moves that the limits on moves exclude from the complete plan.
+    /// The number of moves of the complete plan, minus those of this plan. It is 0 without limits
+    /// on moves.
     #[must_use]
     pub const fn moves(&self) -> usize {
         self.moves
@@ -83,12 +87,7 @@ impl Shortfall {
     pub const fn budget(&self) -> Option<&Budget> {
         self.budget.as_ref()
     }
-}
 
-/// The maximum number of held services that the text names.
-const SHOWN: usize = 3;
-
-impl Shortfall {
     fn reasons(&self) -> Vec<String> {
         let names = first_few(self.held.iter().map(|name| Shown(name)), SHOWN);
         let are = |count: usize| if count == 1 { "is" } else { "are" };

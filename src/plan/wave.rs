@@ -1,16 +1,50 @@
-//! Waves: changes that can run at the same time.
+//! Changes, and the waves in which they run at the same time.
 //!
 //! A move can take hours, so many run in parallel. Changes of different bases never depend on each
 //! other. So a wave has at most one change per base, and no more per service than the caller
 //! allows.
 
+use std::fmt;
+
+use serde::Serialize;
+
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::mapping::change::RawChange;
-use crate::plan::senders::Senders;
-use crate::plan::turns::{AllTurns, arrange};
-use crate::plan::{Change, Plan};
-use crate::util::PlanName;
+use crate::plan::Plan;
+use crate::plan::schedule::{Capacity, Senders, arrange};
+use crate::util::{PlanName, Shown, padded};
+
+/// One change of a base: a replica is moved, added or removed.
+///
+/// Prints as `0050: a -> b`, and serializes as `{"base": "0050", "from": "a", "to": "b"}`. The base
+/// is its first 4-digit prefix. An absent service is `-` in text, and null in JSON.
+/// [`PrefixMapping::diff`](crate::PrefixMapping::diff) has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub struct Change<'a> {
+    /// The base.
+    pub base: Base,
+    /// The service that loses its replica; `None` if the base lacked a replica.
+    pub from: Option<&'a str>,
+    /// The service that receives a replica; `None` if an extra replica is removed.
+    pub to: Option<&'a str>,
+}
+
+impl Change<'_> {
+    /// Whether the change is a move: a service receives a replica. Otherwise it is a removal.
+    #[must_use]
+    pub const fn is_move(&self) -> bool {
+        self.to.is_some()
+    }
+}
+
+impl fmt::Display for Change<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { base, from, to } = self;
+        let [from, to] = [from, to].map(|name| Shown(name.unwrap_or("-")));
+        padded(f, format_args!("{}: {from} -> {to}", base.first_prefix()))
+    }
+}
 
 /// Changes that can run at the same time: at most one per base.
 ///
@@ -74,20 +108,20 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn waves(&self) -> impl DoubleEndedIterator<Item = Wave<'_>> + ExactSizeIterator + Clone {
-        (0..self.ends.len()).map(|wave| self.numbered(wave))
+        (0..self.ends.len()).map(|wave| self.wave_at(wave))
     }
 
     /// The wave with a number, counted from 0; `None` if there is no such wave.
     #[must_use]
     pub fn wave(&self, number: usize) -> Option<Wave<'_>> {
-        (number < self.ends.len()).then(|| self.numbered(number))
+        (number < self.ends.len()).then(|| self.wave_at(number))
     }
 
-    fn numbered(&self, wave: usize) -> Wave<'_> {
+    fn wave_at(&self, wave: usize) -> Wave<'_> {
         Wave { plan: self, start: self.end_of(wave), end: self.ends[wave] }
     }
 
-    /// The end of the first `waves` waves in the changes. If there are fewer waves, the end of all.
+    /// The number of changes in the first `waves` waves, or in all if there are fewer.
     pub(super) fn end_of(&self, waves: usize) -> usize {
         self.ends[..waves.min(self.ends.len())].last().copied().unwrap_or(0)
     }
@@ -95,8 +129,8 @@ impl Plan {
     /// Returns the same changes in waves with at most `most` changes to and from each service.
     ///
     /// In each wave, a service receives at most `most` replicas, and gives up at most `most`. `0`
-    /// counts as
-    /// 1. Each change takes the first wave with room for it, after the earlier changes of its base.
+    /// counts as 1. Each change takes the first wave with room for it, after the earlier changes of
+    /// its base.
     ///
     /// If each base has one change, there are at most twice as many waves as necessary, since a
     /// change skips only waves that are full for one of its two services.
@@ -106,7 +140,7 @@ impl Plan {
     /// allocates at most 64 bytes per change, 100 per service, and 4 KiB. [`Plan::waves`] has an
     /// example.
     pub fn max_per_service(self, most: usize) -> Self {
-        self.in_waves(most, Senders::old, &[])
+        self.in_waves(most, Senders::leaving, &[])
     }
 
     /// Like [`Plan::max_per_service`], but for the services that really send the copies.
@@ -153,8 +187,8 @@ impl Plan {
         let senders = |plan: &Self, changes: &[_]| {
             Senders::live(plan, changes, &mapping.renamed(&plan.aliases), is_up)
         };
-        let is_alike = mapping.digits() == self.digits;
-        let first = if is_alike { mapping.bases_to_revive(topology) } else { Vec::new() };
+        let has_same_digits = mapping.digits() == self.digits;
+        let first = if has_same_digits { mapping.bases_to_revive(topology) } else { Vec::new() };
         self.in_waves(most, senders, &first)
     }
 
@@ -181,8 +215,8 @@ impl Plan {
         self
     }
 
-    /// Returns the changes in new waves. The first changes of the bases in `first`, which ascend, are
-    /// placed first.
+    /// Divides the changes into new waves. `first` lists bases, ascending. The first change of each
+    /// of them is urgent, and is placed before all others.
     fn in_waves(
         mut self,
         most: usize,
@@ -205,14 +239,14 @@ impl Plan {
             urgent = are_urgent.iter().filter(|is_urgent| **is_urgent).count();
             sequence = marked_first(&sequence, &are_urgent);
             if let Some(senders) = &mut senders {
-                senders.of_changes = marked_first(&senders.of_changes, &are_urgent);
+                senders.by_change = marked_first(&senders.by_change, &are_urgent);
             }
         }
-        let turns = match senders {
-            None => AllTurns::unlimited(),
-            Some(senders) => AllTurns::new(senders, self.names.len(), most.max(1)),
+        let capacity = match senders {
+            None => Capacity::unlimited(),
+            Some(senders) => Capacity::new(senders, self.names.len(), most.max(1)),
         };
-        (self.changes, self.ends) = arrange(sequence, urgent, turns);
+        (self.changes, self.ends) = arrange(sequence, urgent, capacity);
         if !first.is_empty() {
             let mut start = 0;
             for &end in &self.ends {
@@ -224,7 +258,7 @@ impl Plan {
     }
 }
 
-/// The items with a mark, and then the others.
+/// The marked items, followed by the others.
 fn marked_first<T: Copy>(items: &[T], marks: &[bool]) -> Vec<T> {
     let with = |wanted| items.iter().zip(marks).filter(move |(_, mark)| **mark == wanted);
     with(true).chain(with(false)).map(|(item, _)| *item).collect()

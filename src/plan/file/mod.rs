@@ -1,35 +1,39 @@
 //! Plan files.
 //!
-//! 1. `object` and `waves` read each key as a value of its type and range.
-//! 2. `build` makes a plan of these values, and rejects those that contradict each other.
-//! 3. An error has the path and the byte offset of the rejected value (`path`).
+//! A file has one change or step on each line, so that people can read and compare plans. It is read
+//! in two stages:
 //!
-//! `Plan::verify` finds out whether a plan fits a mapping and reaches its goal.
+//! 1. `values` and `waves` check the type and range of each value.
+//! 2. `keys` builds the plan, and rejects values that contradict each other.
+//!
+//! [`Plan::verify`] finds out whether a plan fits a mapping and reaches its goal.
 
-mod build;
 mod error;
-mod object;
-mod path;
-mod steps;
+mod keys;
+mod values;
 mod waves;
-mod write;
-
-use std::io;
-
-use serde::Serialize;
-use serde::de::{Deserialize, Deserializer, Error};
 
 pub use error::PlanFileError;
-use error::Text;
-use object::{Object, OfObject};
 
-use crate::plan::Plan;
-use crate::proxy::Step;
+use std::cell::Cell;
+use std::io::{self, BufWriter, Write};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
+use serde_json::Value;
+use serde_json::ser::Formatter;
+use serde_json::value::{RawValue, to_raw_value};
+
+use crate::plan::{ApplyError, Plan};
+use crate::proof::Certificate;
+use crate::proxy::{Step, StepKind};
+use error::{Invalid, Path, Text};
+use keys::Keys;
+use values::Object;
 
 const FORMAT: &str = "meta0-plan/1";
 
 /// The number of bytes that are written at once.
-const PIECE: usize = 64 << 10;
+const BUFFER_SIZE: usize = 64 << 10;
 
 impl Plan {
     /// The plan as a JSON object, with one change on each line.
@@ -74,7 +78,9 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
-        write::text(self)
+        let mut text = Vec::new();
+        self.write_json(&mut text).expect("writing to a vector can't fail");
+        String::from_utf8(text).expect("serde_json writes UTF-8")
     }
 
     /// Writes the text of [`Plan::to_json`], which has an example, in pieces of 64 KiB.
@@ -83,7 +89,7 @@ impl Plan {
     ///
     /// The errors of `out`.
     pub fn write_json(&self, out: impl io::Write) -> io::Result<()> {
-        write::write(self, std::iter::empty(), out)
+        self.write_json_with_steps(out, std::iter::empty())
     }
 
     /// Writes the text of [`Plan::to_json`] with steps, such as those of [`Plan::steps`]. Each is
@@ -97,7 +103,27 @@ impl Plan {
         out: impl io::Write,
         steps: impl IntoIterator<Item = Step>,
     ) -> io::Result<()> {
-        write::write(self, steps.into_iter(), out)
+        // A raw value stays on one line, even if it has arrays.
+        let line = |step| to_raw_value(&step).expect("a step is an object of texts and numbers");
+        let mut out = BufWriter::with_capacity(BUFFER_SIZE, out);
+        let mut json = serde_json::Serializer::with_formatter(&mut out, Lines::default());
+        self.document(Stream::new(steps.into_iter().map(line))).serialize(&mut json)?;
+        out.write_all(b"\n")?;
+        out.flush()
+    }
+
+    /// The whole object of a plan file.
+    fn document(&self, steps: impl Serialize) -> impl Serialize {
+        #[derive(Serialize)]
+        struct Document<'a, W, S> {
+            #[serde(flatten)]
+            keys: Keys,
+            certificate: Option<&'a Certificate>,
+            waves: W,
+            steps: S,
+        }
+        let waves = Stream::new(self.waves().map(|wave| Stream::new(wave.changes())));
+        Document { keys: Keys::new(self), certificate: self.certificate(), waves, steps }
     }
 
     /// The object of [`Plan::to_json`] without certificate, steps and changes, for programs that
@@ -105,7 +131,13 @@ impl Plan {
     /// example.
     #[must_use]
     pub fn summary(&self) -> impl Serialize {
-        write::summary(self)
+        #[derive(Serialize)]
+        struct Summary {
+            #[serde(flatten)]
+            keys: Keys,
+            waves: Vec<usize>,
+        }
+        Summary { keys: Keys::new(self), waves: self.waves().map(|wave| wave.len()).collect() }
     }
 
     /// Reads a plan from the text of [`Plan::to_json`], which has an example.
@@ -125,9 +157,9 @@ impl Plan {
     /// [`PlanFileError`], with the path and the byte offset of the rejected value.
     pub fn from_json(text: impl AsRef<[u8]>) -> Result<Self, PlanFileError> {
         let text = Text::new(text.as_ref())?;
-        let read = serde_json::from_str::<OfObject<Object>>(text.json);
-        let OfObject(object) = read.map_err(|error| text.explain(&error))?;
-        object.into_plan().map_err(|invalid| text.locate(invalid))
+        let read = serde_json::from_str::<Object<Keys>>(text.json);
+        let Object(keys) = read.map_err(|error| text.explain(&error))?;
+        keys.into_plan().map_err(|invalid| text.locate(invalid))
     }
 
     /// Like [`Plan::from_json`], but reads a file or a pipe until its end.
@@ -144,10 +176,158 @@ impl Plan {
     }
 }
 
+impl Serialize for Plan {
+    /// Writes the object of [`Plan::to_json`].
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.document([(); 0]).serialize(serializer)
+    }
+}
+
 impl<'de> Deserialize<'de> for Plan {
     /// Reads the object of [`Plan::to_json`]. Errors are those of [`Plan::from_json`] without the
     /// byte offset.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        OfObject::<Object>::deserialize(deserializer)?.0.into_plan().map_err(Error::custom)
+        Object::<Keys>::deserialize(deserializer)?.0.into_plan().map_err(de::Error::custom)
+    }
+}
+
+/// Serializes an iterator as an array, without collecting it. It can be serialized only once.
+struct Stream<I>(Cell<Option<I>>);
+
+impl<I> Stream<I> {
+    const fn new(items: I) -> Self {
+        Self(Cell::new(Some(items)))
+    }
+}
+
+impl<I: Iterator<Item: Serialize>> Serialize for Stream<I> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.0.take() {
+            Some(items) => serializer.collect_seq(items),
+            None => Err(ser::Error::custom("the array was already written")),
+        }
+    }
+}
+
+/// Writes each element of an array on its own line, and an empty array as `[]`.
+#[derive(Debug, Default)]
+struct Lines {
+    is_empty: bool,
+}
+
+impl Formatter for Lines {
+    fn begin_array<W: ?Sized + Write>(&mut self, out: &mut W) -> io::Result<()> {
+        self.is_empty = true;
+        out.write_all(b"[")
+    }
+
+    fn begin_array_value<W: ?Sized + Write>(&mut self, out: &mut W, first: bool) -> io::Result<()> {
+        self.is_empty = false;
+        out.write_all(if first { b"\n" } else { b",\n" })
+    }
+
+    fn end_array<W: ?Sized + Write>(&mut self, out: &mut W) -> io::Result<()> {
+        let is_empty = std::mem::take(&mut self.is_empty);
+        out.write_all(if is_empty { b"]" } else { b"\n]" })
+    }
+}
+
+/// The maximum number of characters of a value in a message.
+const SHOWN: usize = 200;
+
+/// The unparsed steps of a plan file.
+#[derive(Deserialize)]
+struct StepsOnly<'a> {
+    #[serde(borrow)]
+    steps: Vec<&'a RawValue>,
+}
+
+impl Plan {
+    /// Compares the steps in a file with those of the plan, and returns their number. `steps` makes
+    /// the latter, for the percent-encoded namespace of the first step in the file.
+    ///
+    /// Steps depend on the mapping and the services, so [`Plan::from_json`] can't check them.
+    pub(crate) fn compare_steps<I: Iterator<Item = Step>>(
+        text: &[u8],
+        steps: impl FnOnce(String) -> Result<I, ApplyError>,
+    ) -> Result<usize, PlanFileError> {
+        let text = Text::new(text)?;
+        // A file without steps ends like this. It need not be parsed a second time.
+        if text.json.trim_ascii_end().ends_with("\"steps\":[]}") {
+            return Ok(0);
+        }
+        let file: StepsOnly<'_> =
+            serde_json::from_str(text.json).map_err(|error| text.explain(&error))?;
+        let Some(first) = file.steps.first() else { return Ok(0) };
+        if is_outdated(&file.steps) {
+            let message =
+                "these steps are of an earlier release, and can lose writes: make new ones";
+            let mut error = text.locate(Invalid::new(Path::key("steps"), message));
+            error.has_outdated_steps = true;
+            return Err(error);
+        }
+        let mut steps = steps(namespace(first).unwrap_or_default()).map_err(|source| {
+            let invalid = Invalid::new(Path::key("digest"), "the steps can't be checked");
+            text.locate(invalid).caused_by(source)
+        })?;
+        for (at, found) in file.steps.iter().enumerate() {
+            let path = Path::key("steps").at(at);
+            compare_step(found, steps.next().as_ref(), path).map_err(|it| text.locate(it))?;
+        }
+        match steps.next() {
+            Some(step) => {
+                let (kind, base) = (step.kind().to_string(), step.base());
+                let expected = format!("more, next {kind:?} of base {base}");
+                Err(text.locate(wrong_step(Path::key("steps"), &expected)))
+            }
+            None => Ok(file.steps.len()),
+        }
+    }
+}
+
+/// Whether an earlier release wrote these steps: they link bases, and never check the result.
+fn is_outdated(steps: &[&RawValue]) -> bool {
+    #[derive(Deserialize)]
+    struct Kind {
+        kind: StepKind,
+    }
+    let kinds = || steps.iter().filter_map(|step| serde_json::from_str::<Kind>(step.get()).ok());
+    let checks = [StepKind::List, StepKind::Election, StepKind::GetProperties];
+    !kinds().any(|it| checks.contains(&it.kind)) && kinds().any(|it| it.kind == StepKind::Link)
+}
+
+/// The namespace in the route of a step, still encoded.
+fn namespace(step: &RawValue) -> Option<String> {
+    let step: Value = serde_json::from_str(step.get()).ok()?;
+    let (_, rest) = step["route"].as_str()?.split_once("/v3.0/")?;
+    Some(rest.split('/').next()?.to_owned())
+}
+
+fn wrong_step(path: Path, expected: &str) -> Invalid {
+    Invalid::new(path, format!("this step does not belong to the plan: expected {expected}"))
+}
+
+/// Rejects a step that differs from that of the plan.
+fn compare_step(found: &RawValue, step: Option<&Step>, path: Path) -> Result<(), Invalid> {
+    let Some(step) = step else {
+        return Err(wrong_step(path, "no further step"));
+    };
+    // Comparing the texts is faster, and enough unless the file was reformatted.
+    if serde_json::to_string(step).is_ok_and(|wanted| wanted == found.get()) {
+        return Ok(());
+    }
+    let found: Value = serde_json::from_str(found.get()).expect("it was read as JSON");
+    let wanted = serde_json::to_value(step).expect("a step is an object of texts");
+    if found == wanted {
+        return Ok(());
+    }
+    let keys = wanted.as_object().into_iter().flat_map(|wanted| wanted.iter());
+    let mut others = keys.filter(|(key, value)| found.get(key) != Some(value));
+    match others.next() {
+        Some((key, value)) => {
+            let expected: String = value.to_string().chars().take(SHOWN).collect();
+            Err(wrong_step(path.then(key), &expected))
+        }
+        None => Err(wrong_step(path, "no further keys")),
     }
 }

@@ -1,27 +1,29 @@
-//! Reads waves one change at a time, and keeps each name once.
+//! Reads the waves of a plan file, which are nearly all of its text.
 //!
-//! A document repeats a few names some 400,000 times, so they are looked up like those of a mapping.
+//! A file repeats a few names up to 400,000 times. Derived code would allocate or copy each of
+//! them. These visitors store each name once, and give the changes its index.
 
 use std::fmt;
 
 use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
+use super::values::BaseName;
 use crate::cluster::Prefix;
 use crate::mapping::change::RawChange;
 use crate::mapping::{KnownNames, PackedName};
 use crate::util::{LIMIT, PlanName, renumbered};
 
 pub(super) struct Waves {
-    pub(super) names: Names,
-    /// A base is its first prefix here, since the digits may not be known yet.
-    pub(super) changes: Vec<RawChange<PlanName>>,
+    names: Names,
+    /// `base` is the first prefix here, not the index: the digits may come later in the file.
+    changes: Vec<RawChange<PlanName>>,
     /// The end of each wave.
-    pub(super) ends: Vec<usize>,
+    ends: Vec<usize>,
 }
 
 impl Waves {
-    /// The names in ascending order, the changes with these names, and the end of each wave.
-    pub(super) fn into_named(mut self) -> (Vec<Box<str>>, Vec<RawChange<PlanName>>, Vec<usize>) {
+    /// Sorts the names. Returns them, the renumbered changes, and the end of each wave.
+    pub(super) fn into_sorted(mut self) -> (Vec<Box<str>>, Vec<RawChange<PlanName>>, Vec<usize>) {
         let mut names: Vec<_> = self.names.known.into_vec().into_iter().enumerate().collect();
         names.sort_unstable_by(|(_, a), (_, b)| a.cmp(b));
         let mut places = vec![PlanName::NONE; names.len()];
@@ -145,48 +147,8 @@ impl<'de> Visitor<'de> for ChangeSeed<'_> {
     }
 }
 
-/// The first prefix of a base: 4 upper-case hex digits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
-pub(super) struct BaseName(pub(super) Prefix);
-
-impl fmt::Display for BaseName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl<'de> Deserialize<'de> for BaseName {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let expected = "a base, as 4 upper-case hex digits";
-        let read = |text: &str| {
-            let refused = || format!("invalid value: string {text:?}, expected {expected}");
-            let is_lower = text.bytes().any(|byte| byte.is_ascii_lowercase());
-            text.parse().ok().filter(|_| !is_lower).map(Self).ok_or_else(refused)
-        };
-        deserializer.deserialize_str(TextVisitor { expected, read })
-    }
-}
-
-/// Reads a string. `read` checks and converts it.
-pub(super) struct TextVisitor<F> {
-    pub(super) expected: &'static str,
-    pub(super) read: F,
-}
-
-impl<T, E: fmt::Display, F: FnOnce(&str) -> Result<T, E>> Visitor<'_> for TextVisitor<F> {
-    type Value = T;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.expected)
-    }
-
-    fn visit_str<R: Error>(self, text: &str) -> Result<T, R> {
-        (self.read)(text).map_err(R::custom)
-    }
-}
-
 /// The names of a document, in the order of their first occurrence.
-pub(super) struct Names {
+struct Names {
     known: KnownNames,
     /// The number of names so far, with repeats.
     count: u32,
@@ -196,7 +158,8 @@ impl Names {
     /// The number of a name. `None` if there are too many.
     #[inline]
     fn number(&mut self, name: &str) -> Option<PlanName> {
-        // Each occurrence is a row of its own, so that names can be repeated.
+        // `KnownNames` rejects a name that occurs twice in a row. So each occurrence counts as a
+        // new row.
         self.count = self.count.wrapping_add(1);
         let packed = PackedName::of_short(name);
         let number = match self.known.find(packed, self.count) {
