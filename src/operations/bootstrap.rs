@@ -19,11 +19,11 @@
 //! 2. *Blocks.* The bases are divided into `m` blocks of `B / m`. Position `p` goes to block
 //!    `p mod m`. An interval of `n` positions has `floor(n/m)` or `ceil(n/m)` of them in each
 //!    block.
-//! 3. *Order.* Each block gets its own random order of its positions. The *parts* are the largest
+//! 3. *Order.* Each block gets its own random order of its positions. The *leaves* are the largest
 //!    domains with at most `B` positions. The children of each larger domain are put in random
-//!    order, down to the parts, so that every larger domain stays an interval. Consecutive parts of
-//!    a domain form a *run* as long as they have at most `B/m` positions in the block together. The
-//!    positions of a run are shuffled.
+//!    order, down to the leaves, so that every larger domain stays an interval. Consecutive leaves
+//!    of a domain form a *run* as long as they have at most `B/m` positions in the block together.
+//!    The positions of a run are shuffled.
 //! 4. *Sampling.* Base `t` of a block takes the positions `t`, `t + B/m`, `t + 2B/m`, … of this
 //!    order: a systematic sample.
 //!
@@ -47,7 +47,7 @@
 //! `O(B * R + m * services)` time. Since `m` is at most the mean load, this is linear in the size
 //! of the table. The heap holds the table, and `O(services + B * R / m)` beside it.
 //!
-//! One order for all bases, shifted by one for each base, would be balanced too. But a service would
+//! A single order, shifted by one for each base, would be balanced too. But a service would then
 //! share its bases with as few as four partners.
 
 use std::borrow::Cow;
@@ -66,7 +66,7 @@ use crate::util::Name;
 
 /// The maximum number of blocks. With this many random orders, two services have bases in common
 /// about as often as in a random placement. Each block costs a pass over the services.
-const MOST_BLOCKS: usize = 64;
+const MAX_BLOCKS: usize = 64;
 
 /// The number of positions of a service that are written at once.
 const STRIDE: usize = 4;
@@ -115,8 +115,9 @@ impl PrefixMapping {
     /// [put-locked](crate::Service::is_put_locked) services get no replicas.
     ///
     /// - *Valid*: every base has the wanted number of replicas and keeps all caps.
-    /// - *Balanced*: the load of every service and every domain is in its [`Band`](crate::Band), with
-    ///   put-locked services counted as unavailable. A check of the mapping expects replicas on them.
+    /// - *Balanced*: the load of every service and every domain is in its [`Band`](crate::Band),
+    ///   with put-locked services counted as unavailable. A check of the mapping expects replicas
+    ///   on them.
     /// - *Spread*: if the [share](Shares) of a domain is `f` replicas of each base, the domain
     ///   holds `floor(f)` or `ceil(f)` replicas of each base. This holds at all levels at once.
     /// - *Mixed*: a service shares its bases with about as many other services as in a random
@@ -172,7 +173,8 @@ impl PrefixMapping {
         if replicas > TABLE_LIMIT / digits.count() {
             return Err(BootstrapError::TooManyReplicas { replicas, digits });
         }
-        let table = Mixer::new(topology, &shares, digits.count(), replicas, options.seed).run();
+        let table =
+            TableBuilder::new(topology, &shares, digits.count(), replicas, options.seed).run();
         let names = topology.services().iter().map(|service| service.address().into()).collect();
         Ok(Self::from_table(digits, names, replicas, table))
     }
@@ -195,12 +197,12 @@ pub enum BootstrapError {
     },
 }
 
-/// A node of the tree of domains, down to the parts.
+/// A node of the tree of domains.
 enum Branch {
     /// The children of a domain with more positions than bases, in the order of the last block.
     Inner(Vec<Self>),
-    /// A part: the range of its services in the layout.
-    Part(Range<usize>),
+    /// A domain with at most as many positions as bases: the range of its services in the layout.
+    Leaf(Range<usize>),
 }
 
 /// The positions of a service in the layout: `start..end`.
@@ -212,7 +214,8 @@ struct Segment {
     end: usize,
 }
 
-struct Mixer {
+/// Fills the table of a mapping, one block after the other.
+struct TableBuilder {
     bases: usize,
     replicas: usize,
     /// The binary logarithm of the number of blocks.
@@ -224,38 +227,38 @@ struct Mixer {
     /// extra stride.
     order: Vec<Name>,
     /// The number of positions in `order` that are written.
-    dealt: usize,
+    written: usize,
     /// The start of the current run in `order`.
     run_start: usize,
 }
 
-impl Mixer {
+impl TableBuilder {
     fn new(topology: &Topology, shares: &Shares, bases: usize, replicas: usize, seed: u64) -> Self {
         let segments = lay_out(topology, shares);
         let loaded = segments.iter().filter(|segment| segment.end > segment.start).count();
         let mean = bases * replicas / loaded.max(1);
-        let log_blocks = mean.clamp(1, MOST_BLOCKS.min(bases)).ilog2();
+        let log_blocks = mean.clamp(1, MAX_BLOCKS.min(bases)).ilog2();
         Self {
             bases,
             replicas,
             log_blocks,
-            root: grow(topology, &segments, bases, 0..segments.len(), &Level::ALL),
+            root: build_tree(topology, &segments, bases, 0..segments.len(), &Level::ALL),
             segments,
             random: Xoshiro256PlusPlus::seed_from_u64(seed),
             order: vec![Name::new(0); (bases >> log_blocks) * replicas + STRIDE],
-            dealt: 0,
+            written: 0,
             run_start: 0,
         }
     }
 
     fn run(mut self) -> Vec<Name> {
         let mut table = vec![Name::new(0); self.bases * self.replicas];
-        let mut root = std::mem::replace(&mut self.root, Branch::Part(0..0));
+        let mut root = std::mem::replace(&mut self.root, Branch::Leaf(0..0));
         let rows = table.chunks_exact_mut(self.block_bases() * self.replicas);
         for (block, rows) in rows.enumerate() {
-            (self.dealt, self.run_start) = (0, 0);
+            (self.written, self.run_start) = (0, 0);
             self.arrange(&mut root, block);
-            self.end_run(self.dealt);
+            self.end_run(self.written);
             self.sample(rows);
         }
         table
@@ -269,44 +272,45 @@ impl Mixer {
     fn arrange(&mut self, branch: &mut Branch, block: usize) {
         match branch {
             Branch::Inner(children) => {
-                self.end_run(self.dealt);
+                self.end_run(self.written);
                 shuffle(children, &mut self.random);
                 for child in children {
                     self.arrange(child, block);
                 }
-                self.end_run(self.dealt);
+                self.end_run(self.written);
             }
-            Branch::Part(places) => {
-                let start = self.dealt;
-                self.deal(places.clone(), block);
-                if self.dealt - self.run_start > self.block_bases() {
+            Branch::Leaf(places) => {
+                let start = self.written;
+                self.write_positions(places.clone(), block);
+                if self.written - self.run_start > self.block_bases() {
                     self.end_run(start);
                 }
             }
         }
     }
 
-    /// Writes the positions of some services in this block.
-    fn deal(&mut self, places: Range<usize>, block: usize) {
+    /// Appends to `order` the positions that the services at `places` have in this block.
+    fn write_positions(&mut self, places: Range<usize>, block: usize) {
         let before_block = (1 << self.log_blocks) - 1 - block;
         let upto = |position: usize| (position + before_block) >> self.log_blocks;
         let segments = &self.segments[places];
         let skipped = segments.first().map_or(0, |first| upto(first.start));
-        let (start, mut dealt) = (self.dealt, self.dealt);
+        let (start, mut written) = (self.written, self.written);
         for segment in segments {
             let end = start + upto(segment.end) - skipped;
             // Whole strides are written, since a branch on whether a count was rounded up or down
             // would be unpredictable. The next segment overwrites the excess.
-            while dealt < end {
-                let order = self.order[dealt..].first_chunk_mut();
+            while written < end {
+                let order = self.order[written..].first_chunk_mut();
                 *order.expect("room for one stride more") = [segment.name; STRIDE];
-                dealt += STRIDE;
+                written += STRIDE;
             }
-            dealt = end;
+            written = end;
         }
-        self.dealt = dealt;
+        self.written = written;
     }
 
+    /// Shuffles the current run, which ends at `end`, and starts the next one.
     fn end_run(&mut self, end: usize) {
         shuffle(&mut self.order[self.run_start..end], &mut self.random);
         self.run_start = end;
@@ -315,14 +319,14 @@ impl Mixer {
     /// Gives each base of the block its systematic sample.
     fn sample(&self, rows: &mut [Name]) {
         let bases = self.block_bases();
-        let lap = |lap: usize| &self.order[lap * bases..][..bases];
+        let slice = |slice: usize| &self.order[slice * bases..][..bases];
         by_width!(self.replicas, REPLICAS => {
-            let laps: [_; REPLICAS] = std::array::from_fn(lap);
+            let slices: [_; REPLICAS] = std::array::from_fn(slice);
             let rows = &mut rows.as_chunks_mut::<REPLICAS>().0[..bases];
-            (0..bases).for_each(|base| rows[base] = laps.map(|lap| lap[base]));
+            (0..bases).for_each(|base| rows[base] = slices.map(|slice| slice[base]));
         }, else {
             for (base, row) in rows.chunks_exact_mut(self.replicas).enumerate() {
-                row.iter_mut().enumerate().for_each(|(at, cell)| *cell = lap(at)[base]);
+                row.iter_mut().enumerate().for_each(|(at, cell)| *cell = slice(at)[base]);
             }
         });
     }
@@ -336,7 +340,7 @@ fn lay_out(topology: &Topology, shares: &Shares) -> Vec<Segment> {
     layout.segments
 }
 
-/// The part of the line that is already laid out.
+/// Lays out the services on the line, one after the other.
 struct Layout<'a> {
     topology: &'a Topology,
     shares: &'a Shares,
@@ -349,24 +353,25 @@ struct Layout<'a> {
 impl Layout<'_> {
     /// Adds the domains of a level, with all that they contain.
     ///
-    /// All shares between the starts of two full domains have the same denominator, which is below
-    /// 2^48 (`src/placement/filling.rs`). If full domains are nested, the product of such denominators could
-    /// exceed 128 bits. But the share of a full domain is a whole number, so the domain has the
-    /// same number of positions wherever it starts. If the denominator gets too long, the domain is
-    /// laid out from a whole position.
+    /// The fraction `rest` must not overflow. All shares between the starts of two full domains
+    /// have the same denominator, which is below 2^48. But for nested full domains, these
+    /// denominators multiply, and could exceed 128 bits. The share of a full domain is a whole
+    /// number, so the domain has the same number of positions wherever it starts. So if the
+    /// denominator gets too large, `rest` is set aside while such a domain is laid out.
     fn add(&mut self, level: Level, domains: Range<usize>) {
         for place in domains {
             let domain = &self.topology.domains(level)[place];
             let is_whole = || self.shares.domains(level)[place].parts().1 == 1;
-            let moved = (self.rest.has_denominator_beyond(60) && is_whole()).then_some(self.rest);
-            if moved.is_some() {
+            let set_aside =
+                (self.rest.has_denominator_beyond(60) && is_whole()).then_some(self.rest);
+            if set_aside.is_some() {
                 self.rest = Ratio::ZERO;
             }
             match level.finer() {
                 Some(finer) => self.add(finer, self.topology.parts(domain)),
                 None => self.topology.members(domain).iter().for_each(|&it| self.add_service(it)),
             }
-            self.rest = moved.unwrap_or(self.rest);
+            self.rest = set_aside.unwrap_or(self.rest);
         }
     }
 
@@ -379,8 +384,9 @@ impl Layout<'_> {
     }
 }
 
-/// Builds the tree of the services at `places`, which are in the same domain above `levels`.
-fn grow(
+/// Builds the tree of the services at `places`. They are all in one domain, and `levels` are the
+/// levels below it.
+fn build_tree(
     topology: &Topology,
     segments: &[Segment],
     bases: usize,
@@ -391,14 +397,14 @@ fn grow(
     let positions =
         here.last().map_or(0, |last| last.end) - here.first().map_or(0, |first| first.start);
     let Some((&level, finer)) = levels.split_first().filter(|_| positions > bases) else {
-        return Branch::Part(places);
+        return Branch::Leaf(places);
     };
     let domain =
         |segment: &Segment| topology.domain_at(level, ServiceIndex::new(segment.name.index()));
     let mut start = places.start;
     let children = here.chunk_by(|a, b| domain(a) == domain(b)).map(|members| {
         start += members.len();
-        grow(topology, segments, bases, start - members.len()..start, finer)
+        build_tree(topology, segments, bases, start - members.len()..start, finer)
     });
     Branch::Inner(children.collect())
 }
@@ -408,15 +414,15 @@ fn shuffle<T>(items: &mut [T], random: &mut Xoshiro256PlusPlus) {
     let mut rest = items.len();
     while rest > 1 {
         let bits = random.next_u64();
-        items.swap(rest - 1, below(bits >> 32, rest));
+        items.swap(rest - 1, random_below(bits >> 32, rest));
         rest -= 1;
-        items.swap(rest - 1, below(bits & u64::from(u32::MAX), rest));
+        items.swap(rest - 1, random_below(bits & u64::from(u32::MAX), rest));
         rest -= 1;
     }
 }
 
 /// A number below `bound` from 32 random bits. It is uniform up to a bias of `bound / 2^32` (Lemire
 /// 2019, without the rejection).
-fn below(bits: u64, bound: usize) -> usize {
-    usize::try_from((bits * bound as u64) >> 32).expect("below bound")
+fn random_below(bits: u64, bound: usize) -> usize {
+    usize::try_from((bits * bound as u64) >> 32).expect("less than the bound")
 }

@@ -23,11 +23,14 @@ impl PrefixMapping {
     /// (`paris.rack1`), or by a name that only the mapping has.
     ///
     /// These services get no replicas. Each freed replica goes to a service where the base stays
-    /// within all caps. The bands are those of the remaining services or, if only
-    /// [some bases](DecommissionOptions::bases) leave, of all available services. If a base has
-    /// more replicas than the rules want, the extra ones are not replaced. There is one exception: if
-    /// replicas that stay are down, a base may need an extra one that is up, to keep its quorum or as
-    /// many live replicas as the rules want.
+    /// within all caps. The bands are those of the remaining services or, if only [some
+    /// bases](DecommissionOptions::bases) leave, of all available services. If a base has more
+    /// replicas than the rules want, the extra ones are not replaced. There is one exception: if
+    /// replicas that stay are down, a base may need an extra one that is up, to keep its quorum or
+    /// as many live replicas as the rules want.
+    ///
+    /// A decommission repairs nothing else. So bases can be invalid after it, for example if a
+    /// replica that stays is on an unavailable service.
     ///
     /// With [`Strategy::Optimal`], the total distance of all loads from their bands is minimal, and
     /// [`Plan::certificate`] proves it. The other strategies place one replica after another, in
@@ -76,7 +79,7 @@ impl PrefixMapping {
         services: impl IntoIterator<Item: AsRef<str>>,
         options: &DecommissionOptions,
     ) -> Result<Plan, DecommissionError> {
-        let work = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
+        let solve = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
             Strategy::Optimal => Ok(task.solve(survey)),
             Strategy::FewestBases => {
                 let bases = |bases: u64, _| bases.cast_signed();
@@ -88,7 +91,7 @@ impl PrefixMapping {
                 Ok(Replacement::new(task, survey).run_least(lack_of_room).into())
             }
         };
-        self.decommission_by(topology, owned(services), options, work)
+        self.plan_decommission(topology, services, options, solve)
     }
 
     /// Like [`PrefixMapping::decommission`], but a closure chooses the new service of each freed
@@ -138,23 +141,24 @@ impl PrefixMapping {
         options: &DecommissionOptions,
         mut choose: impl FnMut(Freed<'_>) -> Option<usize>,
     ) -> Result<Plan, DecommissionError> {
-        let work = |task: &Task<'_>, survey: Survey<'_>| {
+        let solve = |task: &Task<'_>, survey: Survey<'_>| {
             let changes = Replacement::new(task, survey).run(&mut choose);
             let declined = |(base, candidates)| DecommissionError::Declined { base, candidates };
             Ok(changes.map_err(declined)?.into())
         };
-        self.decommission_by(topology, owned(services), options, work)
+        self.plan_decommission(topology, services, options, solve)
     }
 
-    fn decommission_by(
+    fn plan_decommission(
         &self,
         topology: &Topology,
-        services: Vec<String>,
+        services: impl IntoIterator<Item: AsRef<str>>,
         options: &DecommissionOptions,
-        work: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
+        solve: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
     ) -> Result<Plan, DecommissionError> {
+        let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
         let goal = Goal::Decommission { services, options: options.clone() };
-        let task = Task::new(self, topology, goal).map_err(DecommissionError::of_planner)?;
+        let task = Task::new(self, topology, goal).map_err(DecommissionError::from_rebalance)?;
         let is_leaving = |&name: &Name| task.roles.of(task.ids.of_name(name)) == Role::Leaving;
         let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
         if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
@@ -162,21 +166,17 @@ impl PrefixMapping {
         }
         let survey = task.survey();
         if survey.broken.iter().any(|broken| broken.stuck > 0) {
-            return Err(nowhere(&task, &survey));
+            return Err(nowhere_to_go(&task, &survey));
         }
-        let solution = work(&task, survey)?;
-        // Only the optimal strategy has numbers that prove its result.
+        let solution = solve(&task, survey)?;
+        // Only the optimal strategy yields a certificate.
         let proof = solution.whole.is_some().then(|| task.prove(&solution));
         Ok(task.plan(solution.changes, proof))
     }
 }
 
-fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> Vec<String> {
-    names.into_iter().map(|name| name.as_ref().to_owned()).collect()
-}
-
 /// The bases with a freed replica that no service can take, grouped by reason.
-fn nowhere(task: &Task<'_>, survey: &Survey<'_>) -> DecommissionError {
+fn nowhere_to_go(task: &Task<'_>, survey: &Survey<'_>) -> DecommissionError {
     let mut reasons: BTreeMap<(u16, u16, Vec<&str>), Vec<Base>> = BTreeMap::new();
     for &Broken { base, need: room, stuck } in survey.broken.iter().filter(|b| b.stuck > 0) {
         let index = base as usize;
@@ -313,8 +313,8 @@ pub enum DecommissionError {
 }
 
 impl DecommissionError {
-    /// The same error of the planner.
-    fn of_planner(error: RebalanceError) -> Self {
+    /// Converts an error of the planner, which reports all errors as those of a rebalance.
+    fn from_rebalance(error: RebalanceError) -> Self {
         match error {
             RebalanceError::Unsatisfiable(proof) => Self::Unsatisfiable(proof),
             RebalanceError::UnknownService { service } => Self::UnknownService { service },

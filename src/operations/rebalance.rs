@@ -1,10 +1,10 @@
 //! Rebalance: the plan with the fewest moves to a valid and balanced mapping.
 
 use crate::check::CheckOptions;
-use crate::cluster::Topology;
+use crate::cluster::{Rules, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Plan, Shortfall};
-use crate::planner::{MoveLimits, RebalanceError, Task, Whole};
+use crate::planner::{Baseline, MoveLimits, RebalanceError, Task, Whole};
 use crate::proof::{Goal, RebalanceOptions};
 
 impl PrefixMapping {
@@ -24,8 +24,13 @@ impl PrefixMapping {
     /// [`Plan::verify`] checks the proof.
     ///
     /// If a minimal plan makes no base more [crowded](crate::Spread), the result is such a plan.
-    /// Otherwise few crowded bases are preferred. Other ties are broken as if at random, and the same
-    /// way for the same input. After each wave, no base breaks a rule that it kept before the plan.
+    /// Otherwise few crowded bases are preferred. Other ties are broken as if at random, and the
+    /// same way for the same input. After each wave, no base breaks a rule that it kept before the
+    /// plan.
+    ///
+    /// A plan with [limited moves](RebalanceOptions::max_moves) is found by heuristics instead. It
+    /// may share few changes with the complete plan, and a larger limit doesn't always give a
+    /// better plan.
     ///
     /// If the mapping names services by ID, the plan and the new mapping name them by address
     /// ([`PrefixMapping::resolve`]).
@@ -39,8 +44,8 @@ impl PrefixMapping {
     /// for each service, and 4 KiB. With a limit on moves, it is at most 72 bytes for each replica
     /// and 1000 for each service.
     ///
-    /// **Dead bases** get new services too, and start empty there. If their old services may return,
-    /// hold these bases: `options.hold_bases(mapping.dead_bases(&topology))`.
+    /// **Dead bases** get new services too, and start empty there. If their old services may
+    /// return, hold these bases: `options.hold_bases(mapping.dead_bases(&topology))`.
     ///
     /// # Errors
     ///
@@ -80,7 +85,7 @@ impl PrefixMapping {
 }
 
 impl Task<'_> {
-    /// Solves a rebalance, as far as the limits on moves allow, and proves it.
+    /// Plans a rebalance within the limits on moves, with its proof.
     pub(crate) fn rebalance(&self) -> Plan {
         let Goal::Rebalance(options) = &self.goal else { unreachable!("the task is a rebalance") };
         let limits = MoveLimits {
@@ -102,7 +107,7 @@ impl Task<'_> {
         options: &RebalanceOptions,
     ) -> Option<Shortfall> {
         let moves = whole.moves - plan.moves();
-        // Without holds, a plan with all moves leaves nothing undone.
+        // Without holds, a complete plan leaves no problems.
         if moves == 0 && !self.is_soft {
             return None;
         }
@@ -118,5 +123,88 @@ impl Task<'_> {
         });
         let (held, held_bases) = (options.hold.clone(), options.hold_bases.clone());
         Some(Shortfall { report, held, held_bases, moves, budget })
+    }
+}
+
+/// A mapping prepared for many plans, such as one for each service that could be drained or down.
+///
+/// What all plans have in common is computed once. The plans are the same as those of
+/// [`PrefixMapping::rebalance`], in less than half the time.
+///
+/// # Examples
+///
+/// Which service needs the most moves to drain?
+///
+/// ```
+/// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+///
+/// let service = |n: u8| Service::new(format!("s{n}"), format!("host{}.d{n}", n / 2).parse().unwrap());
+/// let topology = Topology::new((0..7).map(service))?;
+/// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+/// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
+///
+/// let prepared = mapping.prepare(&topology, rules);
+/// let mut moves = Vec::new();
+/// for service in topology.services() {
+///     let options = RebalanceOptions::new(rules).drain([service.address()]);
+///     let plan = prepared.rebalance(&topology, &options)?;
+///     assert_eq!(plan, mapping.rebalance(&topology, &options)?);
+///     moves.push((plan.moves(), service.address()));
+/// }
+/// assert_eq!(moves.iter().max(), Some(&(110, "s6")));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug)]
+pub struct Prepared<'a> {
+    mapping: &'a PrefixMapping,
+    /// `None` if the rules can't be satisfied, or if services are put-locked.
+    baseline: Option<Baseline>,
+}
+
+impl PrefixMapping {
+    /// Prepares the mapping for many plans with these rules.
+    ///
+    /// The plans can be for this topology, or for the same one with other services unavailable,
+    /// down or drained.
+    ///
+    /// This takes about as long as a plan without moves. It allocates at most 16 bytes for each
+    /// replica and for each base, and 800 for each service.
+    #[must_use]
+    pub fn prepare(&self, topology: &Topology, rules: Rules) -> Prepared<'_> {
+        let task = Task::new(self, topology, Goal::Rebalance(RebalanceOptions::new(rules)));
+        // A baseline judges each base on its own. This isn't possible with held services, and
+        // put-locked ones are held.
+        let task = task.ok().filter(|task| task.roles.fixed_place.is_empty());
+        Prepared { mapping: self, baseline: task.map(|task| task.baseline(rules)) }
+    }
+}
+
+impl Prepared<'_> {
+    /// Returns the same plan as [`PrefixMapping::rebalance`], in less time.
+    ///
+    /// It takes less time if all of these are true:
+    ///
+    /// - the rules are those of [`PrefixMapping::prepare`];
+    /// - the topology is the same, or was made from it by [`Topology::drained`] or
+    ///   [`Topology::with_down`];
+    /// - the rules are without [`Rules::spread`], and no service or base is held;
+    /// - the mapping names services by address.
+    ///
+    /// Otherwise it takes as long as `rebalance`.
+    ///
+    /// # Errors
+    ///
+    /// Those of `PrefixMapping::rebalance`.
+    pub fn rebalance(
+        &self,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Result<Plan, RebalanceError> {
+        let task = Task::new(self.mapping, topology, Goal::Rebalance(options.clone()))?;
+        let task = match &self.baseline {
+            Some(baseline) => task.with_baseline(baseline),
+            None => task,
+        };
+        Ok(task.rebalance())
     }
 }

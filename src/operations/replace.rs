@@ -1,5 +1,8 @@
 //! Replaces services by others, and keeps their replicas together.
 //!
+//! If servers only get new addresses, they keep their data, and [`PrefixMapping::readdress`] just
+//! replaces the names. The rest of this text is about [`PrefixMapping::replace`].
+//!
 //! # The problem
 //!
 //! When a disk or host is exchanged, its replicas should go to the new one, so that one machine is
@@ -18,6 +21,8 @@
 //! A rebalance that drains the old services is planned too. If the replacement doesn't have more
 //! moves, the proof of this rebalance is valid for both.
 
+use std::collections::BTreeMap;
+
 use thiserror::Error;
 
 use crate::cluster::{ServiceIndex, Topology};
@@ -25,7 +30,7 @@ use crate::mapping::PrefixMapping;
 use crate::plan::{Origin, Plan};
 use crate::planner::{RebalanceError, Role, Selection, Task, count_moves};
 use crate::proof::{Goal, RebalanceOptions};
-use crate::util::plural;
+use crate::util::{Shown, plural};
 
 impl PrefixMapping {
     /// Plans to replace services by others.
@@ -35,8 +40,8 @@ impl PrefixMapping {
     ///
     /// Both arguments name services as in [`RebalanceOptions::drain`]: one service, or a location
     /// for all its services. These are paired in the order of their locations. The old services can
-    /// be unknown to the topology. They lose all replicas, except those for which the other services
-    /// have no room.
+    /// be unknown to the topology. They lose all replicas, except those for which the other
+    /// services have no room.
     ///
     /// If no plan that drains the old services has fewer moves, the plan has the
     /// [certificate](Plan::certificate) of this rebalance. Otherwise it has no goal and no proof,
@@ -88,7 +93,8 @@ impl PrefixMapping {
         }
         let after = pairs.replace(&task, topology, &options)?;
         let whole = task.solve(task.survey());
-        // Beside held services, the exchange can lead to other broken rules than a rebalance would.
+        // With held services, the exchange can break other rules than a rebalance would. Then the
+        // changes of the rebalance are used.
         let is_like_rebalance = !task.is_soft || task.terms().misses_after(&after).is_ok();
         let changes =
             if is_like_rebalance { task.changes_to(&after) } else { whole.changes.clone() };
@@ -120,15 +126,15 @@ impl<'a> Pairs<'a> {
             let places = topology.by_location().iter();
             places.filter(|service| services.binary_search(service).is_ok()).copied().collect()
         };
-        let (gone, come) = (select(old)?, select(new)?);
-        if let Some(&unknown) = come.unknown.first() {
+        let (leaving, joining) = (select(old)?, select(new)?);
+        if let Some(&unknown) = joining.unknown.first() {
             return Err(ReplaceError::Closed { service: mapping.name(unknown).to_owned() });
         }
-        let known = in_order(&gone.services).into_iter().map(|it| topology.at(it).address());
-        let unknown = gone.unknown.iter().map(|&name| mapping.name(name));
-        let pairs = Self { old: known.chain(unknown).collect(), new: in_order(&come.services) };
-        let is_both = |service: &&ServiceIndex| gone.services.binary_search(service).is_ok();
-        if let Some(&service) = come.services.iter().find(is_both) {
+        let known = in_order(&leaving.services).into_iter().map(|it| topology.at(it).address());
+        let unknown = leaving.unknown.iter().map(|&name| mapping.name(name));
+        let pairs = Self { old: known.chain(unknown).collect(), new: in_order(&joining.services) };
+        let is_both = |service: &&ServiceIndex| leaving.services.binary_search(service).is_ok();
+        if let Some(&service) = joining.services.iter().find(is_both) {
             return Err(ReplaceError::Same { service: topology.at(service).address().to_owned() });
         }
         match (pairs.old.len(), pairs.new.len()) {
@@ -137,6 +143,7 @@ impl<'a> Pairs<'a> {
         }
     }
 
+    /// The mapping after the exchange and a rebalance.
     fn replace(
         &self,
         task: &Task<'_>,
@@ -167,7 +174,7 @@ impl<'a> Pairs<'a> {
             for (&old, &new) in self.old.iter().zip(&self.new) {
                 let Some(at) = row.iter().position(|&name| name == old) else { continue };
                 let others = row.iter().enumerate().filter(|&(other, _)| other != at);
-                if task.lacks(others.map(|(_, name)| *name), new) {
+                if task.needs_replica_on(others.map(|(_, name)| *name), new) {
                     row[at] = topology.at(new).address();
                     is_changed = true;
                 }
@@ -175,7 +182,7 @@ impl<'a> Pairs<'a> {
             if is_changed {
                 exchanged
                     .assign_services(base, &row)
-                    .expect("no name stands twice, and there is room for what was there");
+                    .expect("the row has no duplicates, and is as long as before");
             }
         }
         exchanged
@@ -183,12 +190,15 @@ impl<'a> Pairs<'a> {
 }
 
 impl Task<'_> {
-    /// Whether a base with these services needs another replica and can have it on the service
-    /// `new`.
+    /// Whether a base with these services needs another replica, and the rules allow it on `new`.
     ///
     /// Only services that the base keeps count: the held ones, and as many of the others as the
     /// rules allow.
-    fn lacks<'a>(&self, names: impl Iterator<Item = &'a str>, new: ServiceIndex) -> bool {
+    fn needs_replica_on<'a>(
+        &self,
+        names: impl Iterator<Item = &'a str>,
+        new: ServiceIndex,
+    ) -> bool {
         let ids: Vec<_> = names.map(|name| self.id(name)).collect();
         let with = |role| ids.iter().copied().filter(move |&id| self.roles.of(id) == role);
         let mut count = with(Role::Fixed).count();
@@ -243,4 +253,81 @@ pub enum ReplaceError {
         "the moves of a replacement can't be limited: it moves all replicas of the old services"
     )]
     Limited,
+}
+
+impl PrefixMapping {
+    /// Plans to give services new addresses, from pairs of an old and a new address.
+    ///
+    /// The services already have their data, so the [steps](Plan::steps) of the plan copy nothing.
+    ///
+    /// # Errors
+    ///
+    /// [`ReaddressError`] if the mapping doesn't have an old address, or if a changed base would
+    /// have an address twice.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, StepKind, Topology};
+    ///
+    /// let digits = Digits::try_from(0)?;
+    /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);
+    /// let old = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.0.0.3:6001"]}"#)?;
+    /// let plan = old.readdress([("10.0.0.3:6001", "10.9.0.3:6001")])?;
+    /// let new = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.9.0.3:6001"]}"#)?;
+    /// assert_eq!(old.apply(&plan)?, new);
+    ///
+    /// let today = Topology::new([
+    ///     Service::new("10.0.0.1:6001", "h1.d".parse()?),
+    ///     Service::new("10.0.0.2:6001", "h2.d".parse()?),
+    ///     Service::new("10.9.0.3:6001", "h3.d".parse()?),
+    /// ])?;
+    /// assert!(plan.steps(&old, &today, "NS")?.all(|step| step.kind() != StepKind::Copy));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn readdress<O: Into<String>, N: Into<String>>(
+        &self,
+        pairs: impl IntoIterator<Item = (O, N)>,
+    ) -> Result<Plan, ReaddressError> {
+        let pairs: BTreeMap<String, String> =
+            pairs.into_iter().map(|(old, new)| (old.into(), new.into())).collect();
+        let is_held = |name: &str| self.names().any(|other| other == name);
+        if let Some(address) = pairs.keys().find(|old| !is_held(old)) {
+            return Err(ReaddressError::Unknown { address: address.clone() });
+        }
+        let mut new = self.clone();
+        for base in self.digits().bases() {
+            let row = self.services_of(base);
+            if !row.clone().any(|name| pairs.contains_key(name)) {
+                continue;
+            }
+            let row: Vec<_> =
+                row.map(|name| pairs.get(name).map_or(name, String::as_str)).collect();
+            new.assign_services(base, row)
+                .map_err(|_| ReaddressError::Taken { base: base.first_prefix().to_string() })?;
+        }
+        let plan = self.diff(&new).map_err(|_| ReaddressError::TooMany)?;
+        Ok(plan.without_copies())
+    }
+}
+
+/// The reason why services can't get new addresses.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum ReaddressError {
+    /// The mapping doesn't have an old address.
+    #[error("no base is on {}", Shown(address))]
+    Unknown {
+        /// The address.
+        address: String,
+    },
+    /// A base would have two replicas at one address.
+    #[error("base {base} would have two replicas on one address")]
+    Taken {
+        /// The first prefix of the base.
+        base: String,
+    },
+    /// The mapping would have too many services.
+    #[error("a mapping can have at most 65535 services")]
+    TooMany,
 }

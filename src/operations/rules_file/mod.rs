@@ -1,10 +1,13 @@
-//! The rules file.
+//! The rules file, and how it is applied to a list of services and a mapping.
 
-use std::cmp::Reverse;
+mod naming;
+
+pub use naming::Naming;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fmt::Display;
-use std::num::{NonZeroU16, NonZeroU64};
+use std::num::NonZeroU64;
 use std::str::FromStr;
 
 use serde::de::{Deserializer, Error as _};
@@ -13,16 +16,17 @@ use serde_json::Value;
 use thiserror::Error;
 
 use crate::cluster::{
-    Base, DecimalWeight, Digits, Level, LoadLevel, MinDist, PrefixError, Rules, RulesError,
-    RulesObject, Tolerance, Topology, TopologyError,
+    Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation,
+    PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
+use crate::mapping::PrefixMapping;
 use crate::proof::RebalanceOptions;
 use crate::util::{Shown, distinct};
 
 /// A rules file of the command line: what `meta0 rules` prints and `--rules` reads.
 ///
-/// Reads and writes with serde. Every key is optional, and unknown keys are rejected. Without a key, the
-/// default of the command line applies. `docs/formats.md` describes the keys.
+/// Reads and writes with serde. Every key is optional, and unknown keys are rejected. Without a
+/// key, the default of the command line applies. `docs/formats.md` describes the keys.
 ///
 /// # Examples
 ///
@@ -83,13 +87,13 @@ pub struct RulesFile {
     pub weight_from: Option<String>,
 }
 
-/// The keys of a rules file.
+/// A [`RulesFile`] as it is in JSON, where `level` and `weight` each stand for two fields.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename = "RulesFile", expecting = "struct RulesFile")]
 struct Keys {
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "caps")]
     at_most: Option<BTreeMap<Level, u16>>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some_parsed")]
     degradation: Option<Degradation>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "digits")]
     digits: Option<Digits>,
@@ -115,7 +119,7 @@ struct Keys {
     replicas: Option<u16>,
     #[serde(skip_serializing_if = "Option::is_none")]
     spread: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some_parsed")]
     tolerance: Option<Tolerance>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "weights")]
     weight: BTreeMap<String, DecimalWeight>,
@@ -171,7 +175,7 @@ impl RulesFile {
     }
 
     /// The whole and the decimal weights.
-    pub(super) fn weights(&self) -> BTreeMap<String, DecimalWeight> {
+    fn weights(&self) -> BTreeMap<String, DecimalWeight> {
         let whole = self.weight.iter().map(|(name, &weight)| (name.clone(), weight.into()));
         self.decimal_weight.clone().into_iter().chain(whole).collect()
     }
@@ -200,8 +204,8 @@ impl RulesFile {
     }
 
     /// The options for a rebalance: the rules, the tolerance, and what is drained and held. They
-    /// have no weights, and take only exact names: [`RulesFile::apply`] does all that the command line
-    /// does.
+    /// have no weights, and take only exact names: [`RulesFile::apply`] does all that the command
+    /// line does.
     ///
     /// # Errors
     ///
@@ -214,39 +218,55 @@ impl RulesFile {
         Ok(options.drain(&self.drained).hold(&self.held).hold_bases(bases))
     }
 
-    /// The topology with the [weights](crate::Service::with_weight) of the file. If several names
-    /// stand for a service, the one for the fewest services counts. If several stand for equally
-    /// few, an address or ID counts before a location, and a longer location before a shorter one.
-    /// If there are decimals, all weights are [scaled](DecimalWeight::scale).
+    /// Applies all keys of the file to the JSON of a list of services and of a mapping. A rebalance
+    /// of the result has the plan that `meta0 rebalance --rules` makes.
     ///
     /// # Errors
     ///
-    /// [`RulesFileError`] if a name is unknown, a weight is above 65,535, or the file takes its
-    /// weights from the list of services, which a topology doesn't contain.
-    pub fn weigh(&self, topology: &Topology) -> Result<Topology, RulesFileError> {
-        if let Some(key) = &self.weight_from {
-            return Err(RulesFileError::WeightFrom { key: key.clone() });
+    /// [`InputError`] if an input is invalid, or the file doesn't fit the cluster.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{RulesFile, Setup};
+    ///
+    /// let services = r#"[
+    ///     {"addr": "a:1", "score": 9, "tags": {"tag.loc": "r1.h1.d1", "tag.size": 1}},
+    ///     {"addr": "b:1", "score": 9, "tags": {"tag.loc": "r1.h2.d1", "tag.size": 3}}]"#;
+    /// let text = r#"{"digits": 0, "replicas": 1, "weight_from": "tag.size", "drained": ["h1"]}"#;
+    /// let file: RulesFile = serde_json::from_str(text)?;
+    /// let Setup { topology, mapping, options, .. } = file.apply(services, r#"{"0000": ["a:1"]}"#)?;
+    /// assert_eq!(topology.services()[1].weight().get(), 3);
+    /// assert_eq!(mapping.rebalance(&topology, &options)?.moves(), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
+        let cluster = &read_cluster(services)?;
+        let mapping = self.read_mapping(mapping, cluster)?;
+        let naming = Naming { cluster, mapping: Some(&mapping) };
+        let names =
+            self.drained.iter().chain(&self.held).cloned().chain(self.weights().into_keys());
+        let gone: Vec<_> = names.filter(|name| naming.is_gone(name)).collect();
+        let mut file = self.clone();
+        file.weight.retain(|name, _| !gone.contains(name));
+        file.decimal_weight.retain(|name, _| !gone.contains(name));
+        for (key, names) in [("drained", &mut file.drained), ("held", &mut file.held)] {
+            names.retain(|name| !gone.contains(name));
+            *names = naming.all(key, names)?;
         }
-        let mut named = Vec::new();
-        for (name, weight) in self.weights() {
-            let services = topology.select_all([&name]).map_err(RulesFileError::Weight)?;
-            if let Some(whole) = weight.whole().filter(|&it| NonZeroU16::try_from(it).is_err()) {
-                return Err(RulesFileError::LargeWeight { name, weight: whole.get() });
-            }
-            named.push((services, name, weight));
-        }
-        let length = |name: &str| topology.find(name).map_or(name.len(), |_| usize::MAX);
-        named.sort_by_key(|(services, name, _)| (Reverse(services.len()), length(name)));
-        let listed = topology.services().iter().map(|it| NonZeroU64::from(it.weight()).into());
-        let mut weights: Vec<DecimalWeight> = listed.collect();
-        for (services, _, weight) in named {
-            for service in services {
-                weights[service.index()] = weight;
-            }
-        }
-        let services = topology.services().iter().zip(DecimalWeight::scale(&weights));
-        let services = services.map(|(service, weight)| service.clone().with_weight(weight));
-        Topology::new(services).map_err(RulesFileError::Weight)
+        let topology = naming.weigh(&file, services, None)?;
+        file.held_bases.extend(mapping.immovable_bases(&topology).iter().map(Base::to_string));
+        let options = file.options().map_err(|error| InputError::of(&error))?;
+        Ok(Setup { topology, mapping, options, gone })
+    }
+
+    pub(crate) fn read_mapping(
+        &self,
+        json: &str,
+        cluster: &Topology,
+    ) -> Result<PrefixMapping, InputError> {
+        PrefixMapping::from_json_resolved(json, self.digits(), cluster)
+            .map_err(|error| InputError::of(&error).under("mapping"))
     }
 
     /// Takes over the rules that another file has: `replicas`, `min_dist`, `level`, `degradation`,
@@ -271,7 +291,8 @@ impl RulesFile {
     }
 }
 
-/// How many domains of a level can fail while every base keeps its quorum, as a [`RulesFile`] says it.
+/// How many domains of a level can fail while every base keeps its quorum, as a [`RulesFile`] says
+/// it.
 ///
 /// Reads and prints as a number or `auto`. [`RulesFile`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -368,13 +389,13 @@ fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     text.parse().map_err(D::Error::custom)
 }
 
-fn some<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+fn some_parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {
     parsed(deserializer).map(Some)
 }
 
-/// Reads the whole number of a key, which people also write as a text.
+/// Reads a whole number, which may be in quotes. `key` and `range` are for the error message.
 pub(crate) fn whole<'de, D: Deserializer<'de>, T: FromStr>(
     deserializer: D,
     key: &str,
@@ -402,13 +423,13 @@ fn replicas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u16>, D
     whole(deserializer, "replicas", ", 1 to 65535")
 }
 
-/// Reads names. Spaces around a name don't belong to it.
+/// Reads a list of names, and trims each.
 pub(crate) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     let names = Vec::<String>::deserialize(deserializer)?;
     Ok(names.iter().map(|name| name.trim().to_owned()).collect())
 }
 
-/// Reads a list of proxies, or one text with commas, as the option takes it.
+/// Reads a list of proxies, or one string with commas as on the command line.
 fn proxies<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     match Value::deserialize(deserializer)? {
         Value::String(text) => Ok(text.split(',').map(|proxy| proxy.trim().to_owned()).collect()),
@@ -440,4 +461,25 @@ fn weights<'de, D: Deserializer<'de>>(
         Ok((name.trim().to_owned(), weight?))
     };
     weights.into_iter().map(weight).collect()
+}
+
+/// All that a rebalance needs. [`RulesFile::apply`] has an example.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Setup {
+    /// The services, with their weights.
+    pub topology: Topology,
+    /// The mapping, with addresses in place of service IDs.
+    pub mapping: PrefixMapping,
+    /// The options. They also hold the bases that OpenIO can't move: dead and
+    /// [stuck](PrefixMapping::stuck_bases) ones.
+    pub options: RebalanceOptions,
+    /// The names in the file that the cluster no longer has. They have no effect.
+    pub gone: Vec<String>,
+}
+
+pub(crate) fn read_cluster(json: &str) -> Result<Topology, InputError> {
+    let services = read_services(json, MissingLocation::Refuse).map_err(|it| InputError::of(&it));
+    let cluster = services.and_then(|list| Topology::new(list).map_err(InputError::new));
+    cluster.map_err(|error| error.under("services"))
 }

@@ -1,0 +1,483 @@
+//! Finds services by the names that people give them, and sets their weights.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, SocketAddr};
+use std::num::{NonZeroU16, NonZeroU64};
+use std::slice;
+
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use super::{RulesFile, RulesFileError};
+use crate::cluster::{DecimalWeight, Domain, InputError, Level, Service, ServiceIndex, Topology};
+use crate::mapping::PrefixMapping;
+use crate::util::{first_few, grouped, plural};
+
+/// The maximum number of locations that are listed for an ambiguous name.
+const CANDIDATES: usize = 8;
+
+/// The minimum length of a name for which similar locations are suggested.
+const SHORTEST: usize = 4;
+
+/// The maximum number of suggested locations.
+const SUGGESTIONS: usize = 3;
+
+/// Finds services by the names that the command line, rules files and scenario files accept.
+///
+/// Operations take *exact* names: addresses, service IDs and whole locations. People also give an
+/// IP address, the end of one location (`r01`), the end of all (`*.d2`), or a slot (`meta1-ssd`).
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{AnyError, InputError, Naming, Service, Topology};
+///
+/// let cluster = &Topology::new([Service::new("10.0.0.1:6001", "paris.r01.h1.d1".parse()?)])?;
+/// let naming = Naming { cluster, mapping: None };
+/// assert_eq!(naming.all("drained", &["r01".to_owned()])?, ["paris.r01"]);
+///
+/// let error: InputError = naming.all("drained", &["pariss".to_owned()]).unwrap_err();
+/// assert_eq!(error.to_string(), r#"drained: no service or location is named "pariss""#);
+/// assert_eq!(error.similar[0], "paris");
+/// # Ok::<(), AnyError>(())
+/// ```
+#[derive(Debug, Clone, Copy)]
+pub struct Naming<'a> {
+    /// The cluster.
+    pub cluster: &'a Topology,
+    /// With a mapping, its unknown services can be named too.
+    pub mapping: Option<&'a PrefixMapping>,
+}
+
+impl<'a> Naming<'a> {
+    /// Converts names to exact ones. An error gets `key`, which can be empty.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if a name is unknown or ambiguous.
+    pub fn all(self, key: &str, names: &[String]) -> Result<Vec<String>, InputError> {
+        let mut all = Vec::new();
+        for name in names {
+            let found = self.find(name).map_err(|error| error.under(key))?;
+            if found.is_empty() {
+                return Err(self.unknown(name).under(key));
+            }
+            all.extend(found);
+        }
+        Ok(all)
+    }
+
+    fn unknown(self, name: &str) -> InputError {
+        let similar = Some(self.similar(name)).filter(|similar| similar.len() <= SUGGESTIONS);
+        let error = InputError::new(format!("no service or location is named {name:?}"));
+        InputError {
+            unknown: Some(name.into()),
+            similar: similar.into_iter().flatten().map(str::to_owned).collect(),
+            ..error.with_hint("the list of services has the addresses, IDs, locations and slots")
+        }
+    }
+
+    /// The locations of which `name` may be a misspelling. They must have the same digits: `r01` is
+    /// not a typo for `r02`.
+    fn similar(self, name: &str) -> Vec<&'a str> {
+        let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
+        let typed = name.to_lowercase();
+        let is_similar = |location: &&str| {
+            name.len() >= SHORTEST
+                && digits(location) == digits(name)
+                && strsim::damerau_levenshtein(&location.to_lowercase(), &typed)
+                    <= 1 + name.len() / 10
+        };
+        let mut similar: Vec<_> = self.locations().filter(is_similar).collect();
+        similar.dedup();
+        similar
+    }
+
+    /// The services of the cluster that the names stand for, in ascending order, without
+    /// repetitions.
+    ///
+    /// # Errors
+    ///
+    /// As [`Naming::all`].
+    pub fn services(self, key: &str, names: &[String]) -> Result<Vec<ServiceIndex>, InputError> {
+        Ok(self.select(&self.all(key, names)?).into_iter().collect())
+    }
+
+    /// The services of some exact names.
+    fn select(self, names: &[String]) -> BTreeSet<ServiceIndex> {
+        names.iter().flat_map(|name| self.cluster.select(name)).collect()
+    }
+
+    /// Whether a name is unknown, and doesn't look like a misspelled one.
+    #[must_use]
+    pub fn is_gone(self, name: &str) -> bool {
+        self.find(name).is_ok_and(|found| found.is_empty()) && self.similar(name).is_empty()
+    }
+
+    /// Converts a name to a single exact one. An unknown name stays as it is.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if it is ambiguous, or stands for only a part of a location.
+    pub fn one(self, name: &str) -> Result<String, InputError> {
+        let mut names = self.find(name)?;
+        let [_, _, ..] = names[..] else {
+            return Ok(names.pop().unwrap_or_else(|| name.to_owned()));
+        };
+        let services = self.select(&names);
+        let is_all = |location: &&str| {
+            let members = self.cluster.in_location(location);
+            members.into_iter().collect::<BTreeSet<_>>() == services
+        };
+        // Several locations match if a host is alone in its rack, for example. The last one is the
+        // finest.
+        let location = self.locations().filter(is_all).last().map(str::to_owned);
+        location.ok_or_else(|| {
+            InputError::new(format!(
+                "{name} stands for {}, which are only a part of their location: {}",
+                plural(names.len() as u64, "service"),
+                first_few(names.iter(), 4)
+            ))
+            .with_hint("name one of them")
+        })
+    }
+
+    /// Converts a name to exact ones. Returns none for an unknown name.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if it is ambiguous.
+    pub fn find(self, name: &str) -> Result<Vec<String>, InputError> {
+        let service = self.cluster.find(name);
+        let is_in_mapping = |name: &str| {
+            self.mapping.is_some_and(|mapping| mapping.names().any(|other| other == name))
+        };
+        let is_service = service.is_some() || is_in_mapping(name);
+        let located = self.cluster.in_location(name);
+        if is_service && located.iter().any(|other| service != Some(*other)) {
+            return Err(InputError::new(format!(
+                "{name:?} is both a service and a location of {}",
+                plural(located.len() as u64, "service")
+            ))
+            .with_hint("name the service by its address, or the location by all of its parts"));
+        }
+        if is_service || !located.is_empty() {
+            return Ok(vec![name.to_owned()]);
+        }
+        let on_machine = self.on_machine(name);
+        let found = if on_machine.is_empty() { self.by_suffix(name)? } else { on_machine };
+        if !found.is_empty() {
+            return Ok(found);
+        }
+        let in_slot = self.cluster.services().iter().filter(|service| service.is_in_slot(name));
+        Ok(in_slot.map(|service| service.address().to_owned()).collect())
+    }
+
+    /// The services on an IP address, with any port.
+    fn on_machine(self, name: &str) -> Vec<String> {
+        let Ok(ip) = name.parse::<IpAddr>() else { return Vec::new() };
+        let is_there =
+            |address: &&str| address.parse().is_ok_and(|address: SocketAddr| address.ip() == ip);
+        let listed = self.cluster.services().iter().map(Service::address);
+        let mapped = self.mapping.into_iter().flat_map(PrefixMapping::names);
+        let unlisted = mapped.filter(|name| self.cluster.find(name).is_none());
+        listed.chain(unlisted).filter(is_there).map(str::to_owned).collect()
+    }
+
+    /// The location that ends with a name. Fails if there are several, unless `*.` asks for all.
+    fn by_suffix(self, name: &str) -> Result<Vec<String>, InputError> {
+        let (name, is_all) = name.strip_prefix("*.").map_or((name, false), |name| (name, true));
+        let has_suffix = |location: &&str| {
+            location.strip_suffix(name).is_some_and(|coarser| coarser.ends_with('.'))
+        };
+        let found: BTreeSet<_> = self.locations().filter(has_suffix).collect();
+        if is_all || found.len() < 2 {
+            return Ok(found.into_iter().map(str::to_owned).collect());
+        }
+        let some = first_few(found.iter(), CANDIDATES);
+        Err(InputError::new(format!("{} locations end with {name:?}: {some}", found.len()))
+            .with_hint("name one of them by all of its parts, or put *. before the name for all"))
+    }
+
+    /// The location of every domain, coarsest level first.
+    fn locations(self) -> impl Iterator<Item = &'a str> {
+        Level::ALL.into_iter().flat_map(move |level| self.cluster.domains(level)).map(Domain::name)
+    }
+
+    /// The cluster with the weights of a rules file. `list` is the JSON of its list of services,
+    /// which has the numbers for `weight_from`.
+    ///
+    /// Names count as in [`RulesFile::weigh`]. A planned service without a weight gets the most
+    /// common one. If `replaced` names an old and a new service, a new one without a weight gets
+    /// that of the old one.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
+    pub fn weigh(
+        self,
+        file: &RulesFile,
+        list: &str,
+        replaced: Option<&[String; 2]>,
+    ) -> Result<Topology, InputError> {
+        let (topology, tag) = (self.cluster, file.weight_from.as_ref());
+        if file.weights().is_empty() && tag.is_none() && !topology.has_weights() {
+            return Ok(topology.clone());
+        }
+        let (listed, names) = tag.map(|tag| read_numbers(list, tag)).unwrap_or_default();
+        let number = |service: &Service| match tag {
+            Some(_) => listed.get(service.address())?.as_ref().ok().copied(),
+            None if service.is_imagined() => None,
+            None => Some(service.weight().into())
+                .filter(|&it| it > NonZeroU64::MIN)
+                .map(NonZeroU64::into),
+        };
+        // `None` for services without a number, or with the default weight.
+        let mut numbers: Vec<_> = topology.services().iter().map(number).collect();
+        let least = tag.and(numbers.iter().flatten().min().copied());
+        let select = |name: &String, number: DecimalWeight| {
+            if least.is_some_and(|least| number.is_negligible_beside(least)) {
+                let text = "is less than a thousandth of every value in the list";
+                return Err(InputError::new(format!("{name}={number} {text}"))
+                    .with_hint("give weights in the unit of the list"));
+            }
+            self.services("", slice::from_ref(name))
+        };
+        set_named_weights(topology, file, &mut numbers, select).map_err(|it| it.under("weight"))?;
+        match tag {
+            Some(tag) => check_complete(tag, topology, &numbers, &listed).map_err(|error| {
+                error.with_hint(if names.is_empty() {
+                    "give these services a weight of their own, in the unit of the list".to_owned()
+                } else {
+                    format!("the list has these numbers: {}", names.join(", "))
+                })
+            })?,
+            None => check_range(&numbers)?,
+        }
+        let mut weights = scale(topology.services(), &numbers);
+        self.set_defaults(replaced, &numbers, &mut weights);
+        Ok(with_weights(topology, &weights))
+    }
+
+    /// Sets the weights of new services without a number. A planned service gets the most common
+    /// weight. A replacement gets the weight of the old service; if there are several, they are
+    /// paired in the order of their locations.
+    fn set_defaults(
+        self,
+        replaced: Option<&[String; 2]>,
+        numbers: &[Option<DecimalWeight>],
+        weights: &mut [NonZeroU16],
+    ) {
+        let services = self.cluster.by_location().iter().copied();
+        let is_planned = |it: &ServiceIndex| self.cluster.services()[it.index()].is_imagined();
+        let planned: Vec<_> = services.filter(is_planned).collect();
+        let usual = with_weights(self.cluster, weights).without(&planned).usual_weight();
+        let has_no_number = |it: &&ServiceIndex| numbers[it.index()].is_none();
+        planned.iter().filter(has_no_number).for_each(|it| weights[it.index()] = usual);
+        let Some(replaced) = replaced else { return };
+        let [old, new] = replaced.each_ref().map(|name| {
+            let mut named = self.services("", slice::from_ref(name)).unwrap_or_default();
+            named.sort_by_key(|it| self.cluster.services()[it.index()].location());
+            named
+        });
+        let old_weights: Vec<_> = old.iter().map(|it| weights[it.index()]).collect();
+        let are_equal = old_weights.iter().all(|weight| *weight == old_weights[0]);
+        if are_equal || old.len() == new.len() {
+            let pairs = new.iter().zip(old_weights.into_iter().cycle());
+            for (service, weight) in pairs.filter(|(service, _)| has_no_number(service)) {
+                weights[service.index()] = weight;
+            }
+        }
+    }
+}
+
+impl RulesFile {
+    /// The topology with the [weights](crate::Service::with_weight) of the file. If several names
+    /// stand for a service, the one for the fewest services counts. If several stand for equally
+    /// few, an address or ID counts before a location, and a longer location before a shorter one.
+    /// If there are decimals, all weights are [scaled](DecimalWeight::scale).
+    ///
+    /// # Errors
+    ///
+    /// [`RulesFileError`] if a name is unknown, a weight is above 65,535, or the file takes its
+    /// weights from the list of services, which a topology doesn't contain.
+    pub fn weigh(&self, topology: &Topology) -> Result<Topology, RulesFileError> {
+        if let Some(key) = &self.weight_from {
+            return Err(RulesFileError::WeightFrom { key: key.clone() });
+        }
+        let select = |name: &String, weight: DecimalWeight| {
+            let services = topology.select_all([name]).map_err(RulesFileError::Weight)?;
+            match weight.whole().filter(|&it| NonZeroU16::try_from(it).is_err()) {
+                Some(large) => {
+                    Err(RulesFileError::LargeWeight { name: name.clone(), weight: large.get() })
+                }
+                None => Ok(services),
+            }
+        };
+        let listed =
+            topology.services().iter().map(|it| Some(NonZeroU64::from(it.weight()).into()));
+        let mut numbers: Vec<_> = listed.collect();
+        set_named_weights(topology, self, &mut numbers, select)?;
+        Ok(with_weights(topology, &scale(topology.services(), &numbers)))
+    }
+}
+
+/// Sets the numbers of the services that the file names. `select` finds the services of a name, and
+/// can reject its weight. If several names match a service, the most specific one counts.
+fn set_named_weights<E>(
+    cluster: &Topology,
+    file: &RulesFile,
+    numbers: &mut [Option<DecimalWeight>],
+    select: impl Fn(&String, DecimalWeight) -> Result<Vec<ServiceIndex>, E>,
+) -> Result<(), E> {
+    let mut named = Vec::new();
+    for (name, number) in file.weights() {
+        named.push((select(&name, number)?, name, number));
+    }
+    // For the same services, an address is more specific than a location, and a long location more
+    // than a short one.
+    let length = |name: &str| cluster.find(name).map_or(name.len(), |_| usize::MAX);
+    named.sort_by_key(|(services, name, _)| (Reverse(services.len()), length(name)));
+    for (services, _, number) in named {
+        for service in services {
+            numbers[service.index()] = Some(number);
+        }
+    }
+    Ok(())
+}
+
+fn check_range(numbers: &[Option<DecimalWeight>]) -> Result<(), InputError> {
+    let most = NonZeroU64::from(NonZeroU16::MAX);
+    match numbers.iter().flatten().max().filter(|&&largest| largest > most.into()) {
+        Some(largest) => {
+            Err(InputError::new(format!("{largest} is too large: expected 1 to {most}"))
+                .with_hint("only proportions count: divide all weights by the same number")
+                .under("weight"))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Turns numbers into weights. A listed service without a number has the number 1.
+fn scale(services: &[Service], numbers: &[Option<DecimalWeight>]) -> Vec<NonZeroU16> {
+    // A planned service gets its weight later. Until then it copies an existing number, which
+    // doesn't affect the scale.
+    let any = numbers.iter().flatten().next().copied().unwrap_or(NonZeroU64::MIN.into());
+    let default =
+        |service: &Service| if service.is_imagined() { any } else { NonZeroU64::MIN.into() };
+    let numbers = services.iter().zip(numbers).map(|(it, number)| number.unwrap_or(default(it)));
+    DecimalWeight::scale(&numbers.collect::<Vec<_>>())
+}
+
+/// The same services with other weights, in their order.
+fn with_weights(topology: &Topology, weights: &[NonZeroU16]) -> Topology {
+    let services = topology.services().iter().cloned().zip(weights);
+    let services = services.map(|(service, weight)| service.with_weight(*weight));
+    Topology::new(services).expect("the services of a topology")
+}
+
+/// Fails if the list has no valid number for a service.
+fn check_complete(
+    tag: &str,
+    cluster: &Topology,
+    numbers: &[Option<DecimalWeight>],
+    listed: &ListedNumbers,
+) -> Result<(), InputError> {
+    let services = cluster.services().iter().zip(numbers);
+    let missing = services.filter(|(service, number)| number.is_none() && !service.is_imagined());
+    let missing: Vec<_> = missing.map(|(service, _)| service.address()).collect();
+    let invalid =
+        missing.iter().find_map(|&address| Some((address, listed.get(address)?.as_ref().err()?)));
+    let problem = match invalid {
+        Some((address, text)) => {
+            format!("service {address} has the value {text}: expected a number above 0")
+        }
+        None if missing.is_empty() => return Ok(()),
+        None => format!(
+            "{} of {} have no such value: {}",
+            grouped(missing.len() as u64),
+            plural(numbers.len() as u64, "service"),
+            first_few(missing.iter(), 4)
+        ),
+    };
+    Err(InputError::new(problem).under(&format!("weight_from {tag}")))
+}
+
+/// A number for each service, by address. A value that isn't a number above 0 is an `Err` with its
+/// JSON.
+type ListedNumbers = BTreeMap<String, Result<DecimalWeight, String>>;
+
+/// Reads the numbers of all services for a tag, such as `tag.capacity`. If there are none, also
+/// returns the names of the numbers that the first service has.
+///
+/// A list from the conscience has them in `tags`. `openio cluster list` has them in its columns
+/// `Tags` (`--tags`) and `Stats` (`--stats`), as `tag.capacity=4`.
+fn read_numbers(list: &str, name: &str) -> (ListedNumbers, Vec<String>) {
+    // `read_services` reports the errors of a list.
+    let entries: Vec<Map<String, Value>> =
+        serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default();
+    let number = |entry: &Map<String, Value>| {
+        let keys = ["addr", "Addr", "Id", "address"];
+        let address = keys.iter().find_map(|key| entry.get(*key))?.as_str()?.trim().to_owned();
+        let value = value_of(entry, name)?;
+        Some((address, DecimalWeight::deserialize(&value).map_err(|_| value.to_string())))
+    };
+    let numbers: ListedNumbers = entries.iter().filter_map(number).collect();
+    let first = entries.first().filter(|_| numbers.is_empty());
+    let names = first.map(numeric_tags).unwrap_or_default();
+    (numbers, names)
+}
+
+/// The tags of an entry that could be weights.
+fn numeric_tags(entry: &Map<String, Value>) -> Vec<String> {
+    let tags = entry.get("tags").and_then(Value::as_object).into_iter().flat_map(Map::keys);
+    let listed = column_values(entry).map(|(name, _)| name);
+    let names = tags.chain(entry.keys()).map(String::as_str).chain(listed);
+    let is_number = |name: &&str| {
+        value_of(entry, name).is_some_and(|value| DecimalWeight::deserialize(value).is_ok())
+    };
+    let names = names.filter(|name| !name.eq_ignore_ascii_case("score"));
+    names.filter(is_number).map(str::to_owned).collect()
+}
+
+/// The `key=value` pairs in the columns `Tags` and `Stats`.
+fn column_values(entry: &Map<String, Value>) -> impl Iterator<Item = (&str, &str)> {
+    let columns = ["Tags", "Stats"].into_iter().filter_map(|column| entry.get(column)?.as_str());
+    columns.flat_map(str::split_ascii_whitespace).filter_map(|part| part.split_once('='))
+}
+
+/// The value of an entry for a tag.
+fn value_of(entry: &Map<String, Value>, name: &str) -> Option<Value> {
+    let tags = entry.get("tags").and_then(Value::as_object);
+    let value = tags.and_then(|tags| tags.get(name)).or_else(|| entry.get(name));
+    let listed = || {
+        let (_, value) = column_values(entry).find(|(key, _)| *key == name)?;
+        Some(Value::from(value))
+    };
+    let value = value.cloned().or_else(listed)?;
+    let text = value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_owned());
+    (!["", "n/a", "null"].contains(&&*text)).then_some(value)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_lists_of_openio_have_the_same_numbers() {
+        let conscience = r#"[
+            {"addr": "a:1", "tags": {"tag.size": 4}}, {"addr": "b:1", "tags": {"tag.size": "8"}},
+            {"addr": "c:1", "tags": {}}, {"addr": "d:1", "tags": {"tag.size": 1.5}}]"#;
+        let listed = r#"[
+            {"Addr": "a:1", "Tags": "tag.x=1 tag.size=4"}, {"Addr": "b:1", "Tags": "tag.size=8"},
+            {"Addr": "c:1", "Tags": ""}, {"Addr": "d:1", "Tags": "tag.size=1.5"}]"#;
+        for list in [conscience, listed] {
+            let (found, _) = read_numbers(list, "tag.size");
+            let number = |address: &str| found.get(address).map(|it| it.clone().ok());
+            assert_eq!(number("a:1"), Some("4".parse().ok()));
+            assert_eq!(number("b:1"), Some("8".parse().ok()));
+            assert_eq!((number("c:1"), number("d:1")), (None, Some("1.5".parse().ok())));
+        }
+    }
+}
