@@ -101,8 +101,8 @@ impl PrefixMapping {
         self.compare_rules_and_weights(topology, from, topology, to)
     }
 
-    /// Like [`PrefixMapping::compare_rules`], which has an example, but each set of rules has its own
-    /// topology: the same services with other [weights](crate::Service::with_weight).
+    /// Like [`PrefixMapping::compare_rules`], which has an example, but each set of rules has its
+    /// own topology: the same services with other [weights](crate::Service::with_weight).
     ///
     /// The current mapping is checked with the old rules and the old weights.
     ///
@@ -122,11 +122,11 @@ impl PrefixMapping {
             Err(error) => return Err(error),
         };
         let new = Outlook::new(self, to_topology, to)?;
-        let judge = CheckOptions::new(from.rules).tolerance(from.tolerance);
+        let check_options = CheckOptions::new(from.rules).tolerance(from.tolerance);
         Ok(Comparison {
             rules: from.rules,
-            now: self.check(from_topology, &judge),
-            anew: Outlook::anew(self, &new.plan.target(to_topology), to.rules),
+            now: self.check(from_topology, &check_options),
+            anew: Outlook::after_bootstrap(self, &new.plan.target(to_topology), to.rules),
             from: old,
             to: new,
         })
@@ -155,8 +155,8 @@ impl Comparison {
     }
 
     /// The plan to a new mapping with the new rules, made without regard to the current one. It has
-    /// more moves and no proof. `None` if no new mapping is possible, or if both mappings together have
-    /// too many names.
+    /// more moves and no proof. `None` if no new mapping is possible, or if both mappings together
+    /// have too many names.
     #[must_use]
     pub const fn anew(&self) -> Option<&Outlook> {
         self.anew.as_ref()
@@ -193,13 +193,13 @@ impl Outlook {
     ) -> Result<Self, RebalanceError> {
         let plan = mapping.rebalance(topology, options)?;
         let after = mapping.apply(&plan).expect("the plan is for this mapping");
-        let judge = CheckOptions::new(options.rules).tolerance(options.tolerance);
-        let report = after.check(&plan.target(topology), &judge);
+        let check_options = CheckOptions::new(options.rules).tolerance(options.tolerance);
+        let report = after.check(&plan.target(topology), &check_options);
         Ok(Self { rules: options.rules, plan, report })
     }
 
     /// The outlook of a new mapping.
-    fn anew(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Option<Self> {
+    fn after_bootstrap(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Option<Self> {
         let options = BootstrapOptions::new(rules);
         let made = PrefixMapping::bootstrap(topology, mapping.digits(), &options).ok()?;
         let plan = mapping.resolved(topology).diff(&made).ok()?;

@@ -13,7 +13,7 @@ use crate::planner::{Milestone, RebalanceError, Task};
 use crate::proof::{Certificate, Goal, RebalanceOptions};
 use crate::util::{distinct_sorted, plural};
 
-/// The number of rows of equal width in the printed curve, beside its points.
+/// The printed curve has a row for each of its points, and for this many equal steps.
 const STEPS: usize = 10;
 
 /// The length of the longest bar, in characters.
@@ -41,11 +41,11 @@ pub struct Curve {
     points: Vec<CurvePoint>,
 }
 
-/// Reads the points of a curve. It starts without a move, and ascends.
+/// Reads the points of a curve. They must start at 0 moves, and ascend.
 fn ascending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<CurvePoint>, D::Error> {
     let points = Vec::<CurvePoint>::deserialize(deserializer)?;
     let is_start = points.first().is_some_and(|first| first.moves == 0);
-    // The last point has no next improvement.
+    // Only the last point can have the price 0, since no improvement follows it.
     let mut steps = points.windows(2);
     if is_start && steps.all(|pair| pair[0].moves < pair[1].moves && pair[0].price > 0) {
         return Ok(points);
@@ -69,9 +69,10 @@ impl PrefixMapping {
     /// Computes the best result of a [rebalance](PrefixMapping::rebalance) for each number of
     /// moves. Limits on moves in the options are ignored.
     ///
-    /// The last point is the complete plan. A plan with [`RebalanceOptions::max_moves`] reaches the
-    /// curve, unless the best moves would take a load further from its band until later moves
-    /// correct it.
+    /// The last point is the complete plan. A plan with [`RebalanceOptions::max_moves`] is found by
+    /// heuristics, and is not the complete plan stopped early. It usually reaches the curve, but
+    /// this is not guaranteed: for example, the best moves may take a load further from its band
+    /// until later moves correct it.
     ///
     /// This takes about as long as a rebalance, and one more search for each number of replicas
     /// that bases lack. If services or bases are held, it takes twice as long.

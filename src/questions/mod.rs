@@ -3,12 +3,10 @@
 mod comparison;
 mod curve;
 mod explain;
-mod imagine;
 mod impact;
 mod outlive;
+mod planned_services;
 mod scenario;
-mod scenario_file;
-mod script;
 
 pub use comparison::{Comparison, Outlook};
 pub use curve::{Curve, CurvePoint};
@@ -20,7 +18,7 @@ pub use impact::{
     DomainsLost, Harm, Loss, LossOptions, RollingRestart, WeakenedBase, WorstLosses, WorstOptions,
 };
 pub use outlive::Way;
-pub use scenario::{Outcome, Round, Scenario, ScenarioError};
-pub use scenario_file::{
-    ExpectedNumber, ExpectedOutcome, FilePart, RoundFile, RoundRebalance, ScenarioFile,
+pub use scenario::{
+    ExpectedNumber, ExpectedOutcome, FilePart, Outcome, Round, RoundFile, RoundRebalance, Scenario,
+    ScenarioError, ScenarioFile,
 };

@@ -2,8 +2,8 @@
 //!
 //! # The problem
 //!
-//! Bases stop if a site is lost, and should keep their quorum. This module finds out what to
-//! change, and what it costs: some moves, more replicas, a looser rule, or more services.
+//! Bases should keep their quorum if a site or other domain is lost. This module finds out what to
+//! change for this, and what it costs: some moves, more replicas, a looser rule, or more services.
 //!
 //! # Algorithm
 //!
@@ -123,11 +123,11 @@ impl PrefixMapping {
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
         let mut ways = Vec::new();
-        for Candidate { rules, additions, is_to_save } in
+        for Candidate { rules, additions, must_save_moves } in
             candidates(&topology.drained(&drained), options.get_rules(), level, losses)
         {
             let saves = |moves| ways.iter().all(|way: &Way| moves < way.outlook.plan().moves());
-            if is_to_save && !saves(self.moves_at_least(topology, rules, options)) {
+            if must_save_moves && !saves(self.moves_at_least(topology, rules, options)) {
                 continue;
             }
             let new = unused_token(topology);
@@ -135,9 +135,9 @@ impl PrefixMapping {
             let Ok(larger) = topology.imagine(locations) else { continue };
             let options = options.clone().rules(rules);
             match Outlook::new(self, &larger, &options) {
-                // Held services or bases can prevent this.
-                Ok(outlook) if self.outlives(&outlook, &larger, (level, losses.into())) => {
-                    if !is_to_save || saves(outlook.plan().moves()) {
+                // With held services or bases, the plan may not make every base survive.
+                Ok(outlook) if self.survives(&outlook, &larger, (level, losses.into())) => {
+                    if !must_save_moves || saves(outlook.plan().moves()) {
                         ways.push(Way { additions, outlook });
                     }
                 }
@@ -151,7 +151,7 @@ impl PrefixMapping {
 
     /// Whether every base keeps its quorum after a plan and a loss. Bases that have no quorum even
     /// without the loss don't count: the plan can't change them.
-    fn outlives(
+    fn survives(
         &self,
         outlook: &Outlook,
         topology: &Topology,
@@ -187,17 +187,17 @@ impl PrefixMapping {
 struct Candidate {
     rules: Rules,
     additions: Vec<Addition>,
-    /// Whether this is a way only if it needs fewer moves than those before it.
-    is_to_save: bool,
+    /// Whether the candidate counts only if it needs fewer moves than all earlier ones.
+    must_save_moves: bool,
 }
 
 impl From<Rules> for Candidate {
     fn from(rules: Rules) -> Self {
-        Self { rules, additions: Vec::new(), is_to_save: false }
+        Self { rules, additions: Vec::new(), must_save_moves: false }
     }
 }
 
-/// The rules and services to try.
+/// The rules and new services to try, by steps 1 to 4 of the algorithm.
 fn candidates(topology: &Topology, rules: Rules, level: Level, losses: u16) -> Vec<Candidate> {
     let least = 2 * u32::from(losses) + 1;
     // Each replica needs a service of its own.
@@ -208,36 +208,36 @@ fn candidates(topology: &Topology, rules: Rules, level: Level, losses: u16) -> V
         return Vec::new();
     };
     let with = |replicas: u16| rules.with_replicas(replicas).ok()?.tolerating(level, losses).ok();
-    let Some(asked) = with(rules.replicas().max(least)) else { return Vec::new() };
-    let cap = (asked.replicas() - asked.quorum()).checked_div(losses);
+    let Some(requested) = with(rules.replicas().max(least)) else { return Vec::new() };
+    let cap = (requested.replicas() - requested.quorum()).checked_div(losses);
     let replicas = cap.map(|cap| 2 * (u32::from(cap) + 1) * u32::from(losses) + 1);
     let more = replicas.and_then(|replicas| with(u16::try_from(replicas).ok()?));
-    let kept_more = more.filter(|rules| topology.can_keep(*rules)).map(Candidate::from);
-    if topology.can_keep(asked) {
-        let more = kept_more.map(|more| Candidate { is_to_save: true, ..more });
-        return [asked.into()].into_iter().chain(more).collect();
+    let feasible_more = more.filter(|rules| topology.can_keep(*rules)).map(Candidate::from);
+    if topology.can_keep(requested) {
+        let more = feasible_more.map(|more| Candidate { must_save_moves: true, ..more });
+        return [requested.into()].into_iter().chain(more).collect();
     }
-    let fewer = (least..asked.replicas()).rev().filter_map(with);
-    let kept_fewer = fewer.clone().filter(|rules| topology.can_keep(*rules)).take(1);
-    let mut ways: Vec<_> = kept_fewer.map(Candidate::from).chain(kept_more).collect();
+    let fewer = (least..requested.replicas()).rev().filter_map(with);
+    let feasible_fewer = fewer.clone().filter(|rules| topology.can_keep(*rules)).take(1);
+    let mut ways: Vec<_> = feasible_fewer.map(Candidate::from).chain(feasible_more).collect();
     let enlarged = |rules: Rules| {
         let additions = (!topology.can_keep(rules)).then(|| topology.additions(rules));
         additions.map(|additions| Candidate { additions, ..rules.into() })
     };
-    let needed = count(&topology.additions(asked));
+    let needed = count(&topology.additions(requested));
     let fewer = fewer.filter_map(enlarged).min_by_key(|way| count(&way.additions));
     let others = fewer.into_iter().chain(more.and_then(enlarged));
     ways.extend(others.filter(|way| count(&way.additions) < needed));
-    let looser = topology.looser(asked).into_iter();
+    let looser = topology.looser(requested).into_iter();
     let looser = looser.filter(|(rules, remedy)| {
         !matches!(remedy, Remedy::Replicas(_)) && rules.tolerated(level) >= losses
     });
     ways.extend(looser.map(|(rules, _)| rules.into()));
-    ways.push(Candidate { additions: topology.additions(asked), ..asked.into() });
+    ways.push(Candidate { additions: topology.additions(requested), ..requested.into() });
     ways
 }
 
-/// A text with which no token of a location begins.
+/// A prefix for the locations of new services that no existing location uses.
 fn unused_token(topology: &Topology) -> String {
     let mut token = "new".to_owned();
     let is_used = |token: &str| {

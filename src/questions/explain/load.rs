@@ -5,9 +5,8 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::ground::Ground;
-use super::share::{Mixed, Portion};
-use super::state::ServiceState;
+use super::share::{MixedNumber, Portion};
+use super::{Context, ServiceState};
 use crate::cluster::{Base, Domain, Level, Ratio, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct};
 use crate::placement::Band;
@@ -179,11 +178,11 @@ impl PrefixMapping {
         name: &str,
         options: &RebalanceOptions,
     ) -> Result<ExplainedLoad, RebalanceError> {
-        let ground = Ground::new(self, topology, options)?;
-        let selected = Selection::new(&ground.mapping, topology, &[name.to_owned()])?;
-        let addresses = selected.names(&ground.mapping, topology);
-        let (load, bases, partners) = holdings(&ground.mapping, &addresses);
-        let share = |service: &ServiceIndex| ground.shares.services()[service.index()];
+        let context = Context::new(self, topology, options)?;
+        let selected = Selection::new(&context.mapping, topology, &[name.to_owned()])?;
+        let addresses = selected.names(&context.mapping, topology);
+        let (load, bases, partners) = holdings(&context.mapping, &addresses);
+        let share = |service: &ServiceIndex| context.shares.services()[service.index()];
         let mut explained = ExplainedLoad {
             name: name.to_owned(),
             level: None,
@@ -201,21 +200,21 @@ impl PrefixMapping {
             explained.band = Some(Band::default());
         } else if let Some(service) = topology.find(name) {
             topology.at(service).address().clone_into(&mut explained.name);
-            explained.state = Some(ground.state(service));
-            explained.band = Some(ground.band(service));
-            explained.portions = Portion::of_service(&ground, service);
+            explained.state = Some(context.state(service));
+            explained.band = Some(context.band(service));
+            explained.portions = Portion::for_service(&context, service);
         } else if let Some((place, domain)) = domain_of(topology, name, &selected.services) {
             explained.level = Some(domain.level());
-            let loads = &ground.report.domain_loads(domain.level())[place];
+            let loads = &context.report.domain_loads(domain.level())[place];
             (explained.band, explained.unavailable) = (loads.band(), loads.unavailable());
-            explained.portions = Portion::of_domain(&ground, domain);
+            explained.portions = Portion::for_domain(&context, domain);
         }
         Ok(explained)
     }
 }
 
-/// The domain with this name that has exactly these services, and its place among the domains of
-/// its level.
+/// The domain with this name and exactly these services, with its index among the domains of its
+/// level.
 fn domain_of<'a>(
     topology: &'a Topology,
     name: &str,
@@ -224,13 +223,13 @@ fn domain_of<'a>(
     Level::ALL.into_iter().find_map(|level| {
         let place = topology.domain_at(level, *services.first()?);
         let domain = &topology.domains(level)[place];
-        let is_it = domain.name() == name && domain.members().len() == services.len();
-        is_it.then_some((place, domain))
+        let is_match = domain.name() == name && domain.members().len() == services.len();
+        is_match.then_some((place, domain))
     })
 }
 
-/// The number of replicas on services with these names, their bases, and the other services that
-/// hold some of these bases.
+/// For the services with these names: the number of their replicas, their bases, and their
+/// partners.
 fn holdings(mapping: &PrefixMapping, names: &[&str]) -> (u64, Vec<Base>, Vec<Partner>) {
     let is_wanted: Vec<bool> =
         mapping.names().map(|name| names.binary_search(&name).is_ok()).collect();
@@ -267,7 +266,7 @@ impl fmt::Display for ExplainedLoad {
         if self.unavailable > 0 {
             write!(f, ", {} of them on unavailable services", self.unavailable)?;
         }
-        writeln!(f, ", share {}", Mixed(self.share))?;
+        writeln!(f, ", share {}", MixedNumber(self.share))?;
         self.portions.iter().try_for_each(|portion| writeln!(f, "{portion}"))?;
         let partners: Vec<_> = self.partners.iter().take(SHOWN).map(ToString::to_string).collect();
         if partners.is_empty() {

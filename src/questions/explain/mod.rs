@@ -2,20 +2,19 @@
 //!
 //! # The problem
 //!
-//! An operator looks at a base or a service and asks why things are not otherwise. Why is this base
-//! not on the new host? Why does this host have twice the load of that one? The planner can only
-//! answer that the whole mapping is the best possible, which does not help.
+//! Why is this base not on the new host? Why does this host have twice the load of that one? The
+//! planner can only answer that the whole mapping is the best possible, which doesn't help an
+//! operator.
 //!
 //! # The method
 //!
-//! - **A base** ([`base`](base), [`alternative`](alternative)). For each service that it is not on,
-//!   the reason can be this service alone: it gets no new replicas, or a domain around it has as
-//!   many replicas of the base as the rules allow. Otherwise, the reason is loads. So every
-//!   exchange of one of the base's services for this one is tried, with the loads and bands of the
-//!   check.
-//! - **A load** ([`load`](load), [`share`](share)). Its share is computed by water filling
-//!   (`src/placement/filling.rs`), and the shares of its neighbours show how: a service that gets less than
-//!   another is in a full domain.
+//! - **A base** ([`base`](base)). Why is it not on some service? The service may get no new
+//!   replicas, or one of its domains may already have as many replicas of the base as the rules
+//!   allow. Otherwise, the loads are the reason. So each replica of the base is moved to the
+//!   service as a trial, and the loads are compared with their bands.
+//! - **A load** ([`load`](load), [`share`](share)). Shares are computed by water filling. The
+//!   shares of the other services show what happened: a service that gets less than another is in a
+//!   full domain.
 //!
 //! Nothing here makes plans. The planner's task says which services are held or drained, so that
 //! names mean the same here as in a plan.
@@ -33,17 +32,186 @@
 //! If the mapping is not valid and balanced, an exchange is accepted if it moves no load further
 //! from its band.
 
-mod alternative;
 mod base;
-mod ground;
 mod load;
-mod replica;
 mod share;
-mod state;
 
-pub use alternative::{Alternative, Cost, Obstacle};
-pub use base::ExplainedBase;
+pub use base::{Alternative, Cost, ExplainedBase, Obstacle, Replica};
 pub use load::{ExplainedLoad, Partner};
-pub use replica::Replica;
 pub use share::Portion;
-pub use state::ServiceState;
+
+use std::borrow::Cow;
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use crate::check::{CheckOptions, CheckReport, DomainLoad};
+use crate::cluster::{Base, Level, Rules, Service, ServiceIndex, Topology};
+use crate::mapping::PrefixMapping;
+use crate::placement::{Band, DomainCaps, Shares};
+use crate::planner::{RebalanceError, Task};
+use crate::proof::{Goal, RebalanceOptions};
+use crate::util::{WordError, read_word};
+
+/// The state of a service, as a rebalance sees it.
+///
+/// Prints as words, such as `put-locked`. With serde, it is written with `_`, such as `put_locked`,
+/// and `Open` is `open`, although it prints as `available`. [`str::parse`] reads both forms.
+///
+/// [`ExplainedBase`](crate::ExplainedBase) has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ServiceState {
+    /// The service keeps its replicas and can get new ones.
+    Open,
+    /// The service keeps its replicas and gets no new ones, because the options hold it.
+    Held,
+    /// The service keeps its replicas and gets no new ones, because it is
+    /// [put-locked](crate::Service::is_put_locked).
+    PutLocked,
+    /// The service loses its replicas, because the options drain it.
+    Drained,
+    /// The service loses its replicas, because its score is 0 or less.
+    Unavailable,
+    /// The service is down.
+    Down,
+    /// The mapping names the service, but the topology lacks it.
+    Unknown,
+}
+
+impl ServiceState {
+    /// All states.
+    pub const ALL: &[Self] = &[
+        Self::Open,
+        Self::Held,
+        Self::PutLocked,
+        Self::Drained,
+        Self::Unavailable,
+        Self::Down,
+        Self::Unknown,
+    ];
+
+    /// Whether a base can be copied from the service.
+    #[must_use]
+    pub const fn is_up(self) -> bool {
+        !matches!(self, Self::Down | Self::Unknown)
+    }
+}
+
+impl fmt::Display for ServiceState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Open => "available",
+            Self::Held => "held",
+            Self::PutLocked => "put-locked",
+            Self::Drained => "drained",
+            Self::Unavailable => "unavailable",
+            Self::Down => "down",
+            Self::Unknown => "unknown",
+        })
+    }
+}
+
+impl FromStr for ServiceState {
+    type Err = WordError;
+
+    fn from_str(text: &str) -> Result<Self, WordError> {
+        if text == "open" { Ok(Self::Open) } else { read_word(text, Self::ALL) }
+    }
+}
+
+/// A mapping and its cluster, as a rebalance sees them.
+struct Context<'a> {
+    /// The mapping, which names known services by their addresses.
+    mapping: Cow<'a, PrefixMapping>,
+    /// The topology, with the drained services unavailable.
+    topology: Cow<'a, Topology>,
+    rules: Rules,
+    /// The options, in which all names are resolved and ascend.
+    options: RebalanceOptions,
+    caps: DomainCaps,
+    shares: Shares,
+    report: CheckReport,
+    /// The load of every service of the topology.
+    loads: Vec<u64>,
+    states: Vec<ServiceState>,
+}
+
+impl<'a> Context<'a> {
+    fn new(
+        mapping: &'a PrefixMapping,
+        topology: &'a Topology,
+        options: &RebalanceOptions,
+    ) -> Result<Self, RebalanceError> {
+        let task = Task::new(mapping, topology, Goal::Rebalance(options.clone()))?;
+        let Task { mapping, topology: drained, shares, goal, .. } = task;
+        let Goal::Rebalance(options) = goal else { unreachable!("the goal is a rebalance") };
+        let check_options =
+            CheckOptions::new(options.rules).tolerance(options.tolerance).examples(0);
+        let report = mapping.check(&drained, &check_options);
+        let mut loads = vec![0; drained.services().len()];
+        for load in report.loads() {
+            if let Some(service) = load.service() {
+                loads[service.index()] = load.load();
+            }
+        }
+        let states = states(topology, &options);
+        let rules = options.rules;
+        let caps = DomainCaps::new(&drained, rules, Some(&shares));
+        Ok(Self { mapping, topology: drained, rules, options, caps, shares, report, loads, states })
+    }
+
+    /// The caps of the domains that contain a service, coarsest level first. Caps that follow from
+    /// other rules are left out.
+    fn caps(&self, service: ServiceIndex) -> impl Iterator<Item = (Level, u16)> {
+        Level::ALL.into_iter().filter_map(move |level| {
+            Some((level, self.caps.binding(level, self.topology.domain_at(level, service))?))
+        })
+    }
+
+    fn state(&self, service: ServiceIndex) -> ServiceState {
+        self.states[service.index()]
+    }
+
+    fn load(&self, service: ServiceIndex) -> u64 {
+        self.loads[service.index()]
+    }
+
+    fn band(&self, service: ServiceIndex) -> Band {
+        self.shares.service_band(service)
+    }
+
+    /// The load of the domain that contains a service, at a level.
+    fn domain_load(&self, level: Level, service: ServiceIndex) -> &DomainLoad {
+        &self.report.domain_loads(level)[self.topology.domain_at(level, service)]
+    }
+
+    /// Whether a service keeps its replicas, even if they break rules.
+    fn is_held_service(&self, name: &str) -> bool {
+        contains(&self.options.hold, name)
+    }
+
+    fn is_held_base(&self, base: Base) -> bool {
+        self.options.hold_bases.binary_search(&base).is_ok()
+    }
+}
+
+/// Whether ascending names include this one.
+fn contains(names: &[String], name: &str) -> bool {
+    names.binary_search_by(|other| other.as_str().cmp(name)).is_ok()
+}
+
+/// The state of every service. All names in the options must be addresses.
+fn states(topology: &Topology, options: &RebalanceOptions) -> Vec<ServiceState> {
+    let state = |service: &Service| match service.address() {
+        _ if !service.is_up() => ServiceState::Down,
+        address if contains(&options.drain, address) => ServiceState::Drained,
+        _ if service.is_put_locked() => ServiceState::PutLocked,
+        address if contains(&options.hold, address) => ServiceState::Held,
+        _ if !service.is_available() => ServiceState::Unavailable,
+        _ => ServiceState::Open,
+    };
+    topology.services().iter().map(state).collect()
+}

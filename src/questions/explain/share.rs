@@ -1,17 +1,17 @@
 //! Explains how a share was computed, and what limited it.
 //!
-//! Water filling first divides replicas among the domains of the rules' level, and then among the
-//! services of each domain (`src/placement/filling.rs`). In both steps, a domain or service without a limit
-//! gets its weight times the height of the water. This is the highest load by weight. One that gets
-//! less is in a full domain, in which no load by weight is higher than its own. The coarsest such
-//! domain is the limit.
+//! Water filling first divides the replicas among the domains of the rules' level, and then among
+//! the services of each domain. In both steps, the *water level* is the highest load per weight. A
+//! domain or service that no rule limits gets its weight times this level. One that gets less is in
+//! a full domain, and has the highest load per weight there. The coarsest such domain is reported
+//! as the limit.
 
 use std::fmt;
 use std::num::NonZeroU16;
 
 use serde::Serialize;
 
-use super::ground::Ground;
+use super::Context;
 use crate::cluster::{Domain, Level, Ratio, ServiceIndex};
 use crate::placement::{FullDomain, Room};
 
@@ -44,54 +44,62 @@ pub struct Portion {
 impl Portion {
     /// The steps for a service: the share of its domain of the rules' level, and the part of the
     /// service in it.
-    pub(super) fn of_service(ground: &Ground<'_>, service: ServiceIndex) -> Vec<Self> {
-        if ground.shares.services()[service.index()] == Ratio::ZERO {
+    pub(super) fn for_service(context: &Context<'_>, service: ServiceIndex) -> Vec<Self> {
+        if context.shares.services()[service.index()] == Ratio::ZERO {
             return Vec::new();
         }
-        if ground.rules.is_cluster_level() {
-            return vec![Self::in_unit(ground, service)];
+        if context.rules.is_cluster_level() {
+            return vec![Self::among_services(context, service)];
         }
-        let portions = [Self::of_unit(ground, service), Self::in_unit(ground, service)];
+        let portions =
+            [Self::among_domains(context, service), Self::among_services(context, service)];
         portions.into_iter().filter(|it| it.level.is_some() || it.among > 1).collect()
     }
 
-    /// The steps for the domains of the rules' level that are in a domain or around it, and then for
-    /// its services if it is finer. There is one for each different share.
-    pub(super) fn of_domain(ground: &Ground<'_>, domain: &Domain) -> Vec<Self> {
-        let level = ground.rules.get_level();
+    /// The steps for a domain. First come those of the domains of the rules' level that it contains
+    /// or is part of. If it is finer than this level, those of its services follow. Equal shares
+    /// are listed once.
+    pub(super) fn for_domain(context: &Context<'_>, domain: &Domain) -> Vec<Self> {
+        let level = context.rules.get_level();
         let share = |service: ServiceIndex| {
-            ground.shares.domains(level)[ground.topology.domain_at(level, service)]
+            context.shares.domains(level)[context.topology.domain_at(level, service)]
         };
-        let mut services: Vec<_> = ground.topology.members(domain).to_vec();
-        let own = |service: &ServiceIndex| ground.shares.services()[service.index()];
-        services.retain(|service| own(service) > Ratio::ZERO);
-        // A finer domain is a part of one unit, and has the shares of its services in it.
-        let is_part = domain.level() > level || ground.rules.is_cluster_level();
-        let mut parts = if is_part { services.clone() } else { Vec::new() };
-        parts.sort_by_key(own);
-        parts.dedup_by_key(|service| own(service));
-        services.retain(|_| !ground.rules.is_cluster_level());
-        services.sort_by_key(|&service| share(service));
-        services.dedup_by_key(|service| share(*service));
-        let of_units = services.into_iter().map(|service| Self::of_unit(ground, service));
-        let in_unit = parts.into_iter().map(|service| Self::in_unit(ground, service));
-        of_units.chain(in_unit.filter(|it| it.among > 1)).collect()
+        let own = |service: ServiceIndex| context.shares.services()[service.index()];
+        // The first service with each distinct value, ascending by value.
+        let distinct_by = |value: &dyn Fn(ServiceIndex) -> Ratio| {
+            let mut services = context.topology.members(domain).to_vec();
+            services.retain(|&service| own(service) > Ratio::ZERO);
+            services.sort_by_key(|&service| value(service));
+            services.dedup_by_key(|service| value(*service));
+            services.into_iter()
+        };
+        let (is_cluster, mut portions) = (context.rules.is_cluster_level(), Vec::new());
+        if !is_cluster {
+            portions.extend(distinct_by(&share).map(|it| Self::among_domains(context, it)));
+        }
+        if is_cluster || domain.level() > level {
+            let steps = distinct_by(&own).map(|it| Self::among_services(context, it));
+            portions.extend(steps.filter(|step| step.among > 1));
+        }
+        portions
     }
 
-    /// The step for the domain of the rules' level that has a service.
-    fn of_unit(ground: &Ground<'_>, service: ServiceIndex) -> Self {
-        let (topology, level) = (&ground.topology, ground.rules.get_level());
-        let shares = ground.shares.domains(level);
+    /// The step that divides all replicas among the domains of the rules' level, for the domain of
+    /// a service.
+    fn among_domains(context: &Context<'_>, service: ServiceIndex) -> Self {
+        let (topology, level) = (&context.topology, context.rules.get_level());
+        let shares = context.shares.domains(level);
         let share = shares[topology.domain_at(level, service)];
-        let most_in = |domain: &Domain| {
+        let highest_in = |domain: &Domain| {
             let members = topology.members(domain).iter();
             members.map(|&member| shares[topology.domain_at(level, member)]).max()
         };
         let levels = Level::ALL.into_iter().filter(|&it| it <= level);
         let water = shares.iter().copied().max().unwrap_or(Ratio::ZERO);
-        let full = (share < water).then(|| stopped_by(ground, service, levels, share, most_in));
+        let full =
+            (share < water).then(|| limiting_domain(context, service, levels, share, highest_in));
         Self {
-            replicas: Ratio::whole(all_replicas(ground)),
+            replicas: Ratio::whole(all_replicas(context)),
             level: Some(level),
             among: shares.iter().filter(|&&share| share > Ratio::ZERO).count(),
             weight: None,
@@ -102,28 +110,29 @@ impl Portion {
         }
     }
 
-    /// The step for a service within this domain.
-    fn in_unit(ground: &Ground<'_>, service: ServiceIndex) -> Self {
-        let (topology, level) = (&ground.topology, ground.rules.get_level());
-        let unit = topology.domain_at(level, service);
-        let shares = ground.shares.services();
+    /// The step that divides the replicas of such a domain among its services, for one service.
+    fn among_services(context: &Context<'_>, service: ServiceIndex) -> Self {
+        let (topology, level) = (&context.topology, context.rules.get_level());
+        let at = topology.domain_at(level, service);
+        let shares = context.shares.services();
         let weight = |service: ServiceIndex| topology.at(service).weight();
         let height = |it: ServiceIndex| shares[it.index()].over(weight(it).get().into());
-        let most_in =
+        let highest_in =
             |domain: &Domain| topology.members(domain).iter().map(|&member| height(member)).max();
-        let is_cluster = ground.rules.is_cluster_level();
+        let is_cluster = context.rules.is_cluster_level();
         let levels = Level::ALL.into_iter().filter(|&it| is_cluster || it > level);
         let (members, replicas) = if is_cluster {
-            (topology.by_location(), Ratio::whole(all_replicas(ground)))
+            (topology.by_location(), Ratio::whole(all_replicas(context)))
         } else {
-            (topology.members(&topology.domains(level)[unit]), ground.shares.domains(level)[unit])
+            (topology.members(&topology.domains(level)[at]), context.shares.domains(level)[at])
         };
         let available = members.iter().copied().filter(|&it| topology.at(it).is_available());
         let is_weighted = available.clone().any(|it| weight(it) != weight(service));
         let weights = available.clone().map(|it| u64::from(weight(it).get())).sum();
         let (own, water) =
             (height(service), available.clone().map(height).max().unwrap_or(Ratio::ZERO));
-        let full = (own < water).then(|| stopped_by(ground, service, levels, own, most_in));
+        let full =
+            (own < water).then(|| limiting_domain(context, service, levels, own, highest_in));
         Self {
             replicas,
             level: None,
@@ -188,41 +197,42 @@ impl Portion {
     }
 }
 
-fn all_replicas(ground: &Ground<'_>) -> u64 {
-    ground.mapping.num_bases() as u64 * u64::from(ground.rules.replicas())
+fn all_replicas(context: &Context<'_>) -> u64 {
+    context.mapping.num_bases() as u64 * u64::from(context.rules.replicas())
 }
 
-/// The domain that limits the share of a service: the coarsest one around it, of these levels, that
-/// is full and in which no share is higher. `most_in` returns the highest share in a domain. For
-/// services, `share` and `most_in` are by weight.
-fn stopped_by(
-    ground: &Ground<'_>,
+/// The domain that limits a share: the coarsest domain of the service, among these levels, that is
+/// full and contains no higher share. `highest_in` returns the highest share in a domain. For
+/// services, both are per weight.
+fn limiting_domain(
+    context: &Context<'_>,
     service: ServiceIndex,
     mut levels: impl Iterator<Item = Level>,
     share: Ratio,
-    most_in: impl Fn(&Domain) -> Option<Ratio>,
+    highest_in: impl Fn(&Domain) -> Option<Ratio>,
 ) -> Option<FullDomain> {
-    let room = Room::new(&ground.topology, ground.rules);
+    let room = Room::new(&context.topology, context.rules);
     levels.find_map(|level| {
-        let place = ground.topology.domain_at(level, service);
-        let domain = &ground.topology.domains(level)[place];
+        let place = context.topology.domain_at(level, service);
+        let domain = &context.topology.domains(level)[place];
         let room = room.of(level, place);
-        let is_full = ground.shares.domains(level)[place]
-            == Ratio::whole(ground.mapping.num_bases() as u64 * room);
-        // If a domain has less room than its cap, one of its parts is the limit.
-        let is_unit = level == ground.rules.get_level() && !ground.rules.is_cluster_level();
-        let is_why = is_unit || room == u64::from(ground.rules.cap(level));
+        let is_full = context.shares.domains(level)[place]
+            == Ratio::whole(context.mapping.num_bases() as u64 * room);
+        // If a domain has less room than its cap, the real limit is a finer domain within it.
+        let is_rules_level =
+            level == context.rules.get_level() && !context.rules.is_cluster_level();
+        let is_cause = is_rules_level || room == u64::from(context.rules.cap(level));
         let cap = u16::try_from(room).ok()?;
-        let stops = is_full && is_why && most_in(domain) == Some(share);
-        stops.then(|| FullDomain { level, name: domain.name().to_owned(), cap })
+        let is_limit = is_full && is_cause && highest_in(domain) == Some(share);
+        is_limit.then(|| FullDomain { level, name: domain.name().to_owned(), cap })
     })
 }
 
 /// Prints a fraction as a mixed number: `5461 1/3`.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Mixed(pub(super) Ratio);
+pub(super) struct MixedNumber(pub(super) Ratio);
 
-impl fmt::Display for Mixed {
+impl fmt::Display for MixedNumber {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (numerator, denominator) = self.0.parts();
         match (numerator / denominator, numerator % denominator) {
@@ -235,7 +245,7 @@ impl fmt::Display for Mixed {
 
 impl fmt::Display for Portion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [replicas, water, share] = [self.replicas, self.water, self.share].map(Mixed);
+        let [replicas, water, share] = [self.replicas, self.water, self.share].map(MixedNumber);
         let plural = if self.among == 1 { "" } else { "s" };
         write!(f, "{replicas} replicas for {} ", self.among)?;
         match self.level {

@@ -14,21 +14,21 @@ use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
 use crate::util::{Lists, Name, Place, Unit};
 
-/// The number of replicas of a base in a unit.
+/// The number of replicas that a base has in a unit.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Part {
+pub(super) struct UnitReplicas {
     pub(super) unit: Unit,
     pub(super) replicas: u16,
 }
 
-/// The same number, in the list of a unit.
+/// The number of replicas that a unit has of a base.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Held {
+pub(super) struct BaseReplicas {
     base: u16,
     pub(super) replicas: u16,
 }
 
-impl Held {
+impl BaseReplicas {
     /// The number of the base among the exposed bases.
     pub(super) const fn base(self) -> usize {
         self.base as usize
@@ -40,20 +40,28 @@ impl Held {
 /// Bases that are hurt already are left out, and so are bases without replicas in any unit. The
 /// others are numbered in ascending order.
 pub(super) struct Exposure {
-    parts: Lists<Part>,
+    by_base: Lists<UnitReplicas>,
     pub(super) units: usize,
-    /// The parts by unit, computed when they are first needed.
-    held: OnceCell<Lists<Held>>,
+    /// The same numbers by unit, computed when they are first needed.
+    by_unit: OnceCell<Lists<BaseReplicas>>,
     spare: Vec<u16>,
     /// The number of bases that are hurt before any loss.
     pub(super) hurt_already: u32,
+}
+
+/// The division of the services into units.
+#[derive(Clone, Copy)]
+pub(super) struct Units<'a> {
+    pub(super) count: usize,
+    /// The unit of a service, or `Unit::NONE`.
+    pub(super) of: &'a dyn Fn(ServiceIndex) -> Unit,
 }
 
 /// Counts the replicas of one base after another by unit.
 struct Counter {
     harm: Harm,
     /// For each name, the index of its counter, and whether its service is up.
-    of_names: Vec<(usize, bool)>,
+    names: Vec<(usize, bool)>,
     /// A counter for each unit, and a last one for services that are down or in no unit.
     replicas: Vec<u16>,
     /// The number of bases that are hurt before any loss.
@@ -61,42 +69,34 @@ struct Counter {
 }
 
 impl Counter {
-    /// `places` has the place of each name. `unit_of` returns the unit of a service, or `Unit::NONE`.
-    fn new(
-        places: &[Place],
-        topology: &Topology,
-        harm: Harm,
-        units: usize,
-        unit_of: &dyn Fn(ServiceIndex) -> Unit,
-    ) -> Self {
-        let of_name = |&place: &Place| {
+    /// `places` has the place of each name of the mapping.
+    fn new(places: &[Place], topology: &Topology, harm: Harm, units: Units<'_>) -> Self {
+        let counter_of = |&place: &Place| {
             let service = topology.index_at(place).filter(|&service| topology.at(service).is_up());
-            (
-                service.map_or(units, |service| unit_of(service).index().min(units)),
-                service.is_some(),
-            )
+            let unit = service.map_or(Unit::NONE, units.of);
+            (unit.index().min(units.count), service.is_some())
         };
         Self {
             harm,
-            of_names: places.iter().map(of_name).collect(),
-            replicas: vec![0; units + 1],
+            names: places.iter().map(counter_of).collect(),
+            replicas: vec![0; units.count + 1],
             hurt_already: 0,
         }
     }
 
-    /// Returns the number of replicas that a base can spare, or `None` if it is missing or hurt already.
-    /// For each of its names, `show` gets the index of the counter, its value, and this result. A counter
-    /// that was shown before has the value 0.
+    /// Returns the number of replicas that a base can spare, or `None` if it is missing or already
+    /// hurt. Calls `visit` for each name of the row, with its unit, the number of replicas in this
+    /// unit, and the return value. If a unit occurs again, its number is 0.
     #[inline]
     fn count(
         &mut self,
         row: &[Name],
-        mut show: impl FnMut(usize, u16, Option<u16>),
+        mut visit: impl FnMut(usize, u16, Option<u16>),
     ) -> Option<u16> {
-        let (of_names, replicas) = (&self.of_names[..], &mut self.replicas[..]);
+        let (names, replicas) = (&self.names[..], &mut self.replicas[..]);
         let (mut all, mut up, mut last) = (0, 0, Name::NONE);
         for &name in row {
-            if let Some(&(unit, is_up)) = of_names.get(name.index())
+            if let Some(&(unit, is_up)) = names.get(name.index())
                 && mem::replace(&mut last, name) != name
             {
                 replicas[unit] += 1;
@@ -106,8 +106,8 @@ impl Counter {
         }
         let spare = up.checked_sub(self.harm.needed(all));
         self.hurt_already += u32::from(all > 0 && spare.is_none());
-        for &(unit, _) in row.iter().filter_map(|name| of_names.get(name.index())) {
-            show(unit, mem::take(&mut replicas[unit]), spare);
+        for &(unit, _) in row.iter().filter_map(|name| names.get(name.index())) {
+            visit(unit, mem::take(&mut replicas[unit]), spare);
         }
         spare
     }
@@ -123,50 +123,48 @@ impl Counter {
     }
 }
 
-/// Returns [`Exposure::hurt_alone`] and the number of bases that are hurt already, without a list of
-/// all replicas.
+/// Returns [`Exposure::hurt_alone`] and the number of bases that are already hurt. This is faster
+/// than to build an [`Exposure`].
 pub(super) fn single_losses(
     mapping: &PrefixMapping,
     topology: &Topology,
     harm: Harm,
-    units: usize,
-    unit_of: impl Fn(ServiceIndex) -> Unit,
+    units: Units<'_>,
 ) -> (Vec<u32>, u32) {
     let (mapping, places) = mapping.located(topology);
-    let mut counter = Counter::new(&places, topology, harm, units, &unit_of);
-    let mut hurt = vec![0; units + 1];
+    let mut counter = Counter::new(&places, topology, harm, units);
+    let mut hurt = vec![0; units.count + 1];
     with_rows!(mapping, rows => counter.add_hurt_alone(rows, &mut hurt));
     hurt.pop();
     (hurt, counter.hurt_already)
 }
 
 impl Exposure {
-    /// `units` is the number of units. `unit_of` returns the unit of a service, or `Unit::NONE`.
     pub(super) fn new(
         mapping: &PrefixMapping,
         topology: &Topology,
         harm: Harm,
-        units: usize,
-        unit_of: impl Fn(ServiceIndex) -> Unit,
+        units: Units<'_>,
     ) -> Self {
         let (mapping, places) = mapping.located(topology);
-        let mut counter = Counter::new(&places, topology, harm, units, &unit_of);
-        let mut parts = Lists::with_capacity(mapping.num_bases(), mapping.table().len());
-        let (mut spare, mut of_base) = (Vec::with_capacity(mapping.num_bases()), Vec::new());
+        let mut counter = Counter::new(&places, topology, harm, units);
+        let units = units.count;
+        let mut by_base = Lists::with_capacity(mapping.num_bases(), mapping.table().len());
+        let (mut spare, mut holdings) = (Vec::with_capacity(mapping.num_bases()), Vec::new());
         for row in mapping.rows() {
-            of_base.clear();
-            let more = counter.count(row, |unit, replicas, _| {
+            holdings.clear();
+            let can_spare = counter.count(row, |unit, replicas, _| {
                 if unit < units && replicas > 0 {
-                    of_base.push(Part { unit: Unit::new(unit), replicas });
+                    holdings.push(UnitReplicas { unit: Unit::new(unit), replicas });
                 }
             });
-            if let Some(more) = more.filter(|_| !of_base.is_empty()) {
-                of_base.sort_unstable_by_key(|part| part.unit);
-                parts.push(of_base.iter().copied());
-                spare.push(more);
+            if let Some(can_spare) = can_spare.filter(|_| !holdings.is_empty()) {
+                holdings.sort_unstable_by_key(|holding| holding.unit);
+                by_base.push(holdings.iter().copied());
+                spare.push(can_spare);
             }
         }
-        Self { parts, units, held: OnceCell::new(), spare, hurt_already: counter.hurt_already }
+        Self { by_base, units, by_unit: OnceCell::new(), spare, hurt_already: counter.hurt_already }
     }
 
     /// The number of bases that a loss can hurt.
@@ -182,42 +180,42 @@ impl Exposure {
 
     /// The units that hold replicas of a base, ascending.
     #[inline]
-    pub(super) fn parts(&self, base: usize) -> &[Part] {
-        self.parts.get(base)
+    pub(super) fn units_of(&self, base: usize) -> &[UnitReplicas] {
+        self.by_base.get(base)
     }
 
     /// The bases of which a unit holds replicas, ascending.
     #[inline]
-    pub(super) fn held(&self, unit: Unit) -> &[Held] {
-        self.held.get_or_init(|| by_unit(&self.parts, self.units)).get(unit.index())
+    pub(super) fn bases_of(&self, unit: Unit) -> &[BaseReplicas] {
+        self.by_unit.get_or_init(|| transpose(&self.by_base, self.units)).get(unit.index())
     }
 
     /// For each unit, the number of bases that are hurt if it is lost alone.
     pub(super) fn hurt_alone(&self) -> Vec<u32> {
         let mut hurt = vec![0; self.units];
         for (base, &spare) in self.spare.iter().enumerate() {
-            for part in self.parts(base) {
-                hurt[part.unit.index()] += u32::from(part.replicas > spare);
+            for holding in self.units_of(base) {
+                hurt[holding.unit.index()] += u32::from(holding.replicas > spare);
             }
         }
         hurt
     }
 
-    /// For each other unit, the sum of a term for each base that both units hold. `term` gets the
-    /// number of the base, and the number of its replicas in each of the two units.
+    /// For each other unit, the sum of `term` over the bases that it shares with this one. `term`
+    /// gets the number of the base, and its replicas in each of the two units.
     pub(super) fn shared<T: Copy + Default + AddAssign>(
         &self,
         unit: Unit,
         term: impl Fn(usize, [u32; 2]) -> T,
     ) -> Vec<T> {
         let mut sums = vec![T::default(); self.units];
-        for held in self.held(unit) {
+        for held in self.bases_of(unit) {
             let term = |theirs: u16| term(held.base(), [held.replicas.into(), theirs.into()]);
             // Most units have one replica of the base.
             let usual = term(1);
-            for part in self.parts(held.base()) {
-                sums[part.unit.index()] +=
-                    if part.replicas == 1 { usual } else { term(part.replicas) };
+            for holding in self.units_of(held.base()) {
+                sums[holding.unit.index()] +=
+                    if holding.replicas == 1 { usual } else { term(holding.replicas) };
             }
         }
         sums[unit.index()] = T::default();
@@ -225,13 +223,14 @@ impl Exposure {
     }
 }
 
-/// The same parts, by unit.
-fn by_unit(parts: &Lists<Part>, units: usize) -> Lists<Held> {
-    let held = (0..parts.len()).flat_map(|base| {
+/// Turns the lists by base into lists by unit.
+fn transpose(by_base: &Lists<UnitReplicas>, units: usize) -> Lists<BaseReplicas> {
+    let held = (0..by_base.len()).flat_map(|base| {
         let number = u16::try_from(base).expect("at most 65,536 bases");
-        let held =
-            move |part: &Part| (part.unit.index(), Held { base: number, replicas: part.replicas });
-        parts.get(base).iter().map(held)
+        let held = move |holding: &UnitReplicas| {
+            (holding.unit.index(), BaseReplicas { base: number, replicas: holding.replicas })
+        };
+        by_base.get(base).iter().map(held)
     });
-    Lists::sorted(units, held, Held { base: 0, replicas: 0 })
+    Lists::sorted(units, held, BaseReplicas { base: 0, replicas: 0 })
 }

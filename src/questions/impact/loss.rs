@@ -279,9 +279,10 @@ impl PrefixMapping {
         options: &LossOptions,
     ) -> Result<Loss, RebalanceError> {
         let LossOptions { rules, tolerance, is_temporary, .. } = *options;
-        let (mapping, rest) = (self.resolved(topology), topology.with_down(services));
-        let options_of_check = CheckOptions::new(rules).tolerance(tolerance);
-        let meanwhile = mapping.check(&rest, &options_of_check);
+        let (mapping, places) = self.located(topology);
+        let rest = topology.with_down(services);
+        let check_options = CheckOptions::new(rules).tolerance(tolerance);
+        let meanwhile = mapping.check(&rest, &check_options);
         let takeover = if is_temporary || meanwhile.unsatisfiable().is_some() {
             None
         } else {
@@ -294,21 +295,20 @@ impl PrefixMapping {
         Ok(Loss {
             services: lost.map(|(service, _)| service.address().to_owned()).collect(),
             wanted: rules.replicas(),
-            bases: weakened(&mapping, [topology, &rest]),
-            before: mapping.check(topology, &options_of_check),
+            bases: weakened(&mapping, &topology.are_up(&places), &rest.are_up(&places)),
+            before: mapping.check(topology, &check_options),
             meanwhile,
             takeover,
         })
     }
 }
 
-/// The bases that have fewer replicas up in the second topology than in the first.
-fn weakened(mapping: &PrefixMapping, topologies: [&Topology; 2]) -> Vec<WeakenedBase> {
-    let are_up =
-        topologies.map(|topology| topology.are_up(&topology.locate(mapping.boxed_names())));
+/// The bases that have fewer replicas up after the loss. `was_up` and `is_up` have the state of
+/// each name of the mapping before and after it.
+fn weakened(mapping: &PrefixMapping, was_up: &[bool], is_up: &[bool]) -> Vec<WeakenedBase> {
     let weakened = |(base, row): (Base, &[_])| {
         let count = |are: &[bool]| distinct(row).filter(|name| are[name.index()]).count();
-        let counts = [distinct(row).count(), count(&are_up[0]), count(&are_up[1])];
+        let counts = [distinct(row).count(), count(was_up), count(is_up)];
         let [replicas, before, left] =
             counts.map(|count| u16::try_from(count).expect("at most 65,535 services"));
         (left < before).then_some(WeakenedBase { base, replicas, before, left })

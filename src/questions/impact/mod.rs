@@ -15,29 +15,74 @@
 //! hold more of its replicas than it can spare. The [exposure](exposure) lists these numbers by
 //! base and by domain. It is made in one pass over the table, and the rest is counting:
 //!
-//! - **One or two domains**: [`ranked`] compares all losses.
-//! - **Three or more domains**: finding the worst loss is hard. If bases are well spread, it is found
-//!   by [counting](cores). Otherwise, a [search](search) finds a bad loss, and a limit on how much
+//! - **One or two domains**: [`counting`] compares all losses.
+//! - **Three or more domains**: finding the worst loss is hard. If bases are well spread, it is
+//!   counted too. Otherwise, a [search](search) finds a bad loss, and a limit on how much
 //!   worse others can be.
-//! - **A restart**: domains that hurt no base together can share a round. The [schedule](schedule)
+//! - **A restart**: domains that hurt no base together can share a round. The [schedule](restart)
 //!   fills one round after another.
 //!
 //! The loss of given services needs no search: the check judges the mapping with these services
 //! down, and the planner computes how the others take over. Nothing here makes plans, so an answer
 //! and a plan can't disagree.
 
-mod cores;
+mod counting;
 mod exposure;
-mod harm;
 mod loss;
-mod pairs;
-mod ranked;
 mod restart;
-mod schedule;
 mod search;
 mod worst;
 
-pub use harm::Harm;
 pub use loss::{Loss, LossOptions, WeakenedBase};
 pub use restart::RollingRestart;
 pub use worst::{DomainsLost, WorstLosses, WorstOptions};
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use crate::util::{WordError, read_word};
+
+/// A kind of harm to a base: it loses its quorum, or its last replica that is up.
+///
+/// Prints, and reads and writes with serde, as the check names it: `without_quorum` or `dead`.
+/// [`WorstLosses`](crate::WorstLosses) has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Harm {
+    /// Of the `n` services that the mapping names for the base, fewer than `n / 2 + 1` are up.
+    /// Nothing can be written to the base until more are back.
+    #[default]
+    WithoutQuorum,
+    /// None of its services is up. The base can't be copied until one is back.
+    Dead,
+}
+
+impl Harm {
+    /// Both kinds.
+    pub const ALL: [Self; 2] = [Self::WithoutQuorum, Self::Dead];
+
+    /// The number of replicas that must be up to keep a base from this harm. `named` is the number
+    /// of its services in the mapping.
+    const fn needed(self, named: u16) -> u16 {
+        match self {
+            Self::WithoutQuorum => named / 2 + 1,
+            Self::Dead => 1,
+        }
+    }
+}
+
+impl fmt::Display for Harm {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+impl FromStr for Harm {
+    type Err = WordError;
+
+    fn from_str(text: &str) -> Result<Self, WordError> {
+        read_word(text, &Self::ALL)
+    }
+}

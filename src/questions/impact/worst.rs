@@ -6,9 +6,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Harm;
-use super::cores;
-use super::exposure::{Exposure, single_losses};
-use super::ranked::{Ranked, Ranking};
+use super::counting::{Ranked, Ranking, worst_by_counting};
+use super::exposure::{Exposure, Units, single_losses};
 use super::search;
 use crate::cluster::{Level, Topology};
 use crate::mapping::PrefixMapping;
@@ -17,7 +16,8 @@ use crate::util::{Listed, Unit, padded};
 /// The options of [`PrefixMapping::worst_losses`]: which losses to compare, and which harm counts.
 ///
 /// [`WorstLosses`] has an example. With serde, they are an object with the keys `level`, `count`,
-/// `harm`, `examples` and `max_steps`. An absent key has its default, and an unknown key is an error.
+/// `harm`, `examples` and `max_steps`. An absent key has its default, and an unknown key is an
+/// error.
 #[must_use]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -33,7 +33,7 @@ impl WorstOptions {
     /// Options for all ways to lose `count` domains of a level at once.
     pub const fn new(level: Level, count: usize) -> Self {
         let harm = Harm::WithoutQuorum;
-        Self { level, count, harm, examples: 10, max_steps: search::STEPS }
+        Self { level, count, harm, examples: 10, max_steps: search::DEFAULT_STEPS }
     }
 
     /// Sets the harm that counts. The default is [`Harm::WithoutQuorum`].
@@ -49,8 +49,8 @@ impl WorstOptions {
     }
 
     /// Sets the maximum number of steps of the search for the worst loss of three or more domains.
-    /// With fewer steps, [`WorstLosses::at_most`] may be further from the worst loss that was found.
-    /// The default is 400,000,000, which takes a few seconds.
+    /// With fewer steps, [`WorstLosses::at_most`] may be further from the worst loss that was
+    /// found. The default is 400,000,000, which takes a few seconds.
     pub const fn max_steps(mut self, max_steps: u64) -> Self {
         self.max_steps = max_steps;
         self
@@ -262,17 +262,17 @@ impl PrefixMapping {
         let WorstOptions { level, count, harm, examples, max_steps } = *options;
         let domains = topology.domains(level);
         let domain_of = |service| Unit::new(topology.domain_at(level, service));
+        let units = Units { count: domains.len(), of: &domain_of };
         let (ranked, hurt_already) = if count == 1 {
-            let (alone, hurt_already) =
-                single_losses(self, topology, harm, domains.len(), domain_of);
+            let (alone, hurt_already) = single_losses(self, topology, harm, units);
             (Ranked::singles(&alone, examples), hurt_already)
         } else {
-            let exposure = Exposure::new(self, topology, harm, domains.len(), domain_of);
+            let exposure = Exposure::new(self, topology, harm, units);
             let ranked = if count > domains.len() {
                 Ranked::default()
             } else if count == 2 {
                 Ranked::pairs(&exposure, examples)
-            } else if let Some(worst) = cores::worst(&exposure, count) {
+            } else if let Some(worst) = worst_by_counting(&exposure, count) {
                 Ranked { at_most: worst.0, worst: vec![worst], ..Ranked::default() }
             } else {
                 search::worst(&exposure, count, max_steps)

@@ -7,26 +7,30 @@
 //!
 //! # Algorithm
 //!
-//! A [`Scenario`] is a topology, a mapping and rules. The events of a [`Round`] change them. Then the
-//! plans of the round are made and applied, one after another, and the resulting mapping is checked.
+//! A [`Scenario`] is a topology, a mapping and rules. The events of a [`Round`] change them. Then
+//! the plans of the round are made and applied, one after another, and the resulting mapping is
+//! checked.
 //!
 //! A base is dead if all its services are down: it can't be copied. No plan of a scenario moves a
 //! dead base, or one with too few replicas up. So it works again when a service returns.
 
-mod error;
-mod outcome;
-mod round;
+mod file;
 
-pub use error::ScenarioError;
-pub use outcome::Outcome;
-pub use round::Round;
+pub use file::{
+    ExpectedNumber, ExpectedOutcome, FilePart, RoundFile, RoundRebalance, ScenarioFile,
+};
 
-use crate::check::CheckOptions;
-use crate::cluster::{Base, Rules, Service, Tolerance, Topology};
+use serde::Serialize;
+use thiserror::Error;
+
+use crate::check::{CheckOptions, CheckReport};
+use crate::cluster::{Base, Location, Rules, Service, Tolerance, Topology, TopologyError};
 use crate::mapping::PrefixMapping;
+use crate::operations::{DecommissionError, ReplaceError};
 use crate::plan::Plan;
+use crate::planner::RebalanceError;
 use crate::proof::{DecommissionOptions, RebalanceOptions};
-use round::Operation;
+use crate::util::serialize_object;
 
 /// A cluster with its mapping and rules, through several rounds of events.
 ///
@@ -65,7 +69,7 @@ pub struct Scenario {
     mapping: PrefixMapping,
     rules: Rules,
     tolerance: Tolerance,
-    /// By address, or by the name in the mapping.
+    /// The addresses of the drained services, ascending.
     drained: Vec<String>,
     held: Vec<String>,
     held_bases: Vec<Base>,
@@ -94,10 +98,11 @@ impl Scenario {
     }
 
     /// Adds services that keep their replicas and get no new ones in all plans, as in
-    /// [`RebalanceOptions::hold`]. They may join later. A round that drains, replaces or decommissions
-    /// one ends its hold. Can be called several times: the services accumulate. Defaults to none.
+    /// [`RebalanceOptions::hold`]. They may join later. A round that drains, replaces or
+    /// decommissions one ends its hold. Can be called several times: the services accumulate.
+    /// Defaults to none.
     pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
-        self.held.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
+        self.held.extend(owned(services));
         self
     }
 
@@ -143,16 +148,11 @@ impl Scenario {
     /// scenario then stays as it was before the round.
     pub fn play(&mut self, round: &Round) -> Result<Outcome, ScenarioError> {
         let mut next = self.clone();
-        next.prepare(round)?;
-        let mut plans = Vec::new();
-        for operation in &round.operations {
-            let plan = next.plan(operation)?;
-            next.drain(operation.emptied())?;
-            next.follow(&plan);
-            plans.push(plan);
-        }
+        next.apply_events(round)?;
+        let plans = round.operations.iter().map(|operation| next.execute(operation));
+        let plans = plans.collect::<Result<_, _>>()?;
         let options = CheckOptions::new(next.rules).tolerance(next.tolerance);
-        // In the report of a round, a drained service has the score 0, not that of its list.
+        // The report shows drained services with the score 0, whatever score their list has.
         let drained = next.topology.select_all(&next.drained)?;
         let topology = next.topology.with_each(&drained, |service| service.with_score(0));
         let report = next.mapping.check(&topology, &options);
@@ -160,12 +160,38 @@ impl Scenario {
         Ok(Outcome { plans, report })
     }
 
-    fn follow(&mut self, plan: &Plan) {
-        self.mapping = self.mapping.apply(plan).expect("the plan is for this mapping");
+    /// Plays a round. If its rules can't be satisfied, plays it
+    /// [without plans](Round::without_plans), since later rounds may change this, and also returns
+    /// the reason.
+    ///
+    /// # Errors
+    ///
+    /// The other errors of [`Scenario::play`].
+    pub fn play_or_skip_plans(
+        &mut self,
+        round: &Round,
+    ) -> Result<(Outcome, Option<ScenarioError>), ScenarioError> {
+        match self.play(round) {
+            Err(
+                error @ (ScenarioError::Rebalance(RebalanceError::Unsatisfiable(_))
+                | ScenarioError::Replace(ReplaceError::Rebalance(
+                    RebalanceError::Unsatisfiable(_),
+                ))
+                | ScenarioError::Decommission(DecommissionError::Unsatisfiable(_))),
+            ) => Ok((self.play(&round.clone().without_plans())?, Some(error))),
+            outcome => Ok((outcome?, None)),
+        }
+    }
+
+    fn execute(&mut self, operation: &Operation) -> Result<Plan, ScenarioError> {
+        let plan = self.plan(operation)?;
+        self.drain(operation.emptied())?;
+        self.mapping = self.mapping.apply(&plan).expect("the plan is for this mapping");
+        Ok(plan)
     }
 
     /// Applies the events of a round that come before its plans.
-    fn prepare(&mut self, round: &Round) -> Result<(), ScenarioError> {
+    fn apply_events(&mut self, round: &Round) -> Result<(), ScenarioError> {
         self.rules = round.rules.unwrap_or(self.rules);
         if !round.joins.is_empty() {
             let services = self.topology.services().iter().chain(&round.joins).cloned();
@@ -178,7 +204,8 @@ impl Scenario {
             for address in self.names(name)? {
                 self.drained.retain(|drained| *drained != address);
                 if let Some(service) = self.topology.find(&address) {
-                    // Lists give services that are down the score 0.
+                    // A service that was listed as down has the score 0, and needs another to get
+                    // replicas.
                     let score = match self.topology.at(service).score() {
                         ..=0 => Service::DEFAULT_SCORE,
                         score => score,
@@ -196,7 +223,7 @@ impl Scenario {
         self.drain(&round.drains)
     }
 
-    /// Keeps services drained until they return.
+    /// Marks services as drained, until a round lets them return.
     fn drain(&mut self, names: &[String]) -> Result<(), ScenarioError> {
         for name in names {
             let names = self.names(name)?;
@@ -209,7 +236,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// The services that match a name, by address, or a name that only the mapping has.
+    /// The addresses of the services that a name stands for. A name that only the mapping has
+    /// stands for itself.
     fn names(&self, name: &str) -> Result<Vec<String>, ScenarioError> {
         let services = self.topology.select(name);
         if services.is_empty() && self.mapping.names().any(|known| known == name) {
@@ -222,13 +250,13 @@ impl Scenario {
     }
 
     fn plan(&self, operation: &Operation) -> Result<Plan, ScenarioError> {
-        let mut still = if self.recreates_dead {
+        let mut fixed = if self.recreates_dead {
             self.mapping.stuck_bases(&self.topology)
         } else {
             self.mapping.immovable_bases(&self.topology)
         };
-        still.extend(&self.held_bases);
-        still.sort_unstable();
+        fixed.extend(&self.held_bases);
+        fixed.sort_unstable();
         let addresses = |names: &[String]| -> Vec<String> {
             names.iter().filter_map(|name| self.names(name).ok()).flatten().collect()
         };
@@ -239,7 +267,7 @@ impl Scenario {
             .tolerance(self.tolerance)
             .drain(&self.drained)
             .hold(&held)
-            .hold_bases(still.iter().copied());
+            .hold_bases(fixed.iter().copied());
         Ok(match operation {
             Operation::Rebalance { max_moves } => {
                 options.max_moves = *max_moves;
@@ -249,24 +277,222 @@ impl Scenario {
                 self.mapping.replace(&self.topology, old, new, &options)?
             }
             Operation::Decommission { services } => {
-                let options = DecommissionOptions::new(self.rules)
+                let mut options = DecommissionOptions::new(self.rules)
                     .tolerance(self.tolerance)
                     .drain(&self.drained)
                     .hold(&held);
-                let options = if still.is_empty() {
-                    options
-                } else {
+                if !fixed.is_empty() {
                     let mapping = self.mapping.resolved(&self.topology);
-                    let leaving = services.iter().filter_map(|name| self.names(name).ok());
-                    let leaving: Vec<_> = leaving.flatten().collect();
+                    let leaving = addresses(services);
                     let leaves = |name: &str| leaving.iter().any(|leaving| leaving == name);
                     let is_moved = |base: &Base| {
-                        still.binary_search(base).is_err() && mapping.services_of(*base).any(leaves)
+                        fixed.binary_search(base).is_err() && mapping.services_of(*base).any(leaves)
                     };
-                    options.drain(services).bases(self.mapping.digits().bases().filter(is_moved))
-                };
+                    options =
+                        options.drain(services).bases(mapping.digits().bases().filter(is_moved));
+                }
                 self.mapping.decommission(&self.topology, services, &options)?
             }
         })
     }
+}
+
+/// The events and plans of a round of a [`Scenario`], which has an example.
+///
+/// The order of the calls doesn't matter for events: rules change first, then services join,
+/// return, fail and are drained. The plans come last, in the order of their calls. Services are
+/// named by address, by ID, or by a location that stands for all its services.
+#[must_use]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Round {
+    rules: Option<Rules>,
+    joins: Vec<Service>,
+    imagined: Vec<Location>,
+    returns: Vec<String>,
+    losses: Vec<String>,
+    drains: Vec<String>,
+    operations: Vec<Operation>,
+}
+
+/// A plan to make.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Operation {
+    Rebalance { max_moves: Option<usize> },
+    Replace { old: String, new: String },
+    Decommission { services: Vec<String> },
+}
+
+impl Operation {
+    /// The services that stay drained after this operation.
+    fn emptied(&self) -> &[String] {
+        match self {
+            Self::Rebalance { .. } => &[],
+            Self::Replace { old, .. } => std::slice::from_ref(old),
+            Self::Decommission { services } => services,
+        }
+    }
+}
+
+impl Round {
+    /// Creates a round without events.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Changes the rules, from this round on.
+    pub const fn rules(mut self, rules: Rules) -> Self {
+        self.rules = Some(rules);
+        self
+    }
+
+    /// Adds services to the cluster.
+    #[expect(clippy::should_implement_trait, reason = "a round and services are no sum")]
+    pub fn add(mut self, services: impl IntoIterator<Item = Service>) -> Self {
+        self.joins.extend(services);
+        self
+    }
+
+    /// Adds planned services, one at each location, as
+    /// [`Topology::imagine`](crate::Topology::imagine) does.
+    pub fn imagine(mut self, locations: impl IntoIterator<Item = Location>) -> Self {
+        self.imagined.extend(locations);
+        self
+    }
+
+    /// Lets services return. Lost services are up again with their data, and drained services can
+    /// get replicas again, also those with score 0.
+    pub fn bring_back(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.returns.extend(owned(services));
+        self
+    }
+
+    /// Lets services fail. They are down, so nothing can be copied from them.
+    pub fn lose(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.losses.extend(owned(services));
+        self
+    }
+
+    /// Drains services, from this round on. The next rebalance empties them.
+    pub fn drain(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.drains.extend(owned(services));
+        self
+    }
+
+    /// Rebalances the mapping.
+    pub fn rebalance(mut self) -> Self {
+        self.operations.push(Operation::Rebalance { max_moves: None });
+        self
+    }
+
+    /// Rebalances the mapping with a maximum number of moves.
+    pub fn rebalance_by(mut self, max_moves: usize) -> Self {
+        self.operations.push(Operation::Rebalance { max_moves: Some(max_moves) });
+        self
+    }
+
+    /// Replaces services by others, as [`PrefixMapping::replace`](crate::PrefixMapping::replace)
+    /// does.
+    pub fn replace(mut self, old: impl Into<String>, new: impl Into<String>) -> Self {
+        self.operations.push(Operation::Replace { old: old.into(), new: new.into() });
+        self
+    }
+
+    /// Takes all bases off services, as
+    /// [`PrefixMapping::decommission`](crate::PrefixMapping::decommission) does.
+    pub fn decommission(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        let services = owned(services).collect();
+        self.operations.push(Operation::Decommission { services });
+        self
+    }
+
+    /// The same round without its plans. After an error, it shows the effects of the events alone.
+    ///
+    /// Services that a plan would have emptied are drained, so the next rebalance empties them.
+    pub fn without_plans(mut self) -> Self {
+        for operation in self.operations.drain(..) {
+            self.drains.extend_from_slice(operation.emptied());
+        }
+        self
+    }
+}
+
+fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> impl Iterator<Item = String> {
+    names.into_iter().map(|name| name.as_ref().to_owned())
+}
+
+/// The outcome of a round of a [`Scenario`], which has an example.
+///
+/// Serializes as an object with the keys `moves`, `lower_bound` (null if a plan has none),
+/// `minimal` and `report`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outcome {
+    plans: Vec<Plan>,
+    report: CheckReport,
+}
+
+impl Outcome {
+    /// The plans of the round, in the order of their calls.
+    pub fn plans(&self) -> &[Plan] {
+        &self.plans
+    }
+
+    /// The check of the mapping after the round. Drained services count as unavailable.
+    #[must_use]
+    pub const fn report(&self) -> &CheckReport {
+        &self.report
+    }
+
+    /// The total number of moves.
+    #[must_use]
+    pub fn moves(&self) -> usize {
+        self.plans.iter().map(Plan::moves).sum()
+    }
+
+    /// The sum of the lower bounds of all plans; `None` if a plan has no
+    /// [bound](Plan::lower_bound).
+    #[must_use]
+    pub fn lower_bound(&self) -> Option<usize> {
+        self.plans.iter().map(Plan::lower_bound).sum()
+    }
+
+    /// Whether every plan has the fewest moves.
+    #[must_use]
+    pub fn is_minimal(&self) -> bool {
+        self.plans.iter().all(Plan::is_minimal)
+    }
+}
+
+impl Serialize for Outcome {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serialize_object!(serializer, {
+            moves: self.moves(),
+            lower_bound: self.lower_bound(),
+            minimal: self.is_minimal(),
+            report: self.report,
+        })
+    }
+}
+
+/// The reason why a round fails.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum ScenarioError {
+    /// No service or location of the cluster has this name.
+    #[error("no service or location is named {service:?}")]
+    UnknownService {
+        /// The name.
+        service: String,
+    },
+    /// A service can't join.
+    #[error(transparent)]
+    Topology(#[from] TopologyError),
+    /// A rebalance failed.
+    #[error(transparent)]
+    Rebalance(#[from] RebalanceError),
+    /// A replacement failed.
+    #[error(transparent)]
+    Replace(#[from] ReplaceError),
+    /// A decommission failed.
+    #[error(transparent)]
+    Decommission(#[from] DecommissionError),
 }

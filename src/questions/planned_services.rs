@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::cluster::{Location, Service, Topology, TopologyError};
 
 /// The prefix of the address of a planned service.
-const IMAGINED: &str = "imagined:";
+const PLANNED_PREFIX: &str = "imagined:";
 
 impl Topology {
     /// Adds a planned service at each location, to see a cluster after it has grown. The locations
@@ -50,7 +50,8 @@ impl Topology {
             let count = counts.entry(location.clone()).or_default();
             *count += 1;
             let number = if *count == 1 { String::new() } else { format!("/{count}") };
-            Service::new(format!("{IMAGINED}{location}{number}"), location).with_weight(weight)
+            Service::new(format!("{PLANNED_PREFIX}{location}{number}"), location)
+                .with_weight(weight)
         });
         Self::new(self.services().iter().cloned().chain(imagined))
     }
@@ -60,6 +61,6 @@ impl Service {
     /// Whether this is a planned service of [`Topology::imagine`], without a real address.
     #[must_use]
     pub fn is_imagined(&self) -> bool {
-        self.address().starts_with(IMAGINED)
+        self.address().starts_with(PLANNED_PREFIX)
     }
 }

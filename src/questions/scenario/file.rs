@@ -1,6 +1,7 @@
-//! The scenario file.
+//! The scenario file, and its conversion into a [`Scenario`] and its rounds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 
 use serde::de::{Deserializer, Error as _};
 use serde::ser::{Error as _, Serializer};
@@ -8,15 +9,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use crate::cluster::{Level, Location};
-use crate::operations::{RulesFile, names, whole};
-use crate::questions::scenario::{Outcome, Round};
+use super::{Outcome, Round, Scenario};
+use crate::cluster::{Base, InputError, Level, Location, Service, Topology};
+use crate::mapping::PrefixMapping;
+use crate::operations::{BootstrapOptions, Naming, RulesFile, names, read_cluster, whole};
 use crate::util::distinct;
 
 /// A scenario file: what `meta0 scenario` plays.
 ///
-/// Reads and writes with serde. `docs/formats.md` describes the keys. The library reads no files, so a
-/// program that plays a scenario opens the files of each [`FilePart`] itself.
+/// Reads and writes with serde. `docs/formats.md` describes the keys. The library reads no files,
+/// so a program that plays a scenario opens the files of each [`FilePart`] itself.
 ///
 /// # Examples
 ///
@@ -60,9 +62,53 @@ impl ScenarioFile {
     pub const fn new(services: FilePart) -> Self {
         Self { services, mapping: None, rules: None, rounds: Vec::new() }
     }
+
+    /// Plays all rounds as `meta0 scenario` does, and returns their outcomes. `read` returns the
+    /// text of a file that the scenario names.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if an input can't be read or is invalid, or a round fails. A round whose
+    /// rules can't be satisfied is played [without plans](Scenario::play_or_skip_plans).
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// let file: meta0::ScenarioFile = serde_json::from_str(r#"{
+    ///     "services": "fixtures/services-12.conscience.json",
+    ///     "rules": {"digits": 2, "min_dist": 2},
+    ///     "rounds": [{"add": ["par1.r04.h{01,02}.d{1,2}"], "rebalance": true}]
+    /// }"#)?;
+    /// let outcomes = file.play(|path| std::fs::read_to_string(path))?;
+    /// assert_eq!(outcomes[0].moves(), 192);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn play(
+        &self,
+        mut read: impl FnMut(&str) -> io::Result<String>,
+    ) -> Result<Vec<Outcome>, InputError> {
+        let mut text = |part: &FilePart| match part {
+            FilePart::Path(path) => read(path).map_err(|error| InputError::new(error).under(path)),
+            FilePart::Json(text) => Ok(text.clone()),
+        };
+        let rules = self.rules.as_ref().map(&mut text).transpose()?;
+        let rules = rules.map(|it| serde_json::from_str(it.trim_start_matches('\u{FEFF}')));
+        let rules = rules.transpose().map_err(|error| InputError::new(error).under("rules"))?;
+        let (rules, list): (RulesFile, _) = (rules.unwrap_or_default(), text(&self.services)?);
+        let cluster = read_cluster(&list)?;
+        let mapping = self.mapping.as_ref().map(|it| rules.read_mapping(&text(it)?, &cluster));
+        let (mut scenario, rounds) =
+            Scenario::of_files(&rules, &self.rounds, &cluster, &list, mapping.transpose()?)?;
+        let play = |(place, round): (usize, &Round)| {
+            let played = scenario.play_or_skip_plans(round).map(|(outcome, _)| outcome);
+            played.map_err(|error| InputError::of(&error).under(&self.rounds[place].title(place)))
+        };
+        rounds.iter().enumerate().map(play).collect()
+    }
 }
 
-/// A part of a [`ScenarioFile`]: the path of a file, or its content. The scenario file has an example.
+/// A part of a [`ScenarioFile`]: the path of a file, or its content. The scenario file has an
+/// example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FilePart {
     /// A path. It is relative to the folder of the scenario file.
@@ -129,6 +175,15 @@ pub struct RoundFile {
 }
 
 impl RoundFile {
+    /// The name of the round, or else `round 1` for the one at place 0.
+    #[must_use]
+    pub fn title(&self, place: usize) -> String {
+        match &*self.name {
+            "" => format!("round {}", place.saturating_add(1)),
+            name => name.to_owned(),
+        }
+    }
+
     /// The round, without its rules. `added` are the locations that the patterns of
     /// [`RoundFile::add`] stand for. It takes only exact names, and added services get no weights
     /// from the rules: [`ScenarioFile::play`] does all that the command line does.
@@ -242,7 +297,7 @@ impl ExpectedNumber {
         *self == Self::default()
     }
 
-    /// The bound that a number misses.
+    /// Describes the expected value, if `number` is outside the range.
     fn missed(self, number: u64) -> Option<String> {
         if let (Some(least), true) = (self.at_least, self.at_least == self.at_most) {
             return (number != least).then(|| least.to_string());
@@ -268,7 +323,7 @@ fn pairs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<[String; 2]>,
     pairs.into_iter().map(pair).collect()
 }
 
-/// Reads the range of a number, or a number as the range of only itself.
+/// Reads a range, or a single number as both of its ends.
 fn expected<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ExpectedNumber, D::Error> {
     let value = Value::deserialize(deserializer)?;
     match value.as_u64() {
@@ -291,4 +346,145 @@ fn changed_rules<'de, D: Deserializer<'de>>(
         }
         None => Ok(Some(rules)),
     }
+}
+
+impl Scenario {
+    /// The scenario and the rounds that [`ScenarioFile::play`] plays, from inputs that are read
+    /// already. `list` is the JSON of the cluster. Without a mapping, a bootstrap makes one.
+    ///
+    /// The rules also apply to the services that join. If the cluster has a planned service at a
+    /// location that a round adds, this service joins in that round.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if the rules or a round are invalid, or don't fit the cluster.
+    pub fn of_files(
+        rules: &RulesFile,
+        rounds: &[RoundFile],
+        cluster: &Topology,
+        list: &str,
+        mapping: Option<PrefixMapping>,
+    ) -> Result<(Self, Vec<Round>), InputError> {
+        let joins = joins(rounds)?;
+        let (_, planned) = split_planned(cluster, &joins);
+        let lacking = joins.iter().flatten().zip(planned.iter().flatten());
+        let lacking = lacking.filter(|(_, service)| service.is_none()).map(|(it, _)| it.clone());
+        let all =
+            cluster.imagine(lacking).map_err(|error| InputError::new(error).under("rounds"))?;
+        let naming = Naming { cluster: &all, mapping: mapping.as_ref() };
+        let in_rules = |error: InputError| error.under("rules");
+        let weighted = naming.weigh(rules, list, None).map_err(in_rules)?;
+        let drained = addresses(naming, "drained", &rules.drained).map_err(in_rules)?;
+        let held = addresses(naming, "held", &rules.held).map_err(in_rules)?;
+        let (existing, joining) = split_planned(&weighted, &joins);
+        let scenario = Self::initial(rules, existing, mapping, &drained, held).map_err(in_rules)?;
+        let (mut cluster, mut rules) = (scenario.topology().clone(), rules.clone());
+        let prepare = |(place, (file, joining)): (usize, (&RoundFile, Vec<Option<Service>>))| {
+            let joining: Vec<_> = joining.into_iter().flatten().collect();
+            // Each round drains those of its new services that the rules name. In the first round,
+            // all services count as new.
+            let known = if place == 0 { 0 } else { cluster.services().len() };
+            let services: Vec<_> = cluster.services().iter().chain(&joining).cloned().collect();
+            let new = services[known..].iter().map(Service::address);
+            let drained: Vec<_> =
+                new.filter(|it| drained.contains(*it)).map(str::to_owned).collect();
+            cluster = Topology::new(services).map_err(InputError::new)?;
+            let naming = Naming { cluster: &cluster, mapping: Some(scenario.mapping()) };
+            let round =
+                resolve_round(file, naming, &mut rules).map_err(|it| it.under(&file.title(place)));
+            Ok(round?.add(joining).drain(drained))
+        };
+        let rounds = rounds.iter().zip(joining).enumerate().map(prepare);
+        let rounds = rounds.collect::<Result<_, InputError>>()?;
+        Ok((scenario, rounds))
+    }
+
+    /// The scenario before the first round. `drained` and `held` are the addresses of the services
+    /// that the rules file names.
+    fn initial(
+        file: &RulesFile,
+        topology: Topology,
+        mapping: Option<PrefixMapping>,
+        drained: &BTreeSet<String>,
+        held: BTreeSet<String>,
+    ) -> Result<Self, InputError> {
+        if let Some(address) = drained.intersection(&held).next() {
+            let text = format!("service {address} can't be both held and drained: choose one");
+            return Err(InputError::new(text));
+        }
+        let rules = file.rules().map_err(|error| InputError::of(&error).under(error.key()))?;
+        let bootstrap = || {
+            let closed = drained.iter().chain(&held).filter_map(|it| topology.find(it));
+            let open = topology.drained(&closed.collect::<Vec<_>>());
+            PrefixMapping::bootstrap(&open, file.digits(), &BootstrapOptions::new(rules))
+        };
+        let mapping = mapping.map_or_else(bootstrap, Ok).map_err(|error| InputError::of(&error))?;
+        let bases = file.held_bases.iter().filter(|name| !name.is_empty());
+        let bases = bases.map(|name| Base::parse(name, mapping.digits()));
+        let bases = bases.collect::<Result<BTreeSet<_>, _>>();
+        let bases = bases.map_err(|error| InputError::of(&error).under("held_bases"))?;
+        let tolerance = file.tolerance.unwrap_or_default();
+        Ok(Self::new(topology, mapping, rules).tolerance(tolerance).hold(held).hold_bases(bases))
+    }
+}
+
+/// The addresses of the services that the names under a key stand for.
+fn addresses(
+    naming: Naming<'_>,
+    key: &str,
+    names: &[String],
+) -> Result<BTreeSet<String>, InputError> {
+    let services = naming.services(key, names)?.into_iter();
+    Ok(services.map(|service| naming.cluster.at(service).address().to_owned()).collect())
+}
+
+/// The locations of the services that join in each round.
+fn joins(rounds: &[RoundFile]) -> Result<Vec<Vec<Location>>, InputError> {
+    let joins = |(place, round): (usize, &RoundFile)| {
+        let patterns = round.add.iter().map(|pattern| Location::expand(pattern));
+        let patterns = patterns.collect::<Result<Vec<_>, _>>();
+        Ok(patterns.map_err(|error| error.under("add").under(&round.title(place)))?.concat())
+    };
+    rounds.iter().enumerate().map(joins).collect()
+}
+
+/// Splits a cluster into the services that exist before the first round, and those that join later.
+/// For each location in `joins`, the second result has a planned service at this location, if one
+/// is left.
+fn split_planned(all: &Topology, joins: &[Vec<Location>]) -> (Topology, Vec<Vec<Option<Service>>>) {
+    let (planned, mut existing): (Vec<_>, Vec<_>) =
+        all.services().iter().cloned().partition(Service::is_imagined);
+    let mut by_location = BTreeMap::<_, Vec<_>>::new();
+    for service in planned {
+        by_location.entry(service.location().clone()).or_default().push(service);
+    }
+    let mut join = |location: &Location| by_location.get_mut(location)?.pop();
+    let joining = joins.iter().map(|locations| locations.iter().map(&mut join).collect()).collect();
+    existing.extend(by_location.into_values().flatten());
+    (Topology::new(existing).expect("some services of a topology"), joining)
+}
+
+/// Converts a round of a file, and resolves its names. The caller adds the services that join. If
+/// the round changes rules, `rules` is updated.
+fn resolve_round(
+    file: &RoundFile,
+    naming: Naming<'_>,
+    rules: &mut RulesFile,
+) -> Result<Round, InputError> {
+    let mut file = file.clone();
+    for (key, names) in [
+        ("return", &mut file.returns),
+        ("lose", &mut file.lose),
+        ("drain", &mut file.drain),
+        ("decommission", &mut file.decommission),
+    ] {
+        *names = naming.all(key, names)?;
+    }
+    for name in file.replace.as_flattened_mut() {
+        *name = naming.one(name).map_err(|error| error.under("replace"))?;
+    }
+    let Some(changed) = &file.rules else { return Ok(file.to_round([])) };
+    rules.change_rules(changed);
+    let rules = rules.rules().map_err(|error| InputError::of(&error).under("rules"))?;
+    Ok(file.to_round([]).rules(rules))
 }
