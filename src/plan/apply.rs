@@ -152,8 +152,7 @@ impl Plan {
         for base in bases.iter().filter(|base| base.digits() == self.digits) {
             is_kept[base.index()] = false;
         }
-        let kept =
-            |_, change: RawChange<PlanName>| is_kept[usize::from(change.base)].then_some(change);
+        let kept = |at: usize| Some(self.changes[at]).filter(|it| is_kept[usize::from(it.base)]);
         let origin = if self.origin == Origin::Undo { Origin::Undo } else { Origin::Part };
         self.subset(kept, (self.before, self.before), origin).rebased_on(mapping)
     }
@@ -167,12 +166,12 @@ impl Plan {
         self
     }
 
-    /// A plan with some changes of this one, in the same waves. `kept` gets each change with its
-    /// index, and returns the change to keep in its place, if any. `digests` are those of the
-    /// mappings before and after the new plan.
+    /// A plan with some changes of this one, in the same waves. `kept` gets the index of each
+    /// change, and returns the part of it to keep, if any. `digests` are those of the mappings
+    /// before and after the new plan.
     pub(super) fn subset(
         &self,
-        kept: impl Fn(usize, RawChange<PlanName>) -> Option<RawChange<PlanName>>,
+        kept: impl Fn(usize) -> Option<RawChange<PlanName>>,
         digests: (u64, u64),
         origin: Origin,
     ) -> Self {
@@ -180,7 +179,7 @@ impl Plan {
         for wave in 0..self.ends.len() {
             let start = changes.len();
             let wave = self.end_of(wave)..self.end_of(wave + 1);
-            changes.extend(wave.filter_map(|number| kept(number, self.changes[number])));
+            changes.extend(wave.filter_map(&kept));
             if changes.len() > start {
                 ends.push(changes.len());
             }
@@ -322,7 +321,10 @@ enum Mismatch {
     OtherMapping { wanted: u64, found: u64 },
     #[error("\"digits\" is {plan} in the plan, but {mapping} in its mapping, so {EDITED}")]
     Digits { plan: Digits, mapping: Digits },
-    #[error("a change removes a replica that base {} doesn't have, so {EDITED}", base.first_prefix())]
+    #[error(
+        "a change removes a replica that base {} doesn't have, so {EDITED}",
+        base.first_prefix()
+    )]
     AbsentReplica { base: Base },
     #[error("the plan adds more services or replicas than a mapping can have: make a new plan")]
     TooLarge,

@@ -41,7 +41,7 @@ impl Courses {
     pub(crate) fn new(plan: Plan, now: &PrefixMapping) -> Self {
         let now = now.renamed(&plan.aliases);
         let position = Position::new(&plan, &now);
-        let undo = plan.subset(|at, it| position.done(at, it), (0, 0), Origin::Part).inverse();
+        let undo = plan.subset(|at| position.done(at), (0, 0), Origin::Part).inverse();
         let before = now.edit(&undo.names, &undo.changes).unwrap_or_else(|| now.into_owned());
         Self::starting_at(plan, before)
     }
@@ -174,9 +174,9 @@ impl Course {
         if can_elect(row) {
             return only_if(Method::Move, self.rows[done + 1..].iter().all(can_elect));
         }
-        // A restore needs a new service: only that reads its peers from meta0, so only that can be
-        // elected. A survivor must also stay in the row. Otherwise it could elect a second master
-        // together with a peer that returns.
+        // A restore needs a new service, since the old ones don't read their peers from meta0 and
+        // so can't be elected. A survivor must also stay in the row. Otherwise it could elect a
+        // second master together with a peer that returns.
         let has_survivor = |later: &Peers| later.intersection(row).any(|service| is_up(service));
         let restores =
             |later: &Peers| can_elect(later) && !later.is_subset(row) && has_survivor(later);
@@ -231,8 +231,8 @@ impl Plan {
     /// [`RunOptions::back`](crate::RunOptions::back).
     ///
     /// A rebalance, a decommission and [`Plan::rest_on`] find these bases. For other plans,
-    /// [`Plan::starting_on`] does. If their services are back before the plan begins, use `rest_on`:
-    /// the bases are copied then, and no old copy is kept.
+    /// [`Plan::starting_on`] does. If their services are back before the plan begins, use
+    /// `rest_on`: the bases are copied then, and no old copy is kept.
     #[must_use]
     pub fn starting_empty(&self) -> impl ExactSizeIterator<Item = Base> + Clone {
         self.starting_empty.iter().map(|&base| self.base(base))
@@ -245,9 +245,9 @@ impl Plan {
     /// Finds the bases that start empty if the plan begins while the services are as in `topology`.
     /// [`Plan::starting_empty`] then returns these.
     ///
-    /// They are [dead bases](PrefixMapping::dead_bases) that change all their services. `mapping` is
-    /// the one that the plan is for. If it has other digits, none is found. Takes as long as a pass
-    /// over the changes.
+    /// They are [dead bases](PrefixMapping::dead_bases) that change all their services. `mapping`
+    /// is the one that the plan is for. If it has other digits, none is found. Takes as long as a
+    /// pass over the changes.
     ///
     /// # Examples
     ///
@@ -293,8 +293,8 @@ impl Plan {
 }
 
 /// The reason why a base of a plan has no steps. Prints as a sentence without its subject, the
-/// base. Serializes as `no_election`, `last_replica`, or an object like `{"down": {"service": "a"}}`.
-/// [`Plan::steps`] has an example.
+/// base. Serializes as `no_election`, `last_replica`, or an object like
+/// `{"down": {"service": "a"}}`. [`Plan::steps`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

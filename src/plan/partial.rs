@@ -209,8 +209,8 @@ fn partial(mapping: &PrefixMapping, bases: impl Iterator<Item = Base>) -> Partia
     Partial { json, unsaid }
 }
 
-/// Writes the objects of one wave after the other. It keeps only the rows of the changed bases, so a
-/// wave takes no pass over the whole mapping.
+/// Writes the objects of one wave after the other. It keeps only the rows of the changed bases, so
+/// a wave takes no pass over the whole mapping.
 struct WaveWriter {
     /// The names of the mapping and of the plan as JSON strings, ascending by name.
     names: Vec<String>,

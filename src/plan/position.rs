@@ -38,7 +38,8 @@ pub(super) enum Stage {
 }
 
 /// The progress of each base of a plan.
-pub(super) struct Position {
+pub(super) struct Position<'a> {
+    changes: &'a [RawChange<PlanName>],
     /// The progress of each change of the plan; `None` if its base is foreign.
     pub(super) stages: Vec<Option<Stage>>,
     /// The bases that are in none of their states; ascending.
@@ -48,14 +49,14 @@ pub(super) struct Position {
     pub(super) is_elsewhere_changed: Option<bool>,
 }
 
-impl Position {
+impl<'a> Position<'a> {
     /// Finds the progress from the mapping `now`, which must have the names of the plan. If it has
     /// other digits, all bases of the plan are foreign.
-    pub(super) fn new(plan: &Plan, now: &PrefixMapping) -> Self {
-        let mut stages = vec![None; plan.changes.len()];
+    pub(super) fn new(plan: &'a Plan, now: &PrefixMapping) -> Self {
+        let (changes, mut stages) = (&plan.changes, vec![None; plan.changes.len()]);
         if plan.digits != now.digits() {
             let is_elsewhere_changed = plan.is_empty().then_some(true);
-            return Self { stages, foreign: plan.changed_numbers(), is_elsewhere_changed };
+            return Self { changes, stages, foreign: plan.changed_numbers(), is_elsewhere_changed };
         }
         let mut matcher = Matcher::new(plan, now);
         let is_elsewhere_changed = matcher.check_digest();
@@ -73,31 +74,23 @@ impl Position {
                 });
             }
         }
-        Self { stages, foreign, is_elsewhere_changed }
+        Self { changes, stages, foreign, is_elsewhere_changed }
     }
 
     /// The completed part of the change with the index `at`. `None` if its base is foreign.
-    pub(super) fn done(
-        &self,
-        at: usize,
-        change: RawChange<PlanName>,
-    ) -> Option<RawChange<PlanName>> {
+    pub(super) fn done(&self, at: usize) -> Option<RawChange<PlanName>> {
         match self.stages[at]? {
             Stage::Open => None,
-            Stage::Joined => Some(RawChange { from: PlanName::NONE, ..change }),
-            Stage::Done => Some(change),
+            Stage::Joined => Some(RawChange { from: PlanName::NONE, ..self.changes[at] }),
+            Stage::Done => Some(self.changes[at]),
         }
     }
 
     /// The remaining part of the change with the index `at`. `None` if its base is foreign.
-    pub(super) fn left(
-        &self,
-        at: usize,
-        change: RawChange<PlanName>,
-    ) -> Option<RawChange<PlanName>> {
+    pub(super) fn left(&self, at: usize) -> Option<RawChange<PlanName>> {
         match self.stages[at]? {
-            Stage::Open => Some(change),
-            Stage::Joined => Some(RawChange { to: PlanName::NONE, ..change }),
+            Stage::Open => Some(self.changes[at]),
+            Stage::Joined => Some(RawChange { to: PlanName::NONE, ..self.changes[at] }),
             Stage::Done => None,
         }
     }
@@ -151,14 +144,11 @@ impl<'a> Matcher<'a> {
     /// Checks the states against the digest, and resolves ambiguous ones. Returns whether anything
     /// has changed that the plan doesn't change; `None` if a base is foreign.
     fn check_digest(&mut self) -> Option<bool> {
-        let is_foreign = |changed: &ChangedBase| changed.done.is_none();
-        if !self.bases.iter().any(is_foreign) && self.digest_before() == self.plan.before {
+        let are_known = self.bases.iter().all(|changed| changed.done.is_some());
+        if are_known && self.digest_before() == self.plan.before || self.resolve_ambiguous() {
             return Some(false);
         }
-        if self.resolve_ambiguous() {
-            return Some(false);
-        }
-        (!self.bases.iter().any(is_foreign)).then_some(true)
+        are_known.then_some(true)
     }
 
     /// The digest that the mapping would have without the completed changes.
@@ -171,8 +161,7 @@ impl<'a> Matcher<'a> {
     fn undo_delta(&self, changed: &ChangedBase) -> u64 {
         let (done, next) = self.order[changed.changes.clone()].split_at(changed.done.unwrap_or(0));
         let sum = self.sums[usize::from(changed.base)];
-        let mut before =
-            done.iter().fold(sum, |sum, &change| sum.wrapping_sub(self.sum_delta(change)));
+        let mut before = done.iter().map(|&it| self.sum_delta(it)).fold(sum, u64::wrapping_sub);
         if let (true, Some(&joined)) = (changed.has_joined, next.first()) {
             before = before.wrapping_sub(self.hash(self.plan.changes[joined].to));
         }
@@ -284,38 +273,38 @@ impl Tally {
         places: &[Name],
     ) -> ChangedBase {
         self.count(changes.clone());
-        for counted in &mut self.names {
-            let place = places[counted.name.index()];
+        for count in &mut self.names {
+            let place = places[count.name.index()];
             let end = row.partition_point(|&name| name <= place);
             let has = end - row.partition_point(|&name| name < place);
             let has = i64::try_from(has).expect("a row is no longer than a table");
-            counted.excess = has - counted.net + counted.min_net;
+            count.excess = has - count.net + count.min_net;
         }
-        let (mut done, mut joined, mut possible) = (None, None, 0);
+        let (mut done, mut joined, mut possible_states) = (None, None, 0);
         let mut mismatches = Mismatches::default();
-        self.names.iter().for_each(|counted| mismatches.count(counted.excess, 1));
+        self.names.iter().for_each(|count| mismatches.count(count.excess, 1));
         let mut last = changes.len();
-        let mut back = changes.rev();
+        let mut undone = changes.rev();
         loop {
-            possible += usize::from(mismatches.below == 0);
+            possible_states += usize::from(mismatches.below == 0);
             if mismatches == Mismatches::default() && done.is_none() {
                 done = Some(last);
             }
-            let Some(change) = back.next() else { break };
+            let Some(change) = undone.next() else { break };
             last -= 1;
-            let is_both = mismatches == Mismatches { above: 1, below: 0 };
-            if is_both && change.to.is_some() && self.excess(change.from) == 1 {
+            let has_one_extra = mismatches == Mismatches { above: 1, below: 0 };
+            if has_one_extra && change.to.is_some() && self.excess(change.from) == 1 {
                 joined = Some(last);
             }
             for (name, more) in [(change.to, 1), (change.from, -1)] {
-                self.update(name, |counted| {
-                    mismatches.count(counted.excess, -1);
-                    counted.excess += more;
-                    mismatches.count(counted.excess, 1);
+                self.update(name, |count| {
+                    mismatches.count(count.excess, -1);
+                    count.excess += more;
+                    mismatches.count(count.excess, 1);
                 });
             }
         }
-        let is_ambiguous = possible > usize::from(done.is_some());
+        let is_ambiguous = possible_states > usize::from(done.is_some());
         let has_joined = done.is_none() && joined.is_some();
         ChangedBase { base, changes: range, done: done.or(joined), has_joined, is_ambiguous }
     }
@@ -324,10 +313,10 @@ impl Tally {
     fn count(&mut self, changes: impl Iterator<Item = RawChange<PlanName>> + Clone) {
         self.names.clear();
         let names = changes.clone().flat_map(|change| [change.from, change.to]);
-        let counted = |name| NameCount { name, net: 0, min_net: 0, excess: 0 };
-        self.names.extend(names.filter(|name| name.is_some()).map(counted));
-        self.names.sort_unstable_by_key(|counted| counted.name);
-        self.names.dedup_by_key(|counted| counted.name);
+        let count = |name| NameCount { name, net: 0, min_net: 0, excess: 0 };
+        self.names.extend(names.filter(|name| name.is_some()).map(count));
+        self.names.sort_unstable_by_key(|count| count.name);
+        self.names.dedup_by_key(|count| count.name);
         for change in changes {
             self.update(change.from, |from| {
                 from.net -= 1;
@@ -338,13 +327,13 @@ impl Tally {
     }
 
     fn excess(&self, name: PlanName) -> i64 {
-        let at = self.names.binary_search_by_key(&name, |counted| counted.name);
+        let at = self.names.binary_search_by_key(&name, |count| count.name);
         at.map_or(0, |at| self.names[at].excess)
     }
 
     fn update(&mut self, name: PlanName, change: impl FnOnce(&mut NameCount)) {
         if name.is_some()
-            && let Ok(at) = self.names.binary_search_by_key(&name, |counted| counted.name)
+            && let Ok(at) = self.names.binary_search_by_key(&name, |count| count.name)
         {
             change(&mut self.names[at]);
         }

@@ -86,7 +86,7 @@ impl Plan {
 }
 
 impl Progress {
-    fn new(plan: &Plan, position: &Position, misfit: Option<ApplyError>) -> Self {
+    fn new(plan: &Plan, position: &Position<'_>, misfit: Option<ApplyError>) -> Self {
         let done = |some: &[Option<Stage>]| {
             some.iter().filter(|stage| **stage == Some(Stage::Done)).count()
         };

@@ -38,8 +38,8 @@ use crate::util::{PlanName, distinct_sorted, plural};
 impl Plan {
     /// Splits the plan after the first `waves` waves. `mapping` is the one before the plan.
     ///
-    /// The [steps](Plan::steps) of a dead or missing base change all its services in the first wave.
-    /// So a part that has only some of its waves has no steps for it.
+    /// The [steps](Plan::steps) of a dead or missing base change all its services in the first
+    /// wave. So a part that has only some of its waves has no steps for it.
     ///
     /// The first part has no goal and no proof. The second part keeps those of the whole plan, as
     /// in [`Plan::rest_from`]. Takes as long as [`PrefixMapping::apply_waves`]. [`Plan::rest_from`]
@@ -55,8 +55,8 @@ impl Plan {
     ) -> Result<(Self, Self), ApplyError> {
         let middle = mapping.apply_waves(self, waves)?.digest();
         let end = self.end_of(waves);
-        let first = |number: usize, change: RawChange<PlanName>| (number < end).then_some(change);
-        let rest = |number: usize, change: RawChange<PlanName>| (number >= end).then_some(change);
+        let first = |at: usize| (at < end).then_some(self.changes[at]);
+        let rest = |at: usize| (at >= end).then_some(self.changes[at]);
         let first = self.subset(first, (self.before, middle), Origin::Part);
         Ok((first, self.rest(rest, middle)))
     }
@@ -106,7 +106,7 @@ impl Plan {
     pub fn rest_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
         let (now, position) = self.position_in(now)?;
         self.check_no_other_changes(&position)?;
-        Ok(self.rest(|at, change| position.left(at, change), now.digest()))
+        Ok(self.rest(|at| position.left(at), now.digest()))
     }
 
     /// Returns the plan that undoes the completed changes, the last wave first. `now` is the
@@ -142,7 +142,7 @@ impl Plan {
     /// [`RestError::OtherDigits`].
     pub fn rest_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
         let (now, position) = self.position_in(now)?;
-        let left = |at, change| position.left(at, change);
+        let left = |at| position.left(at);
         let rest = match position.is_elsewhere_changed {
             Some(false) => self.rest(left, now.digest()),
             _ => self.subset(left, (self.before, self.after), Origin::Part).rebased_on(&now),
@@ -163,7 +163,7 @@ impl Plan {
         if self.starting_empty.is_empty() && position.is_elsewhere_changed == Some(false) {
             return Ok((undo, Vec::new()));
         }
-        let done = (0..).zip(&self.changes).filter_map(|(at, &change)| position.done(at, change));
+        let done = (0..self.changes.len()).filter_map(|at| position.done(at));
         let started_empty = done.map(|change| change.base).filter(|&base| self.starts_empty(base));
         let left_out = distinct_sorted(started_empty.chain(position.foreign.iter().copied()));
         Ok((undo.rebased_on(&now), left_out.into_iter().map(|base| self.base(base)).collect()))
@@ -174,11 +174,11 @@ impl Plan {
     ///
     /// The usual reason is that the new service of a base is down or has left the cluster.
     /// [`Plan::bases_without_steps`] has all reasons. A base that has died since is left out too:
-    /// its new services would start empty. These bases stay as they are, and are returned beside the
-    /// plan with the others. To place them, rebalance on the same topology.
+    /// its new services would start empty. These bases stay as they are, and are returned beside
+    /// the plan with the others. To place them, rebalance on the same topology.
     ///
-    /// A service that is up receives what the plan gives it, whatever its score. If the services have
-    /// changed so that the rest doesn't reach its goal, it has no goal and no proof.
+    /// A service that is up receives what the plan gives it, whatever its score. If the services
+    /// have changed so that the rest doesn't reach its goal, it has no goal and no proof.
     ///
     /// # Errors
     ///
@@ -221,10 +221,8 @@ impl Plan {
         if rest.goal().is_none() || rest.verify(now, topology).is_ok() {
             return Ok((rest, left_out));
         }
-        Ok((
-            rest.subset(|_, change| Some(change), (rest.before, rest.after), Origin::Part),
-            left_out,
-        ))
+        let all = |at: usize| Some(rest.changes[at]);
+        Ok((rest.subset(all, (rest.before, rest.after), Origin::Part), left_out))
     }
 
     /// Like [`Plan::undo_around`], but leaves out bases that the current services don't allow to
@@ -268,8 +266,8 @@ impl Plan {
 
     /// The inverse of the completed changes, for the mapping with the digest `now`. Bases that
     /// started empty are left out.
-    fn undo(&self, position: &Position, now: u64) -> Self {
-        let done = |at, change| position.done(at, change).filter(|it| !self.starts_empty(it.base));
+    fn undo(&self, position: &Position<'_>, now: u64) -> Self {
+        let done = |at| position.done(at).filter(|it| !self.starts_empty(it.base));
         self.subset(done, (self.before, now), Origin::Part).inverse()
     }
 
@@ -277,7 +275,7 @@ impl Plan {
     fn position_in<'a>(
         &self,
         now: &'a PrefixMapping,
-    ) -> Result<(Cow<'a, PrefixMapping>, Position), RestError> {
+    ) -> Result<(Cow<'a, PrefixMapping>, Position<'_>), RestError> {
         if self.digits != now.digits() {
             return Err(RestError::OtherDigits { plan: self.digits, mapping: now.digits() });
         }
@@ -287,7 +285,7 @@ impl Plan {
     }
 
     /// Fails if anything but the plan has changed the mapping.
-    fn check_no_other_changes(&self, position: &Position) -> Result<(), RestError> {
+    fn check_no_other_changes(&self, position: &Position<'_>) -> Result<(), RestError> {
         match position.is_elsewhere_changed {
             Some(false) => Ok(()),
             Some(true) => Err(RestError::ChangedElsewhere),
@@ -300,11 +298,7 @@ impl Plan {
 
     /// The plan of the changes that `left` keeps, with the goal and the proof of the whole plan.
     /// `before` is the digest of the mapping that it starts from.
-    fn rest(
-        &self,
-        left: impl Fn(usize, RawChange<PlanName>) -> Option<RawChange<PlanName>>,
-        before: u64,
-    ) -> Self {
+    fn rest(&self, left: impl Fn(usize) -> Option<RawChange<PlanName>>, before: u64) -> Self {
         let mut rest = self.subset(left, (before, self.after), self.origin.clone());
         let done = self.moves() - rest.moves();
         if let Origin::Goal(goal) = &self.origin {

@@ -9,8 +9,8 @@ use crate::mapping::change::RawChange;
 use crate::plan::Plan;
 use crate::util::{Lists, PlanName, distinct_sorted};
 
-/// Divides changes into waves. A wave has at most one change per base, and the limits of `capacity`.
-/// Changes of a base stay in order. Each change takes the first wave with room for it.
+/// Divides changes into waves. A wave has at most one change per base, and the limits of
+/// `capacity`. Changes of a base stay in order. Each change takes the first wave with room for it.
 ///
 /// The changes of a base must be adjacent, except for the `urgent` ones at the start, which are of
 /// different bases. Returns the changes, wave by wave, and the end of each wave. Within a wave,
@@ -87,16 +87,12 @@ impl Capacity {
         let from = self.senders.by_change[at].map(|sender| sender as usize);
         let to = to.is_some().then(|| self.senders.names.len() + to.index());
         let used: Vec<_> = from.into_iter().chain(to).collect();
-        let start = used
-            .iter()
-            .map(|&service| self.services[service].first_open)
-            .fold(earliest, usize::max);
+        let first_open = used.iter().map(|&service| self.services[service].first_open);
+        let start = first_open.fold(earliest, usize::max);
         let mut word = start / 64;
-        let mut skip = (1 << (start % 64)) - 1;
+        let mut skip = (1_u64 << (start % 64)) - 1;
         let wave = loop {
-            let full =
-                |service: &usize| self.services[*service].full.get(&word).copied().unwrap_or(0);
-            let taken = used.iter().map(full).fold(skip, |taken: u64, full| taken | full);
+            let taken = used.iter().fold(skip, |taken, &it| taken | self.services[it].full(word));
             if taken != u64::MAX {
                 break word * 64 + taken.trailing_ones() as usize;
             }
@@ -110,6 +106,11 @@ impl Capacity {
 }
 
 impl ServiceCapacity {
+    /// The bits of the 64 waves from `64 * word` on.
+    fn full(&self, word: usize) -> u64 {
+        self.full.get(&word).copied().unwrap_or(0)
+    }
+
     fn add(&mut self, wave: usize, most: usize) {
         let count = self.partly_filled.entry(wave).or_default();
         *count += 1;
@@ -118,11 +119,7 @@ impl ServiceCapacity {
         }
         self.partly_filled.remove(&wave);
         *self.full.entry(wave / 64).or_default() |= 1 << (wave % 64);
-        while self
-            .full
-            .get(&(self.first_open / 64))
-            .is_some_and(|bits| bits >> (self.first_open % 64) & 1 == 1)
-        {
+        while self.full(self.first_open / 64) >> (self.first_open % 64) & 1 == 1 {
             self.first_open += 1;
             if self.first_open.is_multiple_of(64) {
                 self.full.remove(&(self.first_open / 64 - 1));
@@ -173,19 +170,15 @@ impl Senders {
         for same in changes.chunk_by(|a, b| a.base == b.base) {
             row.clear();
             if mapping.digits() == plan.digits {
-                row.extend(
-                    mapping
-                        .row(same[0].base.into())
-                        .iter()
-                        .map(|name| mapping_places[name.index()]),
-                );
+                let names = mapping.row(same[0].base.into()).iter();
+                row.extend(names.map(|name| mapping_places[name.index()]));
             }
             for change in same {
                 let from = plan_places.get(change.from.index());
                 row.retain(|name| Some(name) != from);
                 let others = if change.to.is_some() && plan.has_copies { &row[..] } else { &[] };
-                choices
-                    .push(from.into_iter().chain(others).copied().filter(|&it| is_up[it as usize]));
+                let peers = from.into_iter().chain(others).copied();
+                choices.push(peers.filter(|&peer| is_up[peer as usize]));
                 row.extend(plan_places.get(change.to.index()));
             }
         }

@@ -145,9 +145,9 @@ impl Plan {
 
     /// Like [`Plan::max_per_service`], but for the services that really send the copies.
     ///
-    /// - Each peer of a base that is up can [send its copy](Plan::steps), and the copies are divided
-    ///   evenly among them. The limit applies to this service, not to the one that loses the
-    ///   replica. So a drain takes far fewer waves.
+    /// - Each peer of a base that is up can [send its copy](Plan::steps), and the copies are
+    ///   divided evenly among them. The limit applies to this service, not to the one that loses
+    ///   the replica. So a drain takes far fewer waves.
     /// - The first changes of [bases without a quorum](PrefixMapping::bases_to_revive) that still
     ///   have a replica up are placed first. So they get the first waves with room. Other changes
     ///   share these waves.

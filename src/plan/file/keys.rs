@@ -21,8 +21,8 @@ macro_rules! keys {
     ($($(#[$doc:meta])* $key:ident: $type:ty,)*) => {
         /// The keys of a plan file, in their order. The command decides which of them a plan has.
         ///
-        /// The last three are only read here. [`Plan::write_json`] streams them, so that it needs no
-        /// copy of the changes and steps.
+        /// The last three are only read here. [`Plan::write_json`] streams them, so that it needs
+        /// no copy of the changes and steps.
         #[derive(Default, Serialize, Deserialize)]
         #[serde(default, deny_unknown_fields)]
         pub(super) struct Keys {

@@ -1,7 +1,7 @@
 //! Plan files.
 //!
-//! A file has one change or step on each line, so that people can read and compare plans. It is read
-//! in two stages:
+//! A file has one change or step on each line, so that people can read and compare plans. It is
+//! read in two stages:
 //!
 //! 1. `values` and `waves` check the type and range of each value.
 //! 2. `keys` builds the plan, and rejects values that contradict each other.
@@ -40,8 +40,8 @@ impl Plan {
     ///
     /// [`Plan::from_json`] reads it. `Serialize` writes the same object.
     ///
-    /// `docs/formats.md` describes the keys and the digest. Readers accept the keys in any order, and
-    /// reject unknown keys, repeated keys, and keys that plans of the command don't have.
+    /// `docs/formats.md` describes the keys and the digest. Readers accept the keys in any order,
+    /// and reject unknown keys, repeated keys, and keys that plans of the command don't have.
     ///
     /// The shortfall is not part of the file. [`Plan::verify`] checks the result of a plan that was
     /// read.
@@ -78,9 +78,7 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
-        let mut text = Vec::new();
-        self.write_json(&mut text).expect("writing to a vector can't fail");
-        String::from_utf8(text).expect("serde_json writes UTF-8")
+        to_text(self)
     }
 
     /// Writes the text of [`Plan::to_json`], which has an example, in pieces of 64 KiB.
@@ -103,11 +101,10 @@ impl Plan {
         out: impl io::Write,
         steps: impl IntoIterator<Item = Step>,
     ) -> io::Result<()> {
-        // A raw value stays on one line, even if it has arrays.
-        let line = |step| to_raw_value(&step).expect("a step is an object of texts and numbers");
         let mut out = BufWriter::with_capacity(BUFFER_SIZE, out);
         let mut json = serde_json::Serializer::with_formatter(&mut out, Lines::default());
-        self.document(Stream::new(steps.into_iter().map(line))).serialize(&mut json)?;
+        self.document(Stream::new(steps.into_iter().map(|step| one_line(&step))))
+            .serialize(&mut json)?;
         out.write_all(b"\n")?;
         out.flush()
     }
@@ -189,6 +186,17 @@ impl<'de> Deserialize<'de> for Plan {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Object::<Keys>::deserialize(deserializer)?.0.into_plan().map_err(de::Error::custom)
     }
+}
+
+fn to_text(plan: &Plan) -> String {
+    let mut text = Vec::new();
+    plan.write_json(&mut text).expect("writing to a vector can't fail");
+    String::from_utf8(text).expect("serde_json writes UTF-8")
+}
+
+/// A step as a raw value, which stays on one line even if it has arrays.
+fn one_line(step: &Step) -> Box<RawValue> {
+    to_raw_value(step).expect("a step is an object of texts and numbers")
 }
 
 /// Serializes an iterator as an array, without collecting it. It can be serialized only once.

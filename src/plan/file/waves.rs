@@ -158,8 +158,8 @@ impl Names {
     /// The number of a name. `None` if there are too many.
     #[inline]
     fn number(&mut self, name: &str) -> Option<PlanName> {
-        // `KnownNames` rejects a name that occurs twice in a row. So each occurrence counts as a
-        // new row.
+        // `KnownNames` rejects a name that one base has twice. Plans may repeat names, so each
+        // occurrence counts as a base of its own.
         self.count = self.count.wrapping_add(1);
         let packed = PackedName::of_short(name);
         let number = match self.known.find(packed, self.count) {

@@ -39,7 +39,8 @@ pub(super) struct GoalCheck<'a> {
 }
 
 impl GoalCheck<'_> {
-    /// Verifies all claims of the goal, and sets the report, the bound and the budget in `verified`.
+    /// Verifies all claims of the goal, and sets the report, the bound and the budget in
+    /// `verified`.
     pub(super) fn verify(
         &self,
         topology: &Topology,
@@ -345,9 +346,9 @@ impl SafetyCheck {
                 }
             }
         }
-        let last = self.count();
-        least.replicas >= first.replicas.min(wanted.unwrap_or(last.replicas))
-            && least.up >= first.up.min(wanted.unwrap_or(last.up))
+        let after = self.count();
+        least.replicas >= first.replicas.min(wanted.unwrap_or(after.replicas))
+            && least.up >= first.up.min(wanted.unwrap_or(after.up))
     }
 
     /// Loads a row of the mapping, in which equal names are adjacent.

@@ -117,8 +117,8 @@ impl Plan {
     ///   complete plan has at least as many moves as the lower bound. [`Verified::budget`] has the
     ///   result of a limit on all moves.
     ///
-    /// Drained and leaving services that neither the mapping nor the topology has count as empty. So
-    /// the rest of a plan can still be verified after they left the cluster.
+    /// Drained and leaving services that neither the mapping nor the topology has count as empty.
+    /// So the rest of a plan can still be verified after they left the cluster.
     ///
     /// Takes as long as one [`PrefixMapping::apply`], one [`PrefixMapping::check`], and the lower
     /// bound, `O(bases * replicas^2 + services * log(services))`. If bases change more than once,
