@@ -8,11 +8,11 @@
 //!
 //! # The method
 //!
-//! - **A base** ([`base`](base)). Why is it not on some service? The service may get no new
+//! - **A base** ([`base`]). Why is it not on some service? The service may get no new
 //!   replicas, or one of its domains may already have as many replicas of the base as the rules
 //!   allow. Otherwise, the loads are the reason. So each replica of the base is moved to the
 //!   service as a trial, and the loads are compared with their bands.
-//! - **A load** ([`load`](load), [`share`](share)). Shares are computed by water filling. The
+//! - **A load** ([`load`], [`share`]). Shares are computed by water filling. The
 //!   shares of the other services show what happened: a service that gets less than another is in a
 //!   full domain.
 //!
@@ -59,7 +59,7 @@ use crate::util::{WordError, read_word};
 /// Prints as words, such as `put-locked`. With serde, it is written with `_`, such as `put_locked`,
 /// and `Open` is `open`, although it prints as `available`. [`str::parse`] reads both forms.
 ///
-/// [`ExplainedBase`](crate::ExplainedBase) has an example.
+/// [`ExplainedBase`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

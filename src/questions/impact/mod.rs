@@ -12,12 +12,12 @@
 //!
 //! Two numbers describe the effect of a loss of domains. A base can *spare* the replicas that are
 //! up beyond its quorum. A domain holds some of its replicas. The base is hurt if the lost domains
-//! hold more of its replicas than it can spare. The [exposure](exposure) lists these numbers by
+//! hold more of its replicas than it can spare. The [`exposure`] lists these numbers by
 //! base and by domain. It is made in one pass over the table, and the rest is counting:
 //!
 //! - **One or two domains**: [`counting`] compares all losses.
 //! - **Three or more domains**: finding the worst loss is hard. If bases are well spread, it is
-//!   counted too. Otherwise, a [search](search) finds a bad loss, and a limit on how much
+//!   counted too. Otherwise, a [`search`] finds a bad loss, and a limit on how much
 //!   worse others can be.
 //! - **A restart**: domains that hurt no base together can share a round. The [schedule](restart)
 //!   fills one round after another.
@@ -47,7 +47,7 @@ use crate::util::{WordError, read_word};
 /// A kind of harm to a base: it loses its quorum, or its last replica that is up.
 ///
 /// Prints, and reads and writes with serde, as the check names it: `without_quorum` or `dead`.
-/// [`WorstLosses`](crate::WorstLosses) has an example.
+/// [`WorstLosses`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Harm {
