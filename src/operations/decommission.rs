@@ -4,17 +4,15 @@
 //! other strategies place one replica after another.
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::fmt;
 
+use thiserror::Error;
+
 use crate::cluster::{Base, Digits, Topology};
-use crate::mapping::{PrefixMapping, write_other_digits, write_too_many_replicas};
+use crate::mapping::PrefixMapping;
 use crate::placement::{Band, Unsatisfiable};
 use crate::plan::Plan;
-use crate::planner::{
-    Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task, write_ambiguous,
-    write_nobody, write_too_many_names,
-};
+use crate::planner::{Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task};
 use crate::proof::{DecommissionOptions, Goal, Strategy};
 use crate::util::{Name, Shown, plural};
 
@@ -25,11 +23,14 @@ impl PrefixMapping {
     /// (`paris.rack1`), or by a name that only the mapping has.
     ///
     /// These services get no replicas. Each freed replica goes to a service where the base stays
-    /// within all caps. The bands are those of the remaining services or, if only
-    /// [some bases](DecommissionOptions::bases) leave, of all available services. If a base has
-    /// more replicas than the rules want, the extra ones are not replaced. There is one exception: if
-    /// replicas that stay are down, a base may need an extra one that is up, to keep its quorum or as
-    /// many live replicas as the rules want.
+    /// within all caps. The bands are those of the remaining services or, if only [some
+    /// bases](DecommissionOptions::bases) leave, of all available services. If a base has more
+    /// replicas than the rules want, the extra ones are not replaced. There is one exception: if
+    /// replicas that stay are down, a base may need an extra one that is up, to keep its quorum or
+    /// as many live replicas as the rules want.
+    ///
+    /// A decommission repairs nothing else. So bases can be invalid after it, for example if a
+    /// replica that stays is on an unavailable service.
     ///
     /// With [`Strategy::Optimal`], the total distance of all loads from their bands is minimal, and
     /// [`Plan::certificate`] proves it. The other strategies place one replica after another, in
@@ -78,7 +79,7 @@ impl PrefixMapping {
         services: impl IntoIterator<Item: AsRef<str>>,
         options: &DecommissionOptions,
     ) -> Result<Plan, DecommissionError> {
-        let work = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
+        let solve = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
             Strategy::Optimal => Ok(task.solve(survey)),
             Strategy::FewestBases => {
                 let bases = |bases: u64, _| bases.cast_signed();
@@ -90,7 +91,7 @@ impl PrefixMapping {
                 Ok(Replacement::new(task, survey).run_least(lack_of_room).into())
             }
         };
-        self.decommission_by(topology, owned(services), options, work)
+        self.plan_decommission(topology, services, options, solve)
     }
 
     /// Like [`PrefixMapping::decommission`], but a closure chooses the new service of each freed
@@ -140,23 +141,24 @@ impl PrefixMapping {
         options: &DecommissionOptions,
         mut choose: impl FnMut(Freed<'_>) -> Option<usize>,
     ) -> Result<Plan, DecommissionError> {
-        let work = |task: &Task<'_>, survey: Survey<'_>| {
+        let solve = |task: &Task<'_>, survey: Survey<'_>| {
             let changes = Replacement::new(task, survey).run(&mut choose);
             let declined = |(base, candidates)| DecommissionError::Declined { base, candidates };
             Ok(changes.map_err(declined)?.into())
         };
-        self.decommission_by(topology, owned(services), options, work)
+        self.plan_decommission(topology, services, options, solve)
     }
 
-    fn decommission_by(
+    fn plan_decommission(
         &self,
         topology: &Topology,
-        services: Vec<String>,
+        services: impl IntoIterator<Item: AsRef<str>>,
         options: &DecommissionOptions,
-        work: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
+        solve: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
     ) -> Result<Plan, DecommissionError> {
+        let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
         let goal = Goal::Decommission { services, options: options.clone() };
-        let task = Task::new(self, topology, goal).map_err(DecommissionError::of_planner)?;
+        let task = Task::new(self, topology, goal).map_err(DecommissionError::from_rebalance)?;
         let is_leaving = |&name: &Name| task.roles.of(task.ids.of_name(name)) == Role::Leaving;
         let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
         if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
@@ -164,21 +166,17 @@ impl PrefixMapping {
         }
         let survey = task.survey();
         if survey.broken.iter().any(|broken| broken.stuck > 0) {
-            return Err(nowhere(&task, &survey));
+            return Err(nowhere_to_go(&task, &survey));
         }
-        let solution = work(&task, survey)?;
-        // Only the optimal strategy has numbers that prove its result.
+        let solution = solve(&task, survey)?;
+        // Only the optimal strategy yields a certificate.
         let proof = solution.whole.is_some().then(|| task.prove(&solution));
         Ok(task.plan(solution.changes, proof))
     }
 }
 
-fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> Vec<String> {
-    names.into_iter().map(|name| name.as_ref().to_owned()).collect()
-}
-
 /// The bases with a freed replica that no service can take, grouped by reason.
-fn nowhere(task: &Task<'_>, survey: &Survey<'_>) -> DecommissionError {
+fn nowhere_to_go(task: &Task<'_>, survey: &Survey<'_>) -> DecommissionError {
     let mut reasons: BTreeMap<(u16, u16, Vec<&str>), Vec<Base>> = BTreeMap::new();
     for &Broken { base, need: room, stuck } in survey.broken.iter().filter(|b| b.stuck > 0) {
         let index = base as usize;
@@ -241,17 +239,23 @@ pub struct Stuck {
 /// assert_eq!(stuck[0].beside, ["b"]);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum DecommissionError {
     /// The remaining services can't satisfy the rules. The field has the proof.
+    #[error(transparent)]
     Unsatisfiable(Unsatisfiable),
     /// No service can take some of the freed replicas.
+    #[error(fmt = write_stuck)]
     NowhereToGo {
         /// The bases, grouped by reason.
         stuck: Vec<Stuck>,
     },
     /// The closure chose none of the services that the rules allow.
+    #[error(
+        "the strategy chose none of {} for base {}",
+        plural(*candidates as u64, "service"), base.first_prefix()
+    )]
     Declined {
         /// The base of the freed replica.
         base: Base,
@@ -259,12 +263,16 @@ pub enum DecommissionError {
         candidates: usize,
     },
     /// A service is neither in the topology nor in the mapping.
+    #[error("{}", RebalanceError::UnknownService { service: service.clone() })]
     UnknownService {
         /// The name, as the caller gave it.
         service: String,
     },
     /// A name has two meanings: a service, or a name that only the mapping has, and a location of
     /// other services.
+    #[error("{}", RebalanceError::AmbiguousService {
+        service: service.clone(), address: address.clone(), located: *located
+    })]
     AmbiguousService {
         /// The name.
         service: String,
@@ -275,11 +283,13 @@ pub enum DecommissionError {
         located: usize,
     },
     /// None of the services holds this base.
+    #[error("base {} is on none of the services to decommission", base.first_prefix())]
     NotHeld {
         /// The base.
         base: Base,
     },
     /// A base has another number of digits than the mapping.
+    #[error("{}", RebalanceError::OtherDigits { base: *base, digits: *digits })]
     OtherDigits {
         /// The base.
         base: Base,
@@ -287,6 +297,7 @@ pub enum DecommissionError {
         digits: Digits,
     },
     /// A mapping has no room for this many replicas of each base.
+    #[error("{}", RebalanceError::TooManyReplicas { replicas: *replicas, digits: *digits })]
     TooManyReplicas {
         /// The number of replicas.
         replicas: usize,
@@ -294,6 +305,7 @@ pub enum DecommissionError {
         digits: Digits,
     },
     /// The mapping and the topology together have too many names.
+    #[error("{}", RebalanceError::TooManyNames { count: *count })]
     TooManyNames {
         /// The number of names.
         count: usize,
@@ -301,8 +313,8 @@ pub enum DecommissionError {
 }
 
 impl DecommissionError {
-    /// The same error of the planner.
-    fn of_planner(error: RebalanceError) -> Self {
+    /// Converts an error of the planner, which reports all errors as those of a rebalance.
+    fn from_rebalance(error: RebalanceError) -> Self {
         match error {
             RebalanceError::Unsatisfiable(proof) => Self::Unsatisfiable(proof),
             RebalanceError::UnknownService { service } => Self::UnknownService { service },
@@ -321,49 +333,20 @@ impl DecommissionError {
     }
 }
 
-impl fmt::Display for DecommissionError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unsatisfiable(proof) => proof.fmt(f),
-            Self::NowhereToGo { stuck } => {
-                let count: usize = stuck.iter().map(|stuck| stuck.bases.len()).sum();
-                write!(f, "no service can take the replicas of {}", plural(count as u64, "base"))?;
-                for Stuck { freed, room, beside, bases } in stuck.iter().take(4) {
-                    let name = |base: &Base| base.first_prefix().to_string();
-                    let some: Vec<_> = bases.iter().take(4).map(name).collect();
-                    let more = if bases.len() > 4 { ", …" } else { "" };
-                    write!(
-                        f,
-                        "; {} ({}{more}): {freed} to move, room for {room} beside {}",
-                        bases.len(),
-                        some.join(", "),
-                        Shown(&beside.join(", "))
-                    )?;
-                }
-                if stuck.len() > 4 {
-                    write!(f, "; and {} more groups of bases", stuck.len() - 4)
-                } else {
-                    Ok(())
-                }
-            }
-            Self::Declined { base, candidates } => {
-                let (base, services) = (base.first_prefix(), plural(*candidates as u64, "service"));
-                write!(f, "the strategy chose none of {services} for base {base}")
-            }
-            Self::UnknownService { service } => write_nobody(f, service),
-            Self::AmbiguousService { service, address, located } => {
-                write_ambiguous(f, service, address.as_deref(), *located)
-            }
-            Self::NotHeld { base } => {
-                write!(f, "base {} is on none of the services to decommission", base.first_prefix())
-            }
-            Self::OtherDigits { base, digits } => write_other_digits(f, *base, *digits),
-            Self::TooManyReplicas { replicas, digits } => {
-                write_too_many_replicas(f, *replicas, *digits)
-            }
-            Self::TooManyNames { count } => write_too_many_names(f, *count),
-        }
+/// Writes the message of [`DecommissionError::NowhereToGo`].
+fn write_stuck(stuck: &[Stuck], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    const SHOWN: usize = 4;
+    let count: usize = stuck.iter().map(|stuck| stuck.bases.len()).sum();
+    write!(f, "no service can take the replicas of {}", plural(count as u64, "base"))?;
+    for Stuck { freed, room, beside, bases } in stuck.iter().take(SHOWN) {
+        let names: Vec<_> =
+            bases.iter().take(SHOWN).map(|it| it.first_prefix().to_string()).collect();
+        let more = if bases.len() > SHOWN { ", …" } else { "" };
+        write!(f, "; {} ({}{more}): ", bases.len(), names.join(", "))?;
+        write!(f, "{freed} to move, room for {room} beside {}", Shown(&beside.join(", ")))?;
     }
+    if stuck.len() > SHOWN {
+        write!(f, "; and {} more groups of bases", stuck.len() - SHOWN)?;
+    }
+    Ok(())
 }
-
-impl Error for DecommissionError {}

@@ -1,12 +1,16 @@
 //! Errors of reading a plan file: the reason, the path and the byte offset.
+//!
+//! An error of `serde_json` has only an offset, in the rejected value or just after it. An error
+//! about values that contradict each other has only a path. [`Path`] converts one into the other by
+//! descending from the root of the document.
 
 use std::error::Error;
-use std::fmt;
-use std::io;
+use std::{fmt, io};
+
+use serde::de::{Deserializer as _, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::value::RawValue;
 
 use super::FORMAT;
-use super::path::Path;
-use crate::plan::ApplyError;
 use crate::util::{Shown, byte_offset};
 
 /// Why a text can't be read as a plan, with the position of the error.
@@ -24,17 +28,24 @@ use crate::util::{Shown, byte_offset};
 /// assert_eq!(error.to_string(), "moves at byte 123: expected 0, the number in the waves");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{}{message}", self.position())]
 pub struct PlanFileError {
     path: String,
     offset: Option<usize>,
-    reason: Reason,
+    message: String,
+    source: Option<Box<dyn Error + Send + Sync>>,
     pub(super) has_outdated_steps: bool,
 }
 
 impl PlanFileError {
-    fn new(path: String, offset: Option<usize>, reason: Reason) -> Self {
-        Self { path, offset, reason, has_outdated_steps: false }
+    fn new(path: &Path, offset: Option<usize>, message: impl Into<String>) -> Self {
+        let (path, message) = (path.to_string(), message.into());
+        Self { path, offset, message, source: None, has_outdated_steps: false }
+    }
+
+    pub(super) fn caused_by(self, source: impl Error + Send + Sync + 'static) -> Self {
+        Self { source: Some(Box::new(source)), ..self }
     }
 
     /// The path of the rejected value, such as `waves[0][17].base`. Empty for the whole document.
@@ -58,35 +69,88 @@ impl PlanFileError {
         self.has_outdated_steps
     }
 
-    /// The error of a value. `skipped` is the number of bytes before `text`, as in the functions
-    /// below.
-    pub(super) fn refused(refusal: Refusal, text: &str, skipped: usize) -> Self {
-        let offset = skipped + refusal.path.offset(text);
-        Self::new(refusal.path.to_string(), Some(offset), refusal.reason)
+    /// The start of the message, such as `moves at byte 123: `.
+    fn position(&self) -> String {
+        let path = if self.path.is_empty() { "the plan" } else { &self.path };
+        self.offset.map_or_else(String::new, |offset| format!("{path} at byte {offset}: "))
+    }
+}
+
+impl From<io::Error> for PlanFileError {
+    fn from(source: io::Error) -> Self {
+        Self::new(&Path::default(), None, "the plan can't be read").caused_by(source)
+    }
+}
+
+/// A rejected value and the reason, without a byte offset.
+#[derive(Debug, thiserror::Error)]
+#[error("{path}{}{message}", if path.is_root() { "" } else { ": " })]
+pub(super) struct Invalid {
+    path: Path,
+    message: String,
+}
+
+impl Invalid {
+    pub(super) fn new(path: Path, message: impl Into<String>) -> Self {
+        Self { path, message: message.into() }
     }
 
-    pub(super) fn encoding(offset: usize) -> Self {
-        Self::new(String::new(), Some(offset), Reason::new("this is not UTF-8"))
+    pub(super) fn other_format(found: &str) -> Self {
+        Self::new(Path::key("format"), format!("this is format {found:?}: expected {FORMAT:?}"))
+    }
+}
+
+/// The text of a plan file. It gives errors their byte offsets.
+#[derive(Clone, Copy)]
+pub(super) struct Text<'a> {
+    pub(super) json: &'a str,
+    /// The length of the byte order mark before the JSON, or 0.
+    start: usize,
+}
+
+impl<'a> Text<'a> {
+    pub(super) fn new(bytes: &'a [u8]) -> Result<Self, PlanFileError> {
+        let json = bytes.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(bytes);
+        let start = bytes.len() - json.len();
+        str::from_utf8(json).map(|json| Self { json, start }).map_err(|error| {
+            let offset = start + error.valid_up_to();
+            PlanFileError::new(&Path::default(), Some(offset), "this is not UTF-8")
+        })
     }
 
-    pub(super) fn syntax(source: serde_json::Error, text: &str, skipped: usize) -> Self {
-        let offset = Some(skipped + byte_offset(text, &source));
-        Self::new(String::new(), offset, Reason::of("this is not JSON", source))
+    /// Adds the byte offset to a rejected value.
+    pub(super) fn locate(self, Invalid { path, message }: Invalid) -> PlanFileError {
+        PlanFileError::new(&path, Some(self.start + path.offset(self.json)), message)
     }
 
-    /// The error of a text that is JSON, but no plan.
-    pub(super) fn data(source: &serde_json::Error, text: &str, skipped: usize) -> Self {
-        let message = source.to_string();
+    /// Converts an error of `serde_json`. Two other errors take precedence over it: invalid JSON
+    /// anywhere in the text, and then an unknown format.
+    pub(super) fn explain(self, error: &serde_json::Error) -> PlanFileError {
+        if let Err(source) = serde_json::from_str::<IgnoredAny>(self.json) {
+            let offset = Some(self.start + byte_offset(self.json, &source));
+            return PlanFileError::new(&Path::default(), offset, "this is not JSON")
+                .caused_by(source);
+        }
+        let format = Path::key("format").find(self.json);
+        match format.and_then(|format| serde_json::from_str::<String>(format).ok()) {
+            Some(format) if format != FORMAT => self.locate(Invalid::other_format(&format)),
+            _ => self.explain_value(error),
+        }
+    }
+
+    /// Converts an error of `serde_json` about a value in valid JSON.
+    fn explain_value(self, error: &serde_json::Error) -> PlanFileError {
+        let message = error.to_string();
         let message = message.rsplit_once(" at line ").map_or(&*message, |(message, _)| message);
-        // The position of an unexpected array or object is just before it.
-        let is_ahead = ["invalid type: map", "invalid type: sequence"]
+        // `serde_json` reports an unexpected array or object one byte before its start.
+        let is_early = ["invalid type: map", "invalid type: sequence"]
             .iter()
-            .any(|start| message.starts_with(start) && source.column() > 0);
-        let byte = byte_offset(text, source) + usize::from(is_ahead);
-        let (mut path, mut offset) = Path::of_byte(text, byte);
+            .any(|start| message.starts_with(start) && error.column() > 0);
+        let byte = byte_offset(self.json, error) + usize::from(is_early);
+        let (mut path, mut offset) = Path::at_byte(self.json, byte);
         if message.starts_with("missing field") {
             path = path.element();
-            offset = path.offset(text);
+            offset = path.offset(self.json);
         }
         let message = match message.split_once(", expected one of") {
             Some((unknown, _)) if unknown.starts_with("unknown field") => {
@@ -94,74 +158,180 @@ impl PlanFileError {
             }
             _ => Shown(message).to_string(),
         };
-        Self::new(path.to_string(), Some(skipped + offset), Reason::new(message))
+        PlanFileError::new(&path, Some(self.start + offset), message)
     }
 }
 
-impl fmt::Display for PlanFileError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(offset) = self.offset {
-            let path = if self.path.is_empty() { "the plan" } else { &self.path };
-            write!(f, "{path} at byte {offset}: ")?;
+/// The path of a value in a JSON document. The default is the root.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(super) struct Path(Vec<Segment>);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Segment {
+    Key(Box<str>),
+    Index(usize),
+}
+
+impl Path {
+    /// The path of a top-level key.
+    pub(super) fn key(key: &str) -> Self {
+        Self(vec![Segment::Key(key.into())])
+    }
+
+    /// Appends a key.
+    pub(super) fn then(mut self, key: &str) -> Self {
+        self.0.push(Segment::Key(key.into()));
+        self
+    }
+
+    /// Appends an array index.
+    pub(super) fn at(mut self, index: usize) -> Self {
+        self.0.push(Segment::Index(index));
+        self
+    }
+
+    pub(super) fn is_root(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The innermost array element around the value, or the value itself if there is none.
+    pub(super) fn element(mut self) -> Self {
+        let last = self.0.iter().rposition(|segment| matches!(segment, Segment::Index(_)));
+        self.0.truncate(last.map_or(self.0.len(), |last| last + 1));
+        self
+    }
+
+    /// Finds the innermost key or value that contains a byte. Returns its path and its offset.
+    pub(super) fn at_byte(document: &str, byte: usize) -> (Self, usize) {
+        let (mut path, mut value) = (Self::default(), document.trim_ascii());
+        loop {
+            let has = |part: &str| range_in(document, part).contains(&byte);
+            let mut children = children(value).into_iter();
+            let Some(child) = children.find(|child| has(child.key) || has(child.value)) else {
+                return (path, range_in(document, value).start);
+            };
+            path.0.push(child.segment);
+            if has(child.key) {
+                return (path, range_in(document, child.key).start);
+            }
+            value = child.value;
         }
-        f.write_str(&self.reason.message)
-    }
-}
-
-impl Error for PlanFileError {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        self.reason.source.as_deref().map(|source| source as _)
-    }
-}
-
-impl From<io::Error> for PlanFileError {
-    fn from(source: io::Error) -> Self {
-        Self::new(String::new(), None, Reason::of("the plan can't be read", source))
-    }
-}
-
-/// A rejected value, with the reason.
-#[derive(Debug)]
-pub(super) struct Refusal {
-    path: Path,
-    reason: Reason,
-}
-
-impl Refusal {
-    pub(super) fn new(path: Path, message: impl Into<String>) -> Self {
-        Self { path, reason: Reason::new(message) }
     }
 
-    pub(super) fn of(path: Path, message: &str, source: ApplyError) -> Self {
-        Self { path, reason: Reason::of(message, source) }
-    }
-
-    pub(super) fn other_format(path: Path, found: &str) -> Self {
-        Self::new(path, format!("this is format {found:?}: expected {FORMAT:?}"))
-    }
-}
-
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if !self.path.is_root() {
-            write!(f, "{}: ", self.path)?;
+    /// The text of the value in a document.
+    pub(super) fn find<'a>(&self, document: &'a str) -> Option<&'a str> {
+        let mut value = document.trim_ascii();
+        for segment in &self.0 {
+            value = children(value).into_iter().find(|child| child.segment == *segment)?.value;
         }
-        f.write_str(&self.reason.message)
+        Some(value)
+    }
+
+    /// The offset of the value in a document, or of the innermost value around it if it is absent.
+    pub(super) fn offset(&self, document: &str) -> usize {
+        let around = (0..=self.0.len()).rev().map(|length| Self(self.0[..length].to_vec()));
+        let found = around.into_iter().find_map(|path| path.find(document));
+        found.map_or(0, |part| range_in(document, part).start)
     }
 }
 
-#[derive(Debug)]
-struct Reason {
-    message: String,
-    source: Option<Box<dyn Error + Send + Sync>>,
+impl fmt::Display for Path {
+    /// Prints `waves[0][17].base`. Unusual keys are in quotes.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (at, segment) in self.0.iter().enumerate() {
+            let is_word =
+                |key: &str| key.bytes().all(|byte| byte == b'_' || byte.is_ascii_lowercase());
+            match segment {
+                Segment::Index(index) => write!(f, "[{index}]")?,
+                Segment::Key(key) if !key.is_empty() && is_word(key) => {
+                    write!(f, "{}{key}", if at == 0 { "" } else { "." })?;
+                }
+                Segment::Key(key) => write!(f, "[{key:?}]")?,
+            }
+        }
+        Ok(())
+    }
 }
 
-impl Reason {
-    fn new(message: impl Into<String>) -> Self {
-        Self { message: message.into(), source: None }
+/// The byte range of a slice of the document.
+fn range_in(document: &str, part: &str) -> std::ops::Range<usize> {
+    let start = part.as_ptr().addr().saturating_sub(document.as_ptr().addr());
+    start..start + part.len()
+}
+
+/// A member of an object, or an element of an array.
+struct Child<'a> {
+    segment: Segment,
+    /// Empty in an array.
+    key: &'a str,
+    value: &'a str,
+}
+
+/// The values of an object or array, up to the first syntax error.
+fn children(value: &str) -> Vec<Child<'_>> {
+    let mut found = Children(Vec::new());
+    // After an error, the children that were read so far are still useful.
+    let _ = serde_json::Deserializer::from_str(value).deserialize_any(&mut found);
+    found.0
+}
+
+struct Children<'a>(Vec<Child<'a>>);
+
+impl<'de> Visitor<'de> for &mut Children<'de> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object or an array")
     }
 
-    fn of(message: &str, source: impl Error + Send + Sync + 'static) -> Self {
-        Self { source: Some(Box::new(source)), ..Self::new(message) }
+    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
+        while let Some((key, value)) = entries.next_entry::<&RawValue, &RawValue>()? {
+            let (key, value) = (key.get(), value.get());
+            let name: String = serde_json::from_str(key).unwrap_or_default();
+            self.0.push(Child { segment: Segment::Key(name.into()), key, value });
+        }
+        Ok(())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
+        while let Some(value) = elements.next_element::<&RawValue>()? {
+            let segment = Segment::Index(self.0.len());
+            self.0.push(Child { segment, key: "", value: value.get() });
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DOCUMENT: &str = r#" {"a": 1, "waves": [[], [{"base": "0000"}]], "odd key": {"b": []}}"#;
+
+    #[test]
+    fn paths_and_offsets_convert_into_each_other() {
+        for (part, path) in [
+            ("1", "a"),
+            ("[]", "waves[0]"),
+            (r#""0000""#, "waves[1][0].base"),
+            (r#"{"b": []}"#, "[\"odd key\"]"),
+        ] {
+            let start = DOCUMENT.find(part).unwrap();
+            let (found, offset) = Path::at_byte(DOCUMENT, start);
+            assert_eq!((found.to_string().as_str(), offset), (path, start));
+            assert_eq!(found.offset(DOCUMENT), start);
+            assert_eq!(found.find(DOCUMENT), Some(part));
+        }
+        let key = DOCUMENT.find("\"base\"").unwrap();
+        assert_eq!(Path::at_byte(DOCUMENT, key + 3).1, key);
+    }
+
+    #[test]
+    fn an_absent_value_has_the_offset_of_its_parent() {
+        assert_eq!(Path::key("digest").offset(DOCUMENT), 1);
+        let waves = Path::key("waves");
+        assert_eq!(waves.clone().at(7).offset(DOCUMENT), waves.offset(DOCUMENT));
+        assert_eq!(waves.at(1).at(0).then("base").element().to_string(), "waves[1][0]");
+        assert!(Path::at_byte("17", 1).0.is_root());
     }
 }
