@@ -85,13 +85,16 @@ impl Strategy for Instances {
         let size = other_size.map_or(self.size, |(_, size)| size);
         let draw = if self.is_satisfiable { Instance::satisfiable } else { Instance::any };
         let current = Case { instance: draw(seed, size), seed };
-        Ok(Shrinker { current, untried: Vec::new(), is_satisfiable: self.is_satisfiable })
+        let is_satisfiable = self.is_satisfiable;
+        Ok(Shrinker { current, failed: None, untried: Vec::new(), is_satisfiable })
     }
 }
 
 /// Tries the simpler forms of an instance, and continues with the first one that fails too.
 pub(crate) struct Shrinker {
     current: Case,
+    /// The smallest instance that has failed.
+    failed: Option<Instance>,
     untried: Vec<Instance>,
     is_satisfiable: bool,
 }
@@ -106,11 +109,16 @@ impl ValueTree for Shrinker {
     fn simplify(&mut self) -> bool {
         let simpler = simpler(&self.current.instance).into_iter().rev();
         self.untried = simpler.filter(|it| !self.is_satisfiable || it.is_satisfiable()).collect();
+        self.failed = Some(self.current.instance.clone());
         self.complicate()
     }
 
     fn complicate(&mut self) -> bool {
-        self.untried.pop().map(|next| self.current.instance = next).is_some()
+        let has_next = !self.untried.is_empty();
+        if let Some(next) = self.untried.pop().or_else(|| self.failed.take()) {
+            self.current.instance = next;
+        }
+        has_next
     }
 }
 
