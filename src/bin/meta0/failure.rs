@@ -20,6 +20,15 @@ use crate::words::quoted;
 pub(crate) struct Failure {
     status: u8,
     problems: Vec<Note>,
+    rejected_name: Option<RejectedName>,
+}
+
+/// A name that was not found, and the option that gave it. The option is empty for an argument.
+/// The best hint depends on the command, so `main` chooses it.
+#[derive(Debug)]
+pub(crate) enum RejectedName {
+    Service { option: String, name: String },
+    Base { option: String, name: String },
 }
 
 impl Failure {
@@ -30,7 +39,7 @@ impl Failure {
 
     /// Input that looks like a mistake: status 2.
     pub(crate) const fn of_notes(problems: Vec<Note>) -> Self {
-        Self { status: 2, problems }
+        Self { status: 2, problems, rejected_name: None }
     }
 
     /// The same, with an error and its sources after `what`.
@@ -58,6 +67,15 @@ impl Failure {
     /// Whether the status is 1.
     pub(crate) const fn is_unmet(&self) -> bool {
         self.status == 1
+    }
+
+    /// Records the name that caused the error.
+    pub(crate) fn caused_by(self, name: RejectedName) -> Self {
+        Self { rejected_name: Some(name), ..self }
+    }
+
+    pub(crate) const fn rejected_name(&self) -> Option<&RejectedName> {
+        self.rejected_name.as_ref()
     }
 
     /// Adds what to do about the last error.
@@ -155,18 +173,14 @@ impl Failure {
 
 impl From<InputError> for Failure {
     fn from(error: InputError) -> Self {
-        let is_base = |name: &&str| {
-            (1..=4).contains(&name.len()) && name.bytes().all(|it| it.is_ascii_hexdigit())
-        };
-        let similar: Vec<_> = error.similar.iter().map(quoted).collect();
-        let hint = match error.unknown.as_deref().filter(is_base) {
-            _ if !similar.is_empty() => Some(format!("did you mean {}?", similar.join(" or "))),
-            Some(name) if error.key.is_empty() => {
-                Some(format!("to name a base, use --base {name}"))
-            }
-            _ => error.hint,
-        };
-        hint.into_iter().fold(Self::new(error.reason), Self::hint).of_option(&error.key)
+        let failure = Self::new(error.reason).of_option(&error.key);
+        if !error.similar.is_empty() {
+            let similar: Vec<_> = error.similar.iter().map(quoted).collect();
+            return failure.hint(format!("did you mean {}?", similar.join(" or ")));
+        }
+        let option = error.key;
+        let name = error.unknown.map(|name| RejectedName::Service { option, name: name.into() });
+        Self { rejected_name: name, ..error.hint.into_iter().fold(failure, Self::hint) }
     }
 }
 

@@ -11,25 +11,20 @@ mod args;
 mod commands;
 mod crowding;
 mod failure;
+mod hints;
 mod input;
 mod likely_mistakes;
 mod live;
 mod losses;
-mod meant;
 mod note;
 mod notes;
-mod openio_words;
 mod output;
 mod page;
 mod parallel;
 mod planning;
-#[path = "../../util/plural.rs"]
-mod plural;
 mod questions;
 mod report;
 mod rounds;
-#[path = "../../util/shown.rs"]
-mod shown;
 
 mod styles;
 mod terminal;
@@ -42,7 +37,8 @@ use std::io::Write;
 use std::process::ExitCode;
 
 use crate::commands::Cli;
-use crate::report::Verdict;
+use crate::failure::Failure;
+use crate::hints::{name_hint, usage_hint};
 use crate::report::be_quiet;
 use crate::styles::STRONG;
 
@@ -57,19 +53,20 @@ fn main() -> ExitCode {
     } else {
         terminal::start_progress();
     }
-    run().map_or_else(|failure| meant::with_hint(failure, &arguments).print(), Verdict::status)
+    match run() {
+        Ok(verdict) => verdict.status(),
+        Err(failure) => {
+            let hint = failure.rejected_name().and_then(|name| name_hint(name, &arguments));
+            hint.into_iter().fold(failure, Failure::hint).print()
+        }
+    }
 }
 
 /// Prints an error of clap, which can also be the help or the version.
 fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
-    use clap::error::ErrorKind::{InvalidSubcommand, UnknownArgument};
     // If this fails, the error can't be reported anywhere.
     let _ = error.print();
-    let hint = match error.kind() {
-        InvalidSubcommand | UnknownArgument => openio_words::hint(arguments).map(str::to_owned),
-        _ => meant::of_usage(error, arguments),
-    };
-    if let Some(hint) = hint {
+    if let Some(hint) = usage_hint(error, arguments) {
         let _ = writeln!(anstream::stderr(), "\n{STRONG}hint:{STRONG:#} {hint}");
     }
     // For a plugin of Nagios, status 2 would mean that data is at risk.

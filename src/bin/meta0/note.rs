@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use crate::shown::Shown;
 use crate::styles::{BAD, STRONG};
+use crate::words::escaped;
 
 /// The subject of a note about bases whose newest data may be on services that are down.
 pub(crate) const LAST_COPIES: &str = "last_copies";
@@ -47,7 +47,7 @@ impl Note {
     /// The text as a line that begins with a word, such as `error`, and the hint below it.
     pub(crate) fn after(&self, word: &str) -> String {
         let hint = self.hint.iter();
-        let hint = hint.map(|hint| format!("{STRONG}hint:{STRONG:#} {}\n", Shown(hint)));
-        format!("{BAD}{word}:{BAD:#} {}\n{}", Shown(&self.text), hint.collect::<String>())
+        let hint = hint.map(|hint| format!("{STRONG}hint:{STRONG:#} {}\n", escaped(hint)));
+        format!("{BAD}{word}:{BAD:#} {}\n{}", escaped(&self.text), hint.collect::<String>())
     }
 }

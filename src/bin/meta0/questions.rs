@@ -5,11 +5,11 @@
 //! that can write a plan reject such input unless an option confirms it. Commands that only report
 //! print the same text first.
 
-use meta0::{Base, Digits, Level, PrefixMapping, Rules, Topology, generate_prefixes};
+use meta0::{Base, Digits, Level, Naming, PrefixMapping, Rules, Topology, generate_prefixes};
 
 use crate::args::{AnswerArgs, Coarser, Dead, GivenArgs, Missing, RuleArgs, Unknown};
 use crate::failure::{Failure, name_level};
-use crate::input::{Cluster, Naming};
+use crate::input::Cluster;
 use crate::note::Note;
 use crate::report::named_levels;
 use crate::words::{agree, first_bases, first_names, grouped, plural, sorted_names};

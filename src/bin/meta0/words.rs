@@ -6,12 +6,22 @@ use std::path::Path;
 
 use meta0::Base;
 
-use crate::plural;
-use crate::shown::Shown;
+/// Escapes control characters and invisible marks, such as `\n` and `\u{202e}`. Otherwise a name in
+/// an input file could forge a line of a report. Escaping a text twice doesn't change it again.
+pub(crate) fn escaped(text: &str) -> String {
+    let mut safe = String::with_capacity(text.len());
+    for letter in text.chars() {
+        match letter {
+            '"' | '\'' | '\\' => safe.push(letter),
+            _ => safe.extend(letter.escape_debug()),
+        }
+    }
+    safe
+}
 
 /// A number with its noun: `1 base`, `10,923 bases`.
 pub(crate) fn plural(count: impl TryInto<u64>, noun: impl Display) -> String {
-    plural::plural(count.try_into().unwrap_or(u64::MAX), &noun.to_string())
+    agree(count, &noun.to_string(), &format!("{noun}s"))
 }
 
 /// A number with the words that agree with it: `1 base is`, `10,923 bases are`.
@@ -22,7 +32,10 @@ pub(crate) fn agree(count: impl TryInto<u64>, one: &str, several: &str) -> Strin
 
 /// A number with commas between groups of three digits: `10,923`.
 pub(crate) fn grouped(number: impl TryInto<u64>) -> String {
-    plural::grouped(number.try_into().unwrap_or(u64::MAX))
+    match number.try_into().unwrap_or(u64::MAX) {
+        small @ ..1000 => small.to_string(),
+        large => format!("{},{:03}", grouped(large / 1000), large % 1000),
+    }
 }
 
 /// The text for a number, or nothing for 0.
@@ -48,7 +61,7 @@ pub(crate) fn first_names(
 /// The same, with up to `most` names. Control characters are escaped.
 pub(crate) fn first_of(most: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
     let more = names.len().saturating_sub(most);
-    let name = |name| Shown(&format!("{name}")).to_string();
+    let name = |name| escaped(&format!("{name}"));
     let some: Vec<_> = names.take(most).map(name).collect();
     some.join(", ") + &if_any(more, |more| format!(" and {} more", grouped(more)))
 }
@@ -80,13 +93,12 @@ pub(crate) fn sorted_names<T: AsRef<str>>(names: impl IntoIterator<Item = T>) ->
 /// A text that a shell reads as one word, unchanged.
 pub(crate) fn quoted(word: impl AsRef<OsStr>) -> String {
     let word = word.as_ref();
-    let printable = word.to_str().filter(|text| Shown(text).to_string() == *text);
+    let printable = word.to_str().filter(|text| escaped(text) == *text);
     if let Some(Ok(quoted)) = printable.map(shlex::try_quote) {
         return quoted.into_owned();
     }
     // Reports escape control characters, and a shell reads escapes only in this kind of quotes.
-    let escaped = word.as_encoded_bytes().escape_ascii();
-    format!("$'{escaped}'")
+    format!("$'{}'", word.as_encoded_bytes().escape_ascii())
 }
 
 /// A path for a shell, which no command takes for an option.
@@ -104,6 +116,12 @@ pub(crate) fn quoted_option(option: &str, value: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn digits_are_grouped_by_three() {
+        let numbers = [0, 999, 1_000, 10_023, 1_234_567];
+        assert_eq!(numbers.map(grouped), ["0", "999", "1,000", "10,023", "1,234,567"]);
+    }
 
     #[test]
     fn numbers_in_names_sort_by_value() {

@@ -1,11 +1,11 @@
 //! The input that a running namespace gives in place of files.
 
-use crate::args::RuleArgs;
+use crate::args::rules::RuleArgs;
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::Namespace;
 use crate::report::name_source;
-use crate::shown::Shown;
+use crate::words::escaped;
 
 impl RuleArgs {
     /// Contacts the namespace, and takes its digits.
@@ -13,7 +13,7 @@ impl RuleArgs {
         let namespace = self.named.find(user)?;
         let digits = namespace.digits()?;
         if let Some(given) = self.digits.filter(|&given| given != digits) {
-            let name = Shown(&namespace.name);
+            let name = escaped(&namespace.name);
             return Err(Failure::new(format!(
                 "the namespace {name} has {digits} digits, not {given}"
             ))
@@ -39,7 +39,7 @@ impl RuleArgs {
             (Some(_), Some(_)) => "services, mapping",
         };
         let namespace = self.connect("this command")?;
-        let name = Shown(&namespace.name);
+        let name = escaped(&namespace.name);
         if let Some(services) = services {
             *services = Some(namespace.services()?);
         }

@@ -1,11 +1,13 @@
 //! The arguments for the input of a command: the cluster, its mapping and the rules.
 
 use clap::{Args, ValueEnum, ValueHint};
-use meta0::{Digits, MissingLocation, PrefixMapping};
+use meta0::{Digits, MissingLocation, Naming, PrefixMapping};
 
-use crate::args::{ImagineArgs, Locations, RuleArgs, not_given};
+use crate::args::imagined::{ImagineArgs, Locations};
+use crate::args::namespace::not_given;
+use crate::args::rules::RuleArgs;
 use crate::failure::Failure;
-use crate::input::{Cluster, Input, Naming};
+use crate::input::{Cluster, Input};
 use crate::output::{Named, Output, one_stdin};
 use crate::parallel::both;
 

@@ -4,11 +4,10 @@ use std::fmt;
 use std::str::FromStr;
 
 use clap::Args;
-use meta0::{Location, Topology};
+use meta0::{Location, Naming, Topology};
 
-use crate::args::name;
+use crate::args::values::name;
 use crate::failure::Failure;
-use crate::input::Naming;
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "What if")]

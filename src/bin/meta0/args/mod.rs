@@ -18,10 +18,10 @@ pub(crate) use self::given::{
     ServicesArgs, Unknown,
 };
 pub(crate) use self::help::{Hidden, hide, order};
-pub(crate) use self::imagined::{ImagineArgs, Locations};
+pub(crate) use self::imagined::Locations;
 pub(crate) use self::namespace::{NamespaceArgs, not_given};
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
 pub(crate) use self::rules::{Kept, RuleArgs, file, refuse_both};
-pub(crate) use self::values::{LoadLevel, at_least, at_most, level, load_level, name, weight};
+pub(crate) use self::values::{at_least, level, name};

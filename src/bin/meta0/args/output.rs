@@ -3,7 +3,7 @@
 use clap::{Args, ValueHint};
 use meta0::Plan;
 
-use crate::args::at_least;
+use crate::args::values::at_least;
 use crate::input::Placement;
 use crate::output::{Named, Output};
 use crate::report::Format;

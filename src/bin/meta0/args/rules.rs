@@ -7,19 +7,19 @@ use std::{env, fmt};
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 use meta0::{
-    Base, DecimalWeight, Degradation, Digits, Level, MinDist, PrefixMapping, RebalanceOptions,
-    Rules, RulesError, RulesFile, Service, ServiceIndex, Tolerance, Topology,
+    Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
+    RebalanceOptions, Rules, RulesError, RulesFile, Service, ServiceIndex, Tolerance, Topology,
 };
 use serde::Serialize;
 
-use crate::args::{LoadLevel, NamespaceArgs, at_most, load_level, name, weight};
+use crate::args::namespace::NamespaceArgs;
+use crate::args::values::{LoadLevel, at_most, load_level, name, weight};
 use crate::failure::Failure;
-use crate::input::{Input, Kind, Naming, Placement, bases};
+use crate::input::{Input, Kind, Placement, bases};
 use crate::live::Proxy;
 use crate::note::Note;
 use crate::output::Named;
-use crate::shown::Shown;
-use crate::words::{first_names, quoted_option, quoted_path};
+use crate::words::{escaped, first_names, quoted_option, quoted_path};
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Rules")]
@@ -327,7 +327,8 @@ impl RuleArgs {
         let has_proxies = namespace.is_none() && self.named.proxy.is_empty();
         if has_proxies {
             for proxy in &kept.proxies {
-                let invalid = |it| Failure::new(format!("{file}: proxies: {}: {it}", Shown(proxy)));
+                let invalid =
+                    |it| Failure::new(format!("{file}: proxies: {}: {it}", escaped(proxy)));
                 self.named.proxy.push(proxy.parse().map_err(invalid)?);
             }
         }

@@ -1,10 +1,10 @@
 //! The weights of services, from `--weight` and `--weight-from`.
 
-use meta0::{PrefixMapping, RulesFile, Topology};
+use meta0::{Naming, PrefixMapping, RulesFile, Topology};
 
-use crate::args::RuleArgs;
+use crate::args::rules::RuleArgs;
 use crate::failure::Failure;
-use crate::input::{Cluster, Naming};
+use crate::input::Cluster;
 
 impl RuleArgs {
     /// The services of a cluster with their weights. `mapping` has further services that can be

@@ -11,9 +11,8 @@ use crate::failure::Failure;
 use crate::live::{Driver, Event, Meter, Namespace, TIMEOUT, confirm, of_stuck, remarks};
 use crate::note::Note;
 use crate::report::{Answer, Verdict, is_quiet, print_text, to_text};
-use crate::shown::Shown;
 use crate::terminal::{self, wrap};
-use crate::words::{agree, first_bases, first_names, grouped, plural};
+use crate::words::{agree, escaped, first_bases, first_names, grouped, plural};
 
 const HELP: &str = "\
 Without --repair, nothing is changed. Don't repair while a plan runs.
@@ -131,7 +130,7 @@ fn survey(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
         _ => Err(Failure::new(format!(
             "the namespace {} has no mapping yet",
-            Shown(&namespace.name)
+            escaped(&namespace.name)
         ))),
     }
 }
@@ -152,7 +151,7 @@ fn summary(audit: &Audit, namespace: &str) -> String {
         plural(count(&audit.missing), "missing file"),
         plural(count(&audit.stray), "stray file"),
         plural(audit.bases, "base"),
-        Shown(namespace),
+        escaped(namespace),
         agree(audit.unused.len(), "base was", "bases were"),
     )
 }
@@ -185,7 +184,7 @@ fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
     ] {
         notes.extend(files.iter().take(LINES).map(|(service, bases)| {
             let count = agree(bases.len(), one, several);
-            Note::new(about, format!("{} has {count} ({})", Shown(service), first_bases(bases)))
+            Note::new(about, format!("{} has {count} ({})", escaped(service), first_bases(bases)))
         }));
         if let Some(more @ 1..) = files.len().checked_sub(LINES) {
             let text =

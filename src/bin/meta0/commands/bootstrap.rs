@@ -15,8 +15,7 @@ use crate::notes;
 use crate::output::{Output, Staged, distinct};
 use crate::page::Page;
 use crate::report::{Judged, Report, Verdict, named_levels};
-use crate::shown::Shown;
-use crate::words::plural;
+use crate::words::{escaped, plural};
 
 const EVERYDAY: &str =
     "services namespace proxy rules digits replicas min-dist level degradation upload output html";
@@ -113,7 +112,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     report.outcome = match &namespace {
         Some(namespace) => {
             namespace.upload(&mapping)?;
-            let name = Shown(&namespace.name);
+            let name = escaped(&namespace.name);
             let uploaded = format!("mapping uploaded to {name}, and read back. {FIRST_CONTAINER}");
             format!("{uploaded}\n{}", files.describe("")).trim_end().to_owned()
         }

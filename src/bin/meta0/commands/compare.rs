@@ -17,8 +17,7 @@ use crate::planning::misfit;
 use crate::report::{
     Answer, Cell, Fact, Risk, Table, Verdict, named_levels, rules_text, weights_text,
 };
-use crate::shown::Shown;
-use crate::words::{plural, quoted_path};
+use crate::words::{escaped, plural, quoted_path};
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
@@ -236,12 +235,10 @@ impl Compared<'_> {
     fn facts(&self, notes: &[Note]) -> Vec<Fact> {
         let mut facts =
             vec![Fact::new("old rules", self.from.text()), Fact::new("new rules", self.to.text())];
-        facts.extend(
-            notes.iter().map(|note| Fact {
-                hint: note.hint.clone(),
-                ..Fact::new("notes", Shown(&note.text))
-            }),
-        );
+        facts.extend(notes.iter().map(|note| Fact {
+            hint: note.hint.clone(),
+            ..Fact::new("notes", escaped(&note.text))
+        }));
         facts.extend(Fact::list("costs", costs(self.comparison)));
         let mut survived: Vec<_> = self.changes().into_iter().map(|change| change.text).collect();
         if survived.is_empty() {

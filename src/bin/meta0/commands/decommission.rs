@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::{
-    Base, DecommissionError, DecommissionOptions, Plan, RebalanceOptions, Service, Strategy,
-    Topology,
+    Base, DecommissionError, DecommissionOptions, Naming, Plan, RebalanceOptions, Service,
+    Strategy, Topology,
 };
 
 use crate::args::{GivenArgs, PlanArgs, name, order, refuse_both};
 use crate::failure::Failure;
-use crate::input::{Naming, Placement, bases};
+use crate::input::{Placement, bases};
 use crate::likely_mistakes::unlock_for_room;
 use crate::planning::{Files, Start, of_fixed, of_refill, without_fixed};
 use crate::questions::Questions;

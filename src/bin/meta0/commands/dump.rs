@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::output::write_new;
 use crate::report::{Answer, Verdict};
-use crate::shown::Shown;
+use crate::words::escaped;
 
 const HELP: &str = "\
 The folder gets services.json, mapping.json and rules.json. Give them to other commands with
@@ -57,6 +57,6 @@ pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
     write_new("dump", &args.dir, &files)?;
     let dir = args.dir.to_string_lossy();
     let found = Found { dir: &dir, files: files.iter().map(|(name, _)| &**name).collect() };
-    let text = || format!("{} written to {}\n", found.files.join(", "), Shown(&dir));
+    let text = || format!("{} written to {}\n", found.files.join(", "), escaped(&dir));
     Answer::new("dump", Verdict::DONE, &found).print(args.shape.format, false, text)
 }

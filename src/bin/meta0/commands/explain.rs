@@ -5,19 +5,18 @@ use std::collections::BTreeSet;
 use clap::Args;
 use hmac_sha256::Hash;
 use meta0::{
-    Alternative, Band, Base, Cost, Digits, ExplainedBase, ExplainedLoad, Obstacle, Partner, Prefix,
-    RebalanceError, Topology,
+    Alternative, Band, Base, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle, Partner,
+    Prefix, RebalanceError, Topology,
 };
 use serde::Serialize;
 
 use crate::args::{GivenArgs, ReportArgs, name, order};
 use crate::failure::Failure;
-use crate::input::{Naming, take_domains};
+use crate::input::take_domains;
 use crate::questions::DIGITS;
 use crate::report::{Answer, Cell, Fact, Table, Verdict, WIDE, named_levels};
-use crate::shown::Shown;
 use crate::styles::{BAD, PLAIN};
-use crate::words::{first_bases, if_any, plural};
+use crate::words::{escaped, first_bases, if_any, plural};
 
 const HELP: &str = "\
 Example: where is a container, and why is it not on another host?
@@ -253,7 +252,7 @@ fn load_text(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Strin
     let load = plural(explained.load() - explained.unavailable(), "replica");
     let unavailable =
         if_any(explained.unavailable(), |count| format!(", and {count} on unavailable services"));
-    let name = Shown(explained.name());
+    let name = escaped(explained.name());
     let mut facts = vec![
         Fact::new(noun, format_args!("{name}{state}")),
         Fact::new("load", format_args!("{load}{}{unavailable}", band.unwrap_or_default())),

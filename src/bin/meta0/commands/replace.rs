@@ -4,11 +4,10 @@ use std::net::{IpAddr, SocketAddr};
 use std::slice;
 
 use clap::Args;
-use meta0::{PrefixMapping, ReaddressError, Topology};
+use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
 
 use crate::args::{GivenArgs, PlanArgs, name, order};
-use crate::failure::Failure;
-use crate::input::Naming;
+use crate::failure::{Failure, RejectedName};
 use crate::note::Note;
 use crate::planning::{Difference, Files, Start, misfit};
 use crate::report::Verdict;
@@ -64,9 +63,10 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     let (topology, mapping) = (&start.cluster.topology, &start.mapping);
     let naming = Naming { cluster: topology, mapping: Some(mapping) };
     if naming.find(&args.new)?.is_empty() {
-        let failure = format!("no service or location is named {:?}", args.new);
-        return Err(Failure::new(failure)
-            .hint("if the new service is not listed yet, --add LOCATION plans with it anyway"));
+        let rejected = RejectedName::Service { option: String::new(), name: args.new.clone() };
+        return Err(Failure::new(format!("no service or location is named {:?}", args.new))
+            .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
+            .caused_by(rejected));
     }
     let (old, new) = (naming.one(&args.old)?, naming.one(&args.new)?);
     start.plan("replace", |options| mapping.replace(topology, &old, &new, &options))

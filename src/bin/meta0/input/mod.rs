@@ -2,8 +2,6 @@
 //! a maximum size, and is JSON. If it isn't JSON of the right kind, the error says what it is
 //! instead.
 
-#[path = "../../../util/byte_offset.rs"]
-mod byte_offset;
 mod kind;
 mod naming;
 mod not_json;
@@ -23,15 +21,13 @@ use meta0::{
 };
 use serde::de::{DeserializeOwned, Error as _};
 
-pub(crate) use self::kind::{Kind, Mistake, first_line, shortened};
+pub(crate) use self::kind::Kind;
+use self::kind::Mistake;
 pub(crate) use self::naming::{bases, take_domains};
-pub(crate) use self::not_json::Extent;
-pub(crate) use self::text::{Pieces, Text, Unread};
+use self::text::{Pieces, Text, Unread};
 use crate::failure::Failure;
 use crate::note::Note;
-use crate::shown::Shown;
-use crate::words::first_names;
-pub(crate) use meta0::Naming;
+use crate::words::{escaped, first_names};
 
 /// A mapping, and the cluster that it is for.
 pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
@@ -57,7 +53,7 @@ impl fmt::Display for Input {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Stdin => f.write_str("standard input"),
-            Self::File(path) => Shown(&path.to_string_lossy()).fmt(f),
+            Self::File(path) => escaped(&path.to_string_lossy()).fmt(f),
             Self::Part { name, .. } => f.write_str(name),
         }
     }
@@ -265,8 +261,14 @@ impl Input {
             }
             Unread::Io(error) => {
                 let failure = Failure::because(format_args!("can't read {self}"), &error);
-                let is_missing = error.kind() == io::ErrorKind::NotFound;
-                if is_missing { failure.hint(kind.source) } else { failure }
+                if *self == Self::File("-".into()) {
+                    failure
+                        .hint("- is a file name here, not standard input: save the input to a file")
+                } else if error.kind() == io::ErrorKind::NotFound {
+                    failure.hint(kind.source)
+                } else {
+                    failure
+                }
             }
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use meta0::{Base, Digits, Level, ServiceIndex, Topology};
 
-use crate::failure::Failure;
+use crate::failure::{Failure, RejectedName};
 
 /// Takes the domains out of `some` that it fills, and returns their names, the coarsest first. Only
 /// services that `counts` accepts count, and only domains with at least `least` of them.
@@ -33,7 +33,12 @@ pub(crate) fn take_domains<'a>(
 
 /// Parses the bases of an option, in ascending order, without repetitions. Empty names are ignored.
 pub(crate) fn bases(option: &str, names: &[String], digits: Digits) -> Result<Vec<Base>, Failure> {
-    let names = names.iter().filter(|name| !name.is_empty());
-    let bases: Result<BTreeSet<_>, _> = names.map(|name| Base::parse(name, digits)).collect();
-    Ok(bases.map_err(|error| Failure::because(option, &error))?.into_iter().collect())
+    let parse = |name: &String| {
+        Base::parse(name, digits).map_err(|error| {
+            let rejected = RejectedName::Base { option: option.to_owned(), name: name.clone() };
+            Failure::because(option, &error).caused_by(rejected)
+        })
+    };
+    let bases = names.iter().filter(|name| !name.is_empty()).map(parse);
+    Ok(bases.collect::<Result<BTreeSet<_>, _>>()?.into_iter().collect())
 }

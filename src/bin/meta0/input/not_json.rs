@@ -3,8 +3,7 @@
 use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 
-use crate::input::byte_offset::byte_offset;
-use crate::input::{Mistake, first_line, shortened};
+use crate::input::kind::{Mistake, first_line, shortened};
 
 /// The number of lines from which a text is recognized.
 const LINES: usize = 3;
@@ -40,9 +39,12 @@ impl Extent {
             },
             Some(Err(error)) if error.is_eof() => Self::Truncated,
             Some(Err(error)) => {
-                let place = byte_offset(text, &error);
-                let is_start = |&place: &usize| text.is_char_boundary(place);
-                Self::Broken((0..=place).rev().find(is_start).unwrap_or_default())
+                // The parser reports a control character one column too early.
+                let is_early = error.to_string().starts_with("control character");
+                let above = text.split_inclusive('\n').take(error.line().saturating_sub(1));
+                let line_start: usize = above.map(str::len).sum();
+                let column = error.column().saturating_sub(1) + usize::from(is_early);
+                Self::Broken(text.floor_char_boundary(line_start + column))
             }
         }
     }

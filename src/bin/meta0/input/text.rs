@@ -2,7 +2,8 @@
 
 use std::io::{self, Chain, Cursor, Read, Take};
 
-use crate::input::{Extent, Kind, Mistake};
+use crate::input::kind::{Kind, Mistake};
+use crate::input::not_json::Extent;
 
 /// The number of bytes from which a file is recognized.
 const START: usize = 64 << 10;

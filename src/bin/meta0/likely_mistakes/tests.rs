@@ -1,9 +1,9 @@
 use std::fs;
 use std::path::Path;
 
-use meta0::{MissingLocation, read_services};
+use meta0::{MissingLocation, Rules, Service, Topology, read_services};
 
-use crate::likely_mistakes::*;
+use crate::likely_mistakes::{are_all_locked, behind_refusal, in_locations};
 
 /// One service at each address, `ADDRESS=LOCATION`.
 fn cluster(services: &str) -> Topology {

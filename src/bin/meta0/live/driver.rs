@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use meta0::{Next, Preview, Run, RunError, RunReport};
 
-use super::progress::Meter;
-use super::proxies::{Proxies, Proxy};
 use crate::failure::Failure;
+use crate::live::progress::Meter;
+use crate::live::proxies::{Proxies, Proxy};
 use crate::output::{interrupt, watch_interrupts};
 use crate::report::print_text;
 use crate::terminal;

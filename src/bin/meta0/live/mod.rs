@@ -18,7 +18,7 @@ pub(crate) use self::progress::{Meter, rounded};
 pub(crate) use self::proxies::{Proxy, TIMEOUT};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::shown::Shown;
+use crate::words::escaped;
 
 /// The number of times that a first mapping is sent.
 const UPLOADS: usize = 3;
@@ -46,7 +46,7 @@ impl Namespace {
         files.extend(env::home_dir().map(|home| home.join(".oio/sds.conf")));
         for path in files.iter().rev().filter(|path| path.is_file()) {
             let invalid = |reason: &str| {
-                Failure::new(format!("{}: {}", Input::File(path.clone()), Shown(reason)))
+                Failure::new(format!("{}: {}", Input::File(path.clone()), escaped(reason)))
                     .hint("name a proxy with --proxy")
             };
             let text = fs::read(path).map_err(|error| invalid(&error.to_string()))?;
@@ -61,7 +61,7 @@ impl Namespace {
         Err(Failure::new(format!(
             "no proxy of the namespace {} is in /etc/oio/sds.conf, /etc/oio/sds.conf.d or \
              ~/.oio/sds.conf",
-            Shown(name)
+            escaped(name)
         ))
         .hint("name one with --proxy HOST:PORT"))
     }
@@ -82,7 +82,7 @@ impl Namespace {
             };
             reasons.push(format!("{proxy}: {answer}"));
         }
-        let name = Shown(&self.name);
+        let name = escaped(&self.name);
         Err(Failure::new(format!("can't read the {what} of {name}: {}", reasons.join("; ")))
             .hint(format!("check that this is a proxy of the namespace {name}")))
     }
@@ -90,7 +90,7 @@ impl Namespace {
     /// The text of an answer, in place of a file.
     fn input(&self, what: &str, request: &Request) -> Result<Input, Failure> {
         let text = String::from_utf8_lossy(&self.read(what, request)?).into_owned();
-        Ok(Input::Part { name: format!("the {what} of {}", Shown(&self.name)), text })
+        Ok(Input::Part { name: format!("the {what} of {}", escaped(&self.name)), text })
     }
 
     pub(crate) fn digits(&self) -> Result<Digits, Failure> {
@@ -124,7 +124,7 @@ impl Namespace {
             None => Ok(()),
             Some(_) => Err(Failure::new(format!(
                 "the namespace {} has a mapping already. Nothing was changed",
-                Shown(&self.name)
+                escaped(&self.name)
             ))
             .hint("`meta0 rebalance --plan FILE` plans a change that keeps its data")),
         }

@@ -1,11 +1,10 @@
 //! Sends requests over HTTP. Nothing else in the program uses the network.
 
-use std::fmt;
 use std::str::FromStr;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
-use std::thread;
 use std::time::Duration;
+use std::{fmt, thread};
 
 use meta0::{Answer, Call, JsonError, PrefixMapping, Request};
 use ureq::http::{self, Response, Uri};

@@ -20,8 +20,8 @@ use tempfile::{Builder, NamedTempFile};
 
 pub(crate) use self::paths::{Named, distinct, one_stdin};
 use crate::failure::Failure;
-use crate::shown::Shown;
 use crate::terminal;
+use crate::words::escaped;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Output {
@@ -39,7 +39,7 @@ impl fmt::Display for Output {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Stdout => f.write_str("standard output"),
-            Self::File(path) => Shown(&path.to_string_lossy()).fmt(f),
+            Self::File(path) => escaped(&path.to_string_lossy()).fmt(f),
         }
     }
 }

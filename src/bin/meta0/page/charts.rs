@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use askama::Template;
 use meta0::{CheckReport, Curve, CurvePoint, Plan};
 
-use crate::page::{Block, PANEL, Scale, What, blocks, clipped, colour};
+use crate::page::cluster::{clipped, colour};
+use crate::page::layout::{Block, PANEL, Scale, What, blocks};
 use crate::report::Moved;
 use crate::words::plural;
 

@@ -7,9 +7,8 @@ use askama::Template;
 use meta0::{Band, CheckReport, Harm, Level, ServiceLoad, WorstOptions};
 
 use crate::input::Placement;
-use crate::page::{Block, Cells, Scale, What, blocks, place};
-use crate::shown::Shown;
-use crate::words::{agree, plural};
+use crate::page::layout::{Block, Cells, Scale, What, blocks, place};
+use crate::words::{agree, escaped, plural};
 
 /// The classes of the colours, and their meanings.
 pub(crate) const LEGEND: [(&str, &str); 10] = [
@@ -198,7 +197,7 @@ fn loss(hurt: Hurt) -> String {
 
 /// Shortens a name in the middle, since its end distinguishes it from others.
 pub(crate) fn clipped(name: &str, most: usize) -> String {
-    let letters: Vec<_> = Shown(name).to_string().chars().collect();
+    let letters: Vec<_> = escaped(name).chars().collect();
     if letters.len() <= most {
         return letters.into_iter().collect();
     }

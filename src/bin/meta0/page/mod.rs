@@ -19,14 +19,14 @@ use askama::Template;
 use askama::filters::{Escaper, Html};
 use meta0::CheckReport;
 
-pub(crate) use self::charts::{Chart, Flow, Miniature, Waves};
-pub(crate) use self::cluster::{Harms, LEGEND, Shape, clipped, colour};
-pub(crate) use self::layout::{Block, Cells, PANEL, Scale, What, blocks, place};
+pub(crate) use self::charts::{Chart, Miniature};
+pub(crate) use self::cluster::Harms;
+use self::cluster::Shape;
 pub(crate) use self::of_report::loads;
 use crate::note::Note;
 use crate::report::{Cell, Fact, RULES_FILE, Risk, Table, Verdict};
-use crate::shown::Shown;
 use crate::styles::BAD;
+use crate::words::escaped;
 
 #[derive(Debug, Template)]
 #[template(path = "page.html")]
@@ -91,7 +91,7 @@ struct Plain;
 
 impl Escaper for Plain {
     fn write_escaped_str<W: fmt::Write>(&self, to: W, text: &str) -> fmt::Result {
-        Html.write_escaped_str(to, &Shown(text).to_string())
+        Html.write_escaped_str(to, &escaped(text))
     }
 }
 

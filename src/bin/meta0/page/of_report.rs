@@ -3,7 +3,9 @@
 use meta0::{CheckReport, Level, Plan, PrefixMapping};
 
 use crate::input::Placement;
-use crate::page::{Figure, Flow, Harms, Page, Rows, Section, State, Waves};
+use crate::page::charts::{Flow, Waves};
+use crate::page::cluster::Harms;
+use crate::page::{Figure, Page, Rows, Section, State};
 use crate::report::{Cell, Judged, Loads, Report, Table, counted, distinct_levels, moves};
 use crate::words::grouped;
 

@@ -4,7 +4,9 @@ use std::io::{self, Write};
 
 use askama::Template;
 
-use crate::page::{LEGEND, PANEL, Page, Shape, State};
+use crate::page::cluster::{LEGEND, Shape};
+use crate::page::layout::PANEL;
+use crate::page::{Page, State};
 
 /// The space around panels.
 const GAP: u32 = 12;

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::args::ReportArgs;
 use crate::failure::Failure;
 use crate::note::Note;
-use crate::planning::{Files, NOTHING};
+use crate::planning::files::{Files, NOTHING};
 use crate::report::{Answer, Cell, PlanCounts, Table, Verdict, WIDE};
 use crate::styles::{BAD, STRONG};
 use crate::words::{if_any, plural};

@@ -8,8 +8,8 @@ pub(crate) mod remarks;
 use std::collections::BTreeSet;
 
 use meta0::{
-    Base, CheckOptions, CheckReport, Level, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
-    Rules, ServiceIndex, WithoutSteps,
+    Base, CheckOptions, CheckReport, Level, Naming, Plan, PrefixMapping, RebalanceOptions,
+    ReplaceError, Rules, ServiceIndex, WithoutSteps,
 };
 
 pub(crate) use self::difference::Difference;
@@ -17,11 +17,12 @@ pub(crate) use self::files::{
     Files, NOTHING, Written, cluster_of_names, misfit, of_unchanged, of_unsaid,
 };
 pub(crate) use self::journal::{Journal, of_interrupted};
-pub(crate) use self::remarks::{of_fixed, of_limit, of_refill, of_weight};
+pub(crate) use self::remarks::{of_fixed, of_refill};
+use self::remarks::{of_limit, of_weight};
 use crate::args::{GivenArgs, PlanArgs, Unknown};
 use crate::crowding::{Crowding, Spreads};
 use crate::failure::Failure;
-use crate::input::{Cluster, Naming, Placement};
+use crate::input::{Cluster, Placement};
 use crate::losses::{Losses, Planning, check_undamaged, keep, keep_data, spread_undamaged};
 use crate::note::Note;
 use crate::notes;

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::{iter, slice};
 
 use meta0::{
-    Base, BreachKind, CheckOptions, CheckReport, Level, Plan, PrefixMapping, RebalanceOptions,
-    ReplaceError, Rules, Service, ServiceIndex, ServiceLoad, Shares,
+    Base, BreachKind, CheckOptions, CheckReport, Level, Naming, Plan, PrefixMapping,
+    RebalanceOptions, ReplaceError, Rules, Service, ServiceIndex, ServiceLoad, Shares,
 };
 
 use crate::args::RuleArgs;
 use crate::failure::Failure;
-use crate::input::{Naming, Placement};
+use crate::input::Placement;
 use crate::losses::Planning;
 use crate::note::{LAST_COPIES, Note, REMOVALS};
 use crate::words::{agree, first_bases, plural, quoted_option};

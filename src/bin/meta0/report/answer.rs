@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::failure::Failure;
 use crate::note::Note;
 use crate::output::ignore_closed_pipe;
-use crate::report::Verdict;
+use crate::report::verdict::Verdict;
 use crate::terminal::{self, wrap};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]

@@ -7,9 +7,8 @@ use meta0::{BreachKind, CheckReport, Level, Rules, Service, Spread, Tolerance, T
 
 use crate::args::RuleArgs;
 use crate::report::{Judged, Report, named_levels};
-use crate::shown::Shown;
 use crate::styles::{BAD, STRONG};
-use crate::words::{agree, first_bases, first_names, grouped, if_any, plural};
+use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
 /// The title of the fact that names the rules file.
 pub(crate) const RULES_FILE: &str = "file";
@@ -84,8 +83,8 @@ impl Report<'_> {
             self.notes.iter().filter(|note| !note.is_urgent()).enumerate().map(|(place, note)| {
                 Fact {
                     title: if place == 0 { "notes" } else { "" }.to_owned(),
-                    text: Shown(&note.text).to_string(),
-                    hint: note.hint.as_ref().map(|hint| Shown(hint).to_string()),
+                    text: escaped(&note.text),
+                    hint: note.hint.as_ref().map(|hint| escaped(hint)),
                 }
             });
         facts.chain(notes).collect()
@@ -173,7 +172,7 @@ pub(crate) fn weights_text(topology: &Topology, asked: &RuleArgs) -> Option<Stri
     let weights = || topology.services().iter().map(Service::weight);
     let (least, largest) = (weights().min()?, weights().max()?);
     let from = match &asked.weight_from {
-        Some(tag) => format!(", from {}", Shown(tag)),
+        Some(tag) => format!(", from {}", escaped(tag)),
         None => String::new(),
     };
     (least < largest).then(|| format!("{least} to {largest}{from}"))

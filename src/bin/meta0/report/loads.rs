@@ -8,7 +8,8 @@ use std::num::NonZeroU16;
 
 use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
 
-use crate::report::{Cell, Judged, Table, WIDE, bar};
+use crate::report::table::{Cell, Table, bar};
+use crate::report::{Judged, WIDE};
 use crate::styles::{BAD, GOOD, PLAIN};
 use crate::words::{agree, grouped, natural, plural};
 

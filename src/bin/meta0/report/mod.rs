@@ -23,7 +23,7 @@ pub(crate) use self::head::{Running, counted, minimum};
 pub(crate) use self::loads::Loads;
 pub(crate) use self::moves::{Moved, PlanCounts};
 pub(crate) use self::risk::Risk;
-pub(crate) use self::table::{Cell, Table, bar};
+pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::text::Object;
 pub(crate) use self::verdict::Verdict;
 use crate::args::RuleArgs;

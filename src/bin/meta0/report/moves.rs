@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use meta0::{Budget, Level, Plan, Shortfall, Topology};
 use serde::Serialize;
 
-use crate::report::{Cell, Table};
+use crate::report::table::{Cell, Table};
 use crate::words::{natural, plural};
 
 /// The maximum number of pairs of domains in a report, without --all.

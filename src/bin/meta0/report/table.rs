@@ -6,8 +6,8 @@ use anstyle::Style;
 use meta0::Band;
 use unicode_width::UnicodeWidthStr;
 
-use crate::shown::Shown;
 use crate::styles::{BAD, PLAIN, STRONG};
+use crate::words::escaped;
 
 /// The minimum and maximum length of a bar, in characters.
 const BAR: std::ops::RangeInclusive<usize> = 8..=24;
@@ -33,7 +33,7 @@ impl Cell {
     }
 
     pub(crate) fn styled(text: impl fmt::Display, style: Style) -> Self {
-        Self { text: Shown(&text.to_string()).to_string(), style }
+        Self { text: escaped(&text.to_string()), style }
     }
 
     pub(crate) fn text(&self) -> &str {

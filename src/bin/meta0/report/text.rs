@@ -7,10 +7,13 @@ use crate::args::{Kept, ReportArgs};
 use crate::crowding::Crowding;
 use crate::failure::Failure;
 use crate::losses::Losses;
-use crate::report::{
-    Answer, Fact, Judged, Loads, PlanCounts, Report, Verdict, counted, moves, print_if_quiet,
-    to_text,
-};
+use crate::report::answer::{Answer, print_if_quiet, to_text};
+use crate::report::facts::Fact;
+use crate::report::head::counted;
+use crate::report::loads::Loads;
+use crate::report::moves::{self, PlanCounts};
+use crate::report::verdict::Verdict;
+use crate::report::{Judged, Report};
 use crate::styles::{BAD, STRONG};
 use crate::words::grouped;
 

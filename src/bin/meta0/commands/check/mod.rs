@@ -6,14 +6,13 @@ use std::collections::BTreeSet;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use meta0::{Breach, BreachKind, CheckOptions, CheckReport, Level, Topology};
+use meta0::{Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, Topology};
 use serde::Serialize;
 
 pub(crate) use self::monitors::UNKNOWN;
 use crate::args::{FormatArgs, GivenArgs, PageArgs, ReportArgs, Unknown, hide, order};
 use crate::crowding::Spreads;
 use crate::failure::Failure;
-use crate::input::Naming;
 use crate::note::Note;
 use crate::notes;
 use crate::output::{Staged, distinct};
@@ -22,7 +21,7 @@ use crate::planning::EXAMPLES;
 use crate::report::{
     Answer, Format, Judged, Object, Report, Running, Verdict, print_text, to_line, to_text,
 };
-use crate::shown::Shown;
+use crate::words::escaped;
 
 const HELP: &str = "\
 Example: can the cluster lose any site?
@@ -242,7 +241,7 @@ impl<'a> Line<'a> {
     fn text(&self) -> String {
         let column = |names: Vec<&str>| match &names[..] {
             [] => "-".to_owned(),
-            names => Shown(&names.join(",")).to_string(),
+            names => escaped(&names.join(",")),
         };
         let services = self.breach.services().iter().map(String::as_str).collect();
         let (base, kind) = (self.breach.base().first_prefix(), self.breach.kind());

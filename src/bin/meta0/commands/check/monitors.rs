@@ -69,7 +69,7 @@ impl Metrics<'_> {
             let labels = labels.iter().map(|(key, text)| (*key, &**text));
             let labels = self.namespace.map(|it| ("oio_namespace", it)).into_iter().chain(labels);
             let labels: Vec<_> =
-                labels.map(|(key, it)| format!("{key}=\"{}\"", escaped(it))).collect();
+                labels.map(|(key, it)| format!("{key}=\"{}\"", label_value(it))).collect();
             let labels =
                 if labels.is_empty() { String::new() } else { format!("{{{}}}", labels.join(",")) };
             format!("meta0_{name}{labels} {value}\n")
@@ -83,7 +83,7 @@ impl Metrics<'_> {
     }
 }
 
-fn escaped(label: &str) -> String {
+fn label_value(label: &str) -> String {
     label.replace('\\', r"\\").replace('"', r#"\""#).replace('\n', r"\n")
 }
 

@@ -8,14 +8,14 @@ use std::collections::BTreeSet;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::{
-    Base, Harm, Level, Loss, LossOptions, PrefixMapping, RebalanceOptions, ServiceIndex,
+    Base, Harm, Level, Loss, LossOptions, Naming, PrefixMapping, RebalanceOptions, ServiceIndex,
     WorstOptions,
 };
 
+use self::report::{Lost, worst_text};
 use crate::args::{Dead, GivenArgs, PageArgs, ReportArgs, at_least, name, order};
-use crate::commands::lose::report::{Lost, worst_text};
 use crate::failure::Failure;
-use crate::input::{Naming, Placement};
+use crate::input::Placement;
 use crate::losses::{Losses, Planning, with_up};
 use crate::note::Note;
 use crate::output::distinct;

@@ -13,8 +13,7 @@ use crate::note::Note;
 use crate::output::{Named, Staged, one_stdin};
 use crate::planning::{NOTHING, Written};
 use crate::report::{Answer, Format, PlanCounts, Verdict};
-use crate::words::quoted_path;
-use crate::words::{agree, first_bases};
+use crate::words::{agree, first_bases, quoted_path};
 
 /// A plan file and a mapping.
 #[derive(Debug, Args)]

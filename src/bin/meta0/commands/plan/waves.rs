@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::output::write_new;
 use crate::planning::{Written, misfit, of_unsaid};
 use crate::report::{Answer, PlanCounts, Verdict};
-use crate::shown::Shown;
+use crate::words::escaped;
 
 const HELP: &str = "\
 Example:
@@ -40,7 +40,7 @@ pub(crate) struct WavesArgs {
 pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
     let (plan, before) = args.file.read_to_apply()?;
-    let dir = Shown(&args.dir.to_string_lossy()).to_string();
+    let dir = escaped(&args.dir.to_string_lossy());
     let (mut files, mut texts) = (Vec::new(), Vec::new());
     let waves = plan.wave_partials(&before).map_err(|error| misfit(&error))?;
     for (number, wave) in waves.enumerate() {

@@ -19,7 +19,7 @@ use crate::live::{Driver, Event, Namespace, confirm};
 use crate::output::interrupt;
 use crate::planning::Journal;
 use crate::report::Verdict;
-use crate::shown::Shown;
+use crate::words::escaped;
 
 const HELP: &str = "\
 Example: look at what it would do, then do it:
@@ -194,8 +194,8 @@ fn namespace_of(file: &Input, plan: &Plan, given: Option<&String>) -> Result<Str
     match (of_file, given) {
         (Some(own), Some(given)) if own != *given => Err(Failure::new(format!(
             "{file} is for the namespace {}, not {}",
-            Shown(&own),
-            Shown(given)
+            escaped(&own),
+            escaped(given)
         ))),
         (own, given) => own.or_else(|| given.cloned()).ok_or_else(|| {
             Failure::new(format!("{file} doesn't name its namespace")).hint("add --namespace NS")

@@ -5,15 +5,14 @@ use std::time::Duration;
 use meta0::{Base, Preview, RunError, RunReport, Step, StepKind};
 use serde::Serialize;
 
-use super::RunArgs;
+use crate::commands::plan::run::RunArgs;
 use crate::failure::Failure;
 use crate::live::{Namespace, of_stuck, remarks, rounded};
 use crate::note::{LAST_COPIES, Note};
 use crate::output::print_with;
 use crate::report::{Answer, Format, Verdict, is_quiet, print_if_quiet, print_text, to_text};
-use crate::shown::Shown;
 use crate::terminal::wrap;
-use crate::words::{agree, first_bases, first_names, grouped, if_any, plural};
+use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
 const COMMAND: &str = "plan run";
 
@@ -86,7 +85,7 @@ impl Subject<'_> {
             "{}{} to {verb} in the namespace {}, through {}{}\n",
             plural(preview.changes, half),
             wave.unwrap_or_default(),
-            Shown(&namespace.name),
+            escaped(&namespace.name),
             agree(namespace.proxies.len(), "proxy", "proxies"),
             if args.back { "" } else { &done },
         );
@@ -176,7 +175,8 @@ impl Subject<'_> {
         print_with(|out| {
             for step in steps {
                 let query = step.query().map(|query| format!("?{query}")).unwrap_or_default();
-                let body = step.body().map(|body| format!(" {}", Shown(body))).unwrap_or_default();
+                let body =
+                    step.body().map(|body| format!(" {}", escaped(body))).unwrap_or_default();
                 for proxy in proxies(&step) {
                     writeln!(out, "{} {proxy}{}{query}{body}", step.method(), step.route())?;
                 }

@@ -1,26 +1,30 @@
-//! Hints for rejected values that another option, or another spelling, would accept.
+//! Hints for rejected arguments: the option, command or spelling that the user probably meant.
 
 use std::ffi::OsString;
 
-use clap::error::{ContextKind, ContextValue};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use meta0::{BreachKind, Level};
 
-use crate::failure::Failure;
+use crate::failure::RejectedName;
 use crate::words::quoted_option;
 
-/// The hint for a value that the command line rejects.
-pub(crate) fn of_usage(error: &clap::Error, arguments: &[OsString]) -> Option<String> {
+/// The hint for an error of the argument parser.
+pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<String> {
+    if matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument) {
+        return unknown_word_hint(arguments).map(Into::into);
+    }
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => Some(text.as_str()),
         _ => None,
     };
     let option = text(ContextKind::InvalidArg)?.split([' ', '[']).next()?;
     let value = text(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
-    of_rule(option, value).or_else(|| of_other(command(arguments), option, value).map(Into::into))
+    rule_hint(option, value)
+        .or_else(|| value_hint(command(arguments), option, value).map(Into::into))
 }
 
-/// The hint for an option that sets a rule.
-fn of_rule(option: &str, value: &str) -> Option<String> {
+/// The hint for an invalid value of an option that sets a rule.
+fn rule_hint(option: &str, value: &str) -> Option<String> {
     let number = value.parse::<u16>().ok().filter(|number| *number > 0);
     let level = level(value);
     Some(match (option, level, number) {
@@ -61,8 +65,8 @@ fn of_rule(option: &str, value: &str) -> Option<String> {
     })
 }
 
-/// The hint for an option that sets no rule, or for an argument.
-fn of_other(command: &str, option: &str, value: &str) -> Option<&'static str> {
+/// The hint for an invalid value of any other option or argument.
+fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> {
     let is_share = value.contains(['%', '/']) || value.starts_with("0.");
     Some(match (option, value) {
         ("--max-moves", _) if is_share => {
@@ -89,35 +93,23 @@ fn of_other(command: &str, option: &str, value: &str) -> Option<&'static str> {
     })
 }
 
-/// Gives a failure a hint if it rejects a name that stands for something else.
-///
-/// The code that looks a name up knows neither the command nor its other options.
-pub(crate) fn with_hint(failure: Failure, arguments: &[OsString]) -> Failure {
-    match of_reason(command(arguments), &failure.reason()) {
-        Some(hint) => failure.hint(hint),
-        None => failure,
-    }
+/// The hint for a name of the wrong kind, such as a base in place of a service.
+pub(crate) fn name_hint(rejected: &RejectedName, arguments: &[OsString]) -> Option<String> {
+    let hint = match rejected {
+        RejectedName::Service { option, name } => {
+            return service_name_hint(command(arguments), option, name);
+        }
+        RejectedName::Base { name, .. } if is_hex(name) => return None,
+        RejectedName::Base { option, .. } => match option.as_str() {
+            "--hold-base" => "--hold takes a service or a location",
+            "--base" => "name services and locations without --base",
+            _ => return None,
+        },
+    };
+    Some(hint.to_owned())
 }
 
-fn of_reason(command: &str, reason: &str) -> Option<String> {
-    if reason.starts_with("can't read -: ") {
-        return Some("- is a file name here, not standard input: save the input to a file".into());
-    }
-    let (before, rest) = reason.split_once('"')?;
-    let (name, after) = rest.rsplit_once('"')?;
-    if let Some(option) = before.strip_suffix("no service or location is named ") {
-        return of_unknown_name(command, option.trim_end_matches(": "), name);
-    }
-    let is_other = after.starts_with(" is not a base") && !is_hex(name);
-    match before {
-        "--hold-base: " if is_other => Some("--hold takes a service or a location".into()),
-        "--base: " if is_other => Some("name services and locations without --base".into()),
-        _ => None,
-    }
-}
-
-/// The hint for a name that is no service or location. `option` is empty for an argument.
-fn of_unknown_name(command: &str, option: &str, name: &str) -> Option<String> {
+fn service_name_hint(command: &str, option: &str, name: &str) -> Option<String> {
     const NAMES: &str = "the list of services has the addresses, IDs and locations";
     let is_base = name.len() <= 4 && is_hex(name);
     let is_count = name.len() <= 2 && name.parse::<u8>().is_ok();
@@ -136,6 +128,7 @@ fn of_unknown_name(command: &str, option: &str, name: &str) -> Option<String> {
         "" if is_base && matches!(command, "lose" | "replace") => {
             format!("{NAMES}. `meta0 explain {name}` shows a base")
         }
+        "" if is_base => format!("to name a base, use --base {name}"),
         _ if is_loss => {
             let level = level(name)?;
             format!("`meta0 lose --any 1 --level {level}` finds the worst loss of a {level}")
@@ -144,13 +137,13 @@ fn of_unknown_name(command: &str, option: &str, name: &str) -> Option<String> {
     })
 }
 
-/// The option that puts replicas on different domains of a level, and what it does.
+/// The --min-dist that puts replicas on different domains of a level, as a sentence.
 fn apart(level: Level) -> String {
     let distance = Level::ALL.into_iter().filter(|other| *other >= level).count();
     format!("`--min-dist {distance}` puts replicas on different {level}s")
 }
 
-/// A level in singular or plural, in any letter case.
+/// Parses a level in singular or plural, in any letter case.
 fn level(word: &str) -> Option<Level> {
     word.to_lowercase().trim_end_matches('s').parse().ok()
 }
@@ -159,8 +152,48 @@ fn is_hex(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// The name of the command. Options of the program itself have no values.
+/// The name of the command. It is the first word without a dash, since no option before it takes a
+/// value.
 fn command(arguments: &[OsString]) -> &str {
     let mut words = arguments.iter().skip(1).filter_map(|word| word.to_str());
     words.find(|word| !word.starts_with('-')).unwrap_or_default()
+}
+
+/// Commands and options that `meta0` doesn't have, and the hint for each. Most are those of `openio
+/// directory`.
+const WORDS: [(&str, &str); 9] = [
+    ("--check", "`meta0 check` checks a mapping"),
+    ("--force", "leave it out: `meta0` replaces output files"),
+    (
+        "--ignore-replicas-number-errors",
+        "`--missing place` confirms missing bases, and `--replicas N` sets the number of replicas",
+    ),
+    (
+        "--I-know-what-I-am-doing --meta0-timeout --no-rdir",
+        "leave it out: planning contacts no server",
+    ),
+    (
+        "drain",
+        "`meta0 rebalance --drain SERVICE` or `meta0 decommission SERVICE` empties a service",
+    ),
+    ("dump list", "`openio directory dump > mapping.json` writes the file that `--mapping` takes"),
+    (
+        "restore",
+        "`meta0 plan undo` undoes a plan and copies the databases back; `openio directory restore` \
+         only uploads a mapping",
+    ),
+    ("warmup", "`meta0 plan run` carries out a plan and starts the elections"),
+    (
+        "apply rest run runner show status undo verify waves",
+        "the commands for plan files begin with `meta0 plan`, like `meta0 plan status`",
+    ),
+];
+
+/// The hint for the first argument that is in [`WORDS`].
+fn unknown_word_hint(arguments: &[OsString]) -> Option<&'static str> {
+    arguments.iter().find_map(|argument| {
+        let name = argument.to_str()?.split('=').next()?;
+        let found = WORDS.iter().find(|(words, _)| words.split(' ').any(|word| word == name));
+        found.map(|(_, hint)| *hint)
+    })
 }
