@@ -10,8 +10,8 @@ use meta0::{
     ReplaceError, Rules, Topology, Unsatisfiable,
 };
 
-use crate::likely_mistakes::{self, ALL_LOCKED, UNLOCK};
-use crate::note::Note;
+use crate::notes::Note;
+use crate::notes::locations::{ALL_LOCKED, UNLOCK, are_all_locked, behind_refusal};
 use crate::terminal::{self, wrap};
 use crate::words::quoted;
 
@@ -112,9 +112,7 @@ impl Failure {
         let _ = anstream::stderr().lock().write_all(wrap(text, true).as_bytes());
         ExitCode::from(self.status)
     }
-}
 
-impl Failure {
     /// An error of an operation of the library, after `what`. `drained` are the services that the
     /// operation doesn't use.
     pub(crate) fn refused<'a>(
@@ -143,7 +141,7 @@ impl Failure {
     ) -> Self {
         let failure = Self::unmet("the rules can't be satisfied", error);
         if error.capacity == 0 {
-            return failure.hint(if likely_mistakes::are_all_locked(cluster) {
+            return failure.hint(if are_all_locked(cluster) {
                 format!("{ALL_LOCKED}. {UNLOCK}")
             } else {
                 "every service is down, drained or has score 0".to_owned()
@@ -154,7 +152,7 @@ impl Failure {
         }
         let drained: Vec<_> = drained.into_iter().flat_map(|name| cluster.select(name)).collect();
         let cluster = cluster.drained(&drained);
-        if let Some(mistake) = likely_mistakes::behind_refusal(&cluster, error.rules) {
+        if let Some(mistake) = behind_refusal(&cluster, error.rules) {
             return failure.hint(mistake);
         }
         // Fewer replicas would help too, but the next plan would then delete copies.

@@ -9,26 +9,19 @@
 
 mod args;
 mod commands;
-mod crowding;
 mod failure;
 mod hints;
 mod input;
-mod likely_mistakes;
 mod live;
-mod losses;
-mod note;
 mod notes;
 mod output;
 mod page;
 mod parallel;
 mod planning;
-mod questions;
 mod report;
 mod rounds;
-
-mod styles;
+mod safety;
 mod terminal;
-mod unequal_loads;
 mod words;
 
 use std::env;
@@ -39,8 +32,8 @@ use std::process::ExitCode;
 use crate::commands::Cli;
 use crate::failure::Failure;
 use crate::hints::{name_hint, usage_hint};
-use crate::report::be_quiet;
-use crate::styles::STRONG;
+use crate::output::be_quiet;
+use crate::terminal::STRONG;
 
 fn main() -> ExitCode {
     let arguments = arguments();

@@ -9,10 +9,10 @@ use serde::Serialize;
 use crate::args::{Dead, PageArgs};
 use crate::failure::Failure;
 use crate::input::Cluster;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::page::{Figure, Miniature, Page, Rows, Section};
 use crate::report::{Answer, Cell, Format, Table, Verdict, named_levels};
-use crate::styles::BAD;
+use crate::terminal::BAD;
 use crate::words::plural;
 
 /// A round with its name and its expected result.

@@ -7,9 +7,16 @@ use std::thread;
 use std::time::Duration;
 
 use anstream::adapter::strip_str;
+use anstyle::{AnsiColor, Style};
 use terminal_size::{Width, terminal_size_of};
 use textwrap::core::display_width;
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm, fill};
+
+pub(crate) const PLAIN: Style = Style::new();
+pub(crate) const STRONG: Style = Style::new().bold();
+pub(crate) const BAD: Style = AnsiColor::Red.on_default().bold();
+/// Only for bars: green text is hard to read on white.
+pub(crate) const GOOD: Style = AnsiColor::Green.on_default();
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Progress {

@@ -3,25 +3,183 @@
 //! Doc comments of arguments are the texts of the help. Options that OpenIO has too have the same
 //! names.
 
-mod fetch;
-mod given;
-mod help;
-mod imagined;
-mod namespace;
+mod confirm;
+mod input;
 mod output;
 mod rules;
-mod values;
-mod weights;
 
-pub(crate) use self::given::{
-    AnswerArgs, ClusterArgs, Coarser, Dead, GivenArgs, ListArgs, LocationArgs, Missing,
-    ServicesArgs, Unknown,
+use std::collections::BTreeMap;
+
+use clap::builder::{
+    PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
-pub(crate) use self::help::{Hidden, hide, order};
-pub(crate) use self::imagined::Locations;
-pub(crate) use self::namespace::{NamespaceArgs, not_given};
+use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
+use meta0::{DecimalWeight, Level, Rules, RulesError};
+
+pub(crate) use self::confirm::{
+    AnswerArgs, DIGITS, Dead, Doubts, Questions, Unknown, examine, refuse_unnamed,
+};
+pub(crate) use self::input::{
+    ClusterArgs, GivenArgs, ListArgs, LocationArgs, Locations, ServicesArgs, not_given,
+};
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
-pub(crate) use self::rules::{Kept, RuleArgs, file, refuse_both};
-pub(crate) use self::values::{at_least, level, name};
+pub(crate) use self::rules::{Kept, RuleArgs, refuse_both};
+use crate::input::Input;
+
+/// The everyday options for a cluster with a mapping.
+const INPUT: &str = "services mapping namespace proxy rules digits replicas min-dist";
+
+/// Sets the place of an option in the help of a command. `everyday` names the everyday options in
+/// their order. The word `INPUT` there stands for those of [`INPUT`].
+pub(crate) fn order(option: Arg, everyday: &str) -> Arg {
+    if option.is_positional() {
+        return option;
+    }
+    let everyday = everyday.replace("INPUT", INPUT);
+    match everyday.split(' ').position(|name| option.get_long() == Some(name)) {
+        Some(place) => option.help_heading(None).display_order(place),
+        None if option.get_help_heading().is_none() => {
+            option.hide_short_help(true).help_heading("Other options")
+        }
+        None => option.hide_short_help(true),
+    }
+}
+
+pub(crate) fn hide(option: Arg, unused: &[&str]) -> Arg {
+    let is_unused = option.get_long().is_some_and(|name| unused.contains(&name));
+    if is_unused { option.hide(true) } else { option }
+}
+
+/// The options of `T`, hidden in the help. Every command accepts the options that describe a
+/// cluster, so that users can give the same options to all commands.
+///
+/// None of them is required: the value is `None` if `T` lacks one.
+#[derive(Debug)]
+pub(crate) struct Hidden<T>(pub(crate) Option<T>);
+
+impl<T: Args> Args for Hidden<T> {
+    fn augment_args(command: Command) -> Command {
+        let options = T::augment_args(Command::new("unused"));
+        let options = options.get_arguments().cloned();
+        command.args(options.map(|option| option.hide(true).required(false)))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl<T: FromArgMatches> FromArgMatches for Hidden<T> {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
+        Ok(Self(T::from_arg_matches(matches).ok()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+/// Parses a name, without white space around it.
+pub(crate) fn name() -> impl TypedValueParser<Value = String> {
+    StringValueParser::new().map(|name| name.trim().to_owned())
+}
+
+/// Parses a level in singular or plural: `site`, `sites`.
+pub(crate) fn level() -> impl TypedValueParser<Value = Level> {
+    PossibleValuesParser::new(levels()).try_map(|text| text.trim_end_matches('s').parse::<Level>())
+}
+
+fn levels() -> [PossibleValue; 4] {
+    let names = [("site", "sites"), ("rack", "racks"), ("host", "hosts"), ("volume", "volumes")];
+    names.map(|(one, several)| PossibleValue::new(one).alias(several))
+}
+
+/// The value of `--level`: the domains that get equal loads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LoadLevel {
+    /// None: weights count in the whole cluster.
+    Cluster,
+    Domains(Level),
+}
+
+impl LoadLevel {
+    pub(crate) const fn domains(self) -> Option<Level> {
+        match self {
+            Self::Cluster => None,
+            Self::Domains(level) => Some(level),
+        }
+    }
+}
+
+/// Parses a level or `cluster`.
+pub(crate) fn load_level() -> impl TypedValueParser<Value = LoadLevel> {
+    PossibleValuesParser::new([PossibleValue::new("cluster")].into_iter().chain(levels())).map(
+        |text| text.trim_end_matches('s').parse().map_or(LoadLevel::Cluster, LoadLevel::Domains),
+    )
+}
+
+/// Parses a whole number, at least `least`.
+pub(crate) fn at_least(
+    least: u32,
+) -> impl Fn(&str) -> Result<usize, String> + Clone + Send + Sync + 'static {
+    move |text| {
+        let number = text.parse().ok().filter(|number: &u32| *number >= least);
+        let number = number.and_then(|number| usize::try_from(number).ok());
+        number.ok_or_else(|| format!("expected a whole number, {least} to {}", u32::MAX))
+    }
+}
+
+/// Parses the name of services and their weight. With --weight-from, the weight is in the unit of
+/// the list, and can be larger than the maximum.
+pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), String> {
+    let parts = text.rsplit_once('=').map(|(name, number)| (name.trim(), number.trim()));
+    match parts.map(|(name, number)| (name, number.parse())) {
+        Some((name, Ok(number))) if !name.is_empty() => Ok((name.to_owned(), number)),
+        _ => Err("expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or host1=3.64".to_owned()),
+    }
+}
+
+const EXPECTED: &str =
+    "expected a maximum for some levels, like site=2,host=1, or for all four, like 2.2.1.1";
+
+/// The maximum number of replicas of a base in a domain, by level.
+type Caps = BTreeMap<Level, u16>;
+
+pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
+    let mut parts: Vec<_> = text.split(',').map(str::to_owned).collect();
+    // 2.2.1.1 stands for site=2,rack=2,host=1,volume=1.
+    let numbers: Vec<_> = text.split('.').collect();
+    if numbers.len() == Level::ALL.len() && !text.contains('=') {
+        let levels = Level::ALL.iter().zip(numbers);
+        parts = levels.map(|(level, number)| format!("{level}={number}")).collect();
+    }
+    let mut caps = Caps::new();
+    for part in &parts {
+        let (level, cap) = part.split_once('=').ok_or(EXPECTED)?;
+        let level: Level =
+            level.parse().map_err(|error: meta0::LocationError| error.to_string())?;
+        let cap = cap.parse().ok().filter(|&cap| cap > 0);
+        let cap =
+            cap.ok_or_else(|| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
+        if caps.insert(level, cap).is_some() {
+            return Err(format!("{level} has two numbers: expected one for each level"));
+        }
+    }
+    Ok(caps)
+}
+
+/// Reads the path of a rules file. `-` is a file here, not standard input, which is for the
+/// services and the mapping.
+pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
+    PathBufValueParser::new().map(Input::File)
+}
+
+pub(crate) fn replicas(text: &str) -> Result<u16, String> {
+    let replicas =
+        text.parse().map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;
+    Rules::new(replicas).map_err(|error: RulesError| error.to_string())?;
+    Ok(replicas)
+}

@@ -1,12 +1,14 @@
 //! The arguments for the output of a command: reports, web pages, pictures and plans.
 
 use clap::{Args, ValueHint};
-use meta0::Plan;
+use meta0::{Level, Plan, Rules};
 
-use crate::args::values::at_least;
+use crate::args::at_least;
+use crate::failure::Failure;
 use crate::input::Placement;
 use crate::output::{Named, Output};
 use crate::report::Format;
+use crate::safety::{check_undamaged, keep, keep_data, spread_undamaged};
 
 /// The namespace of steps, if the user names none.
 pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
@@ -90,14 +92,31 @@ pub(crate) struct PlanArgs {
     pub(crate) report: ReportArgs,
 }
 
-impl WaveArgs {
-    /// Divides the plan into waves that keep the limits of --max-per-service and --max-per-wave.
-    pub(crate) fn arrange(&self, plan: Plan, (before, cluster): Placement<'_>) -> Plan {
-        let plan = match self.max_per_service {
-            Some(most) => plan.max_per_live_service(most, before, cluster),
-            None => plan,
-        };
-        self.max_per_wave.into_iter().fold(plan, Plan::max_per_wave)
+impl PlanArgs {
+    /// The rules. With `--keep-tolerance`, they have caps with which the cluster survives as much as
+    /// before, and keeps its data in the same losses.
+    pub(crate) fn keep(&self, rules: Rules, before: Placement<'_>) -> Result<Rules, Failure> {
+        if !self.keep_tolerance {
+            return Ok(rules);
+        }
+        let was = check_undamaged(before, rules, None);
+        let kept = keep(rules, |level| was.tolerated(level), Level::ALL.into_iter());
+        kept.map(|rules| keep_data(rules, &spread_undamaged(before, rules, None))).map_err(
+            |obstacle| {
+                Failure::new(format!("--keep-tolerance: {obstacle}"))
+                    .hint("leave it out: the report then says which losses --at-most can prevent")
+            },
+        )
+    }
+
+    /// Adds to a failure that the caps of `--keep-tolerance` may be its reason.
+    pub(crate) fn refused(&self, failure: Failure) -> Failure {
+        if self.keep_tolerance && failure.is_unmet() {
+            return failure.hint(
+                "leave out --keep-tolerance: the report then says what can be lost after the plan",
+            );
+        }
+        failure
     }
 }
 
@@ -119,4 +138,15 @@ pub(crate) struct WaveArgs {
     /// Maximum number of changes in one wave. Moves and removals count
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
     pub(crate) max_per_wave: Option<usize>,
+}
+
+impl WaveArgs {
+    /// Divides the plan into waves that keep the limits of --max-per-service and --max-per-wave.
+    pub(crate) fn arrange(&self, plan: Plan, (before, cluster): Placement<'_>) -> Plan {
+        let plan = match self.max_per_service {
+            Some(most) => plan.max_per_live_service(most, before, cluster),
+            None => plan,
+        };
+        self.max_per_wave.into_iter().fold(plan, Plan::max_per_wave)
+    }
 }

@@ -4,21 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::{env, fmt};
 
-use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 use meta0::{
     Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
-    RebalanceOptions, Rules, RulesError, RulesFile, Service, ServiceIndex, Tolerance, Topology,
+    RebalanceOptions, Rules, RulesFile, Service, ServiceIndex, Tolerance, Topology,
 };
 use serde::Serialize;
 
-use crate::args::namespace::NamespaceArgs;
-use crate::args::values::{LoadLevel, at_most, load_level, name, weight};
+use crate::args::{LoadLevel, at_most, file, load_level, name, replicas, weight};
 use crate::failure::Failure;
-use crate::input::{Input, Kind, Placement, bases};
-use crate::live::Proxy;
-use crate::note::Note;
-use crate::output::Named;
+use crate::input::{Cluster, Input, Kind, Placement, bases};
+use crate::live::{Namespace, NamespaceArgs, Proxy};
+use crate::notes::Note;
+use crate::output::{Named, SOURCE};
 use crate::words::{escaped, first_names, quoted_option, quoted_path};
 
 #[derive(Debug, Clone, Default, Args)]
@@ -227,70 +225,7 @@ impl RuleArgs {
         refuse_both(cluster, &drained, &held)?;
         Ok((held, drained))
     }
-}
 
-/// Fails if a service is both drained and held. Both lists ascend.
-pub(crate) fn refuse_both(
-    cluster: &Topology,
-    drained: &[ServiceIndex],
-    held: &[ServiceIndex],
-) -> Result<(), Failure> {
-    let both = drained.iter().find(|service| held.binary_search(service).is_ok());
-    match both.and_then(|&both| cluster.service(both)).map(Service::address) {
-        Some(address) => Err(Failure::new(format!(
-            "service {address} can't be both held and drained: choose one"
-        ))),
-        None => Ok(()),
-    }
-}
-
-/// Reads the path of a rules file. `-` is a file here, not standard input, which is for the
-/// services and the mapping.
-pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
-    PathBufValueParser::new().map(Input::File)
-}
-
-/// The rules file that the environment names.
-fn default_file() -> Option<PathBuf> {
-    env::var_os("META0_RULES").filter(|path| !path.is_empty()).map(PathBuf::from)
-}
-
-fn replicas(text: &str) -> Result<u16, String> {
-    let replicas =
-        text.parse().map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;
-    Rules::new(replicas).map_err(|error: RulesError| error.to_string())?;
-    Ok(replicas)
-}
-
-/// A rules file, and the keys that the command line overrides.
-///
-/// Prints as `rules.json (overridden: min_dist)`.
-#[derive(Debug, Clone, Serialize)]
-pub(crate) struct Kept {
-    file: String,
-    overridden: Vec<&'static str>,
-    /// For each option with names from the file, where its names are from.
-    #[serde(skip)]
-    sources: Vec<(&'static str, String)>,
-    /// The services and locations that the file names, and the command line doesn't.
-    #[serde(skip)]
-    names: BTreeSet<String>,
-    /// Whether the proxies are those of the file.
-    #[serde(skip)]
-    has_proxies: bool,
-}
-
-impl fmt::Display for Kept {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.file)?;
-        match &self.overridden[..] {
-            [] => Ok(()),
-            keys => write!(f, " (overridden: {})", keys.join(", ")),
-        }
-    }
-}
-
-impl RuleArgs {
     /// The rules of a file.
     pub(crate) fn read(file: &Input) -> Result<Self, Failure> {
         let mut rules = Self::default();
@@ -409,6 +344,140 @@ impl RuleArgs {
         file.namespace = named.namespace;
         file.proxies = named.proxy.iter().map(ToString::to_string).collect();
         file
+    }
+
+    /// The services of a cluster with their weights. `mapping` has further services that can be
+    /// named.
+    pub(crate) fn weigh(
+        &self,
+        cluster: &Cluster,
+        mapping: Option<&PrefixMapping>,
+    ) -> Result<Topology, Failure> {
+        let naming = Naming { cluster: &cluster.topology, mapping };
+        let weighed =
+            naming.weigh(&self.to_file_for(naming), &cluster.list, self.replaced.as_ref());
+        weighed.map_err(|mut error| {
+            error.key = match error.key.strip_prefix("weight_from") {
+                Some(tag) => format!("--weight-from{tag}"),
+                None => self.source("--weight"),
+            };
+            error.into()
+        })
+    }
+
+    /// The rules file with these arguments, without the names that have gone.
+    pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
+        let mut rules = self.clone();
+        rules.drain.retain(|name| !self.is_gone(naming, name));
+        rules.hold.retain(|name| !self.is_gone(naming, name));
+        rules.weight.retain(|(name, _)| !self.is_gone(naming, name));
+        // A file has no order. Of the weights for the ID and the address of a service, the last counts.
+        for (name, _) in &mut rules.weight {
+            if let Some(service) = naming.cluster.find(name)
+                && naming.cluster.in_location(name).is_empty()
+            {
+                naming.cluster.services()[service.index()].address().clone_into(name);
+            }
+        }
+        rules.to_file()
+    }
+
+    /// Contacts the namespace, and takes its digits.
+    pub(crate) fn connect(&mut self, user: &str) -> Result<Namespace, Failure> {
+        let namespace = self.named.find(user)?;
+        let digits = namespace.digits()?;
+        if let Some(given) = self.digits.filter(|&given| given != digits) {
+            let name = escaped(&namespace.name);
+            return Err(Failure::new(format!(
+                "the namespace {name} has {digits} digits, not {given}"
+            ))
+            .hint("leave out --digits, and `digits` in the rules file"));
+        }
+        self.digits = Some(digits);
+        Ok(namespace)
+    }
+
+    /// Fetches those of the services and the mapping that a command needs and has no file for, if a
+    /// namespace is named.
+    pub(crate) fn fetch(
+        &mut self,
+        services: Option<&mut Option<Input>>,
+        mapping: Option<&mut Option<Input>>,
+    ) -> Result<(), Failure> {
+        let [services, mapping] = [services, mapping].map(|it| it.filter(|it| it.is_none()));
+        let what = match (&services, &mapping) {
+            _ if !self.named.is_given() => return Ok(()),
+            (None, None) => return Ok(()),
+            (Some(_), None) => "services",
+            (None, Some(_)) => "mapping",
+            (Some(_), Some(_)) => "services, mapping",
+        };
+        let namespace = self.connect("this command")?;
+        let name = escaped(&namespace.name);
+        if let Some(services) = services {
+            *services = Some(namespace.services()?);
+        }
+        if let Some(mapping) = mapping {
+            *mapping = Some(namespace.mapping()?.ok_or_else(|| {
+                Failure::new(format!("the namespace {name} has no mapping yet"))
+                    .hint("`meta0 bootstrap --upload` gives it one")
+            })?);
+        }
+        let proxies: Vec<_> = namespace.proxies.iter().map(ToString::to_string).collect();
+        let conf = if namespace.is_of_conf { " (from sds.conf)" } else { "" };
+        let proxies = proxies.join(", ");
+        SOURCE.get_or_init(|| {
+            format!("{what} and digits of the namespace {name}, through {proxies}{conf}")
+        });
+        Ok(())
+    }
+}
+
+/// Fails if a service is both drained and held. Both lists ascend.
+pub(crate) fn refuse_both(
+    cluster: &Topology,
+    drained: &[ServiceIndex],
+    held: &[ServiceIndex],
+) -> Result<(), Failure> {
+    let both = drained.iter().find(|service| held.binary_search(service).is_ok());
+    match both.and_then(|&both| cluster.service(both)).map(Service::address) {
+        Some(address) => Err(Failure::new(format!(
+            "service {address} can't be both held and drained: choose one"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// The rules file that the environment names.
+fn default_file() -> Option<PathBuf> {
+    env::var_os("META0_RULES").filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+/// A rules file, and the keys that the command line overrides.
+///
+/// Prints as `rules.json (overridden: min_dist)`.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct Kept {
+    file: String,
+    overridden: Vec<&'static str>,
+    /// For each option with names from the file, where its names are from.
+    #[serde(skip)]
+    sources: Vec<(&'static str, String)>,
+    /// The services and locations that the file names, and the command line doesn't.
+    #[serde(skip)]
+    names: BTreeSet<String>,
+    /// Whether the proxies are those of the file.
+    #[serde(skip)]
+    has_proxies: bool,
+}
+
+impl fmt::Display for Kept {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.file)?;
+        match &self.overridden[..] {
+            [] => Ok(()),
+            keys => write!(f, " (overridden: {})", keys.join(", ")),
+        }
     }
 }
 

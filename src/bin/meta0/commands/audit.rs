@@ -9,8 +9,9 @@ use serde::Serialize;
 use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
 use crate::failure::Failure;
 use crate::live::{Driver, Event, Meter, Namespace, TIMEOUT, confirm, of_stuck, remarks};
-use crate::note::Note;
-use crate::report::{Answer, Verdict, is_quiet, print_text, to_text};
+use crate::notes::{Note, to_text};
+use crate::output::{is_quiet, print_text};
+use crate::report::{Answer, Verdict};
 use crate::terminal::{self, wrap};
 use crate::words::{agree, escaped, first_bases, first_names, grouped, plural};
 

@@ -4,17 +4,16 @@ use clap::{Args, ValueHint};
 use meta0::{BootstrapOptions, CheckOptions, CheckReport, PrefixMapping, Rules};
 
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
-use crate::crowding::Spreads;
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
-use crate::likely_mistakes::unlock_for_room;
 use crate::live::Namespace;
-use crate::losses::{STEPS, stopped, worst_loss};
-use crate::note::Note;
-use crate::notes;
+use crate::notes::Note;
+use crate::notes::locations::unlock_for_room;
+use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, distinct};
 use crate::page::Page;
 use crate::report::{Judged, Report, Verdict, named_levels};
+use crate::safety::{STEPS, Spreads, stopped, worst_loss};
 use crate::words::{escaped, plural};
 
 const EVERYDAY: &str =
@@ -100,7 +99,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let verdict = Verdict::ok_if(after.is_clean());
-    let mut notes = notes::of_cluster(&cluster, rules);
+    let mut notes = service_notes(&cluster, rules);
     if args.rules.degradation.is_none() {
         notes.extend(degradation_note((&mapping, topology), rules, &after));
     }

@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::args::{FormatArgs, GivenArgs, PageArgs, RuleArgs, file, order};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
-use crate::note::Note;
+use crate::notes::Note;
 use crate::output::distinct;
 use crate::page::{Page, Rows, Section};
 use crate::planning::misfit;

@@ -9,12 +9,12 @@ use meta0::{
     Strategy, Topology,
 };
 
-use crate::args::{GivenArgs, PlanArgs, name, order, refuse_both};
+use crate::args::{GivenArgs, PlanArgs, Questions, name, order, refuse_both};
 use crate::failure::Failure;
 use crate::input::{Placement, bases};
-use crate::likely_mistakes::unlock_for_room;
-use crate::planning::{Files, Start, of_fixed, of_refill, without_fixed};
-use crate::questions::Questions;
+use crate::notes::locations::unlock_for_room;
+use crate::notes::plan::{of_fixed, of_refill};
+use crate::planning::{Files, Start, without_fixed};
 use crate::report::Verdict;
 
 const HELP: &str = "\

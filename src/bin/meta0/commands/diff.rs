@@ -3,13 +3,14 @@
 use clap::{Arg, Args, ValueHint};
 use meta0::{PrefixMapping, Topology};
 
-use crate::args::{AnswerArgs, Hidden, LocationArgs, ReportArgs, RuleArgs, WaveArgs, order};
+use crate::args::{
+    AnswerArgs, Hidden, LocationArgs, Questions, ReportArgs, RuleArgs, WaveArgs, order,
+};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::output::{Named, Output, one_stdin};
 use crate::planning::{Difference, Files, cluster_of_names, misfit};
-use crate::questions::Questions;
 use crate::report::Verdict;
 
 const HELP: &str = "\

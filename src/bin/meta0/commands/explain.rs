@@ -10,12 +10,11 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{GivenArgs, ReportArgs, name, order};
+use crate::args::{DIGITS, GivenArgs, ReportArgs, name, order};
 use crate::failure::Failure;
-use crate::input::take_domains;
-use crate::questions::DIGITS;
+use crate::notes::services::take_domains;
 use crate::report::{Answer, Cell, Fact, Table, Verdict, WIDE, named_levels};
-use crate::styles::{BAD, PLAIN};
+use crate::terminal::{BAD, PLAIN};
 use crate::words::{escaped, first_bases, if_any, plural};
 
 const HELP: &str = "\

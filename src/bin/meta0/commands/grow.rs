@@ -5,12 +5,11 @@ use std::iter;
 use clap::Args;
 use meta0::{Naming, RoundFile, RoundRebalance};
 
-use crate::args::{FormatArgs, GivenArgs, Locations, PageArgs, order};
+use crate::args::{FormatArgs, GivenArgs, Locations, PageArgs, examine, order};
 use crate::failure::Failure;
-use crate::likely_mistakes;
-use crate::note::Note;
+use crate::notes::Note;
+use crate::notes::locations::in_locations;
 use crate::output::distinct;
-use crate::questions::examine;
 use crate::report::Verdict;
 use crate::rounds::{play, prepare};
 
@@ -51,7 +50,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     rules.get()?;
     rules.held_and_drained(&cluster.topology, Some(&mapping))?;
     let mut doubts = doubts.notes;
-    let mistakes = likely_mistakes::in_locations(&cluster.topology).into_iter();
+    let mistakes = in_locations(&cluster.topology).into_iter();
     doubts.extend(mistakes.map(|text| Note::new("location", text)));
     let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
     // Nothing joins in the first round.

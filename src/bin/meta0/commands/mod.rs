@@ -27,7 +27,7 @@ use clap::{ArgMatches, Args, Command, CommandFactory, Error, FromArgMatches, Par
 pub(crate) use self::check::UNKNOWN;
 use crate::failure::Failure;
 use crate::report::Verdict;
-use crate::styles::{BAD, STRONG};
+use crate::terminal::{BAD, STRONG};
 
 /// Without yellow, which is hard to read on white.
 const STYLES: Styles = Styles::styled().error(BAD).invalid(BAD).valid(STRONG);

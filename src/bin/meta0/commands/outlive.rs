@@ -5,11 +5,10 @@ use meta0::{CheckOptions, Level, Rules, Way};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::args::{FormatArgs, GivenArgs, PageArgs, level, order};
+use crate::args::{FormatArgs, GivenArgs, PageArgs, level, order, refuse_unnamed};
 use crate::failure::Failure;
 use crate::output::distinct;
 use crate::page::{Page, Rows, Section};
-use crate::questions::refuse_unnamed;
 use crate::report::{Answer, Cell, Risk, Table, Verdict};
 use crate::words::{if_any, plural};
 

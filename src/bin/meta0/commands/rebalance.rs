@@ -9,7 +9,7 @@ use crate::failure::Failure;
 use crate::page::{Chart, Figure, Page, Rows, Section};
 use crate::planning::Start;
 use crate::report::{Answer, Cell, Table, Verdict};
-use crate::styles::STRONG;
+use crate::terminal::STRONG;
 use crate::words::{agree, plural};
 
 const HELP: &str = "\

@@ -8,7 +8,7 @@ use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
 
 use crate::args::{GivenArgs, PlanArgs, name, order};
 use crate::failure::{Failure, RejectedName};
-use crate::note::Note;
+use crate::notes::Note;
 use crate::planning::{Difference, Files, Start, misfit};
 use crate::report::Verdict;
 

@@ -6,13 +6,13 @@ use clap::{Args, ValueHint};
 use meta0::{FilePart, RulesFile, Scenario, ScenarioFile};
 
 use crate::args::{
-    AnswerArgs, FormatArgs, Hidden, LocationArgs, PageArgs, RuleArgs, ServicesArgs, order,
+    AnswerArgs, Doubts, FormatArgs, Hidden, LocationArgs, PageArgs, RuleArgs, ServicesArgs,
+    examine, order,
 };
 use crate::failure::Failure;
 use crate::input::{Input, Kind};
-use crate::note::Note;
+use crate::notes::Note;
 use crate::output::{distinct, write_new};
-use crate::questions::{Doubts, examine};
 use crate::report::Verdict;
 use crate::rounds::{NamedRound, PlayedRounds, play, prepare};
 

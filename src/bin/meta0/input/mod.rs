@@ -2,12 +2,10 @@
 //! a maximum size, and is JSON. If it isn't JSON of the right kind, the error says what it is
 //! instead.
 
-mod kind;
-mod naming;
 mod not_json;
 mod text;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::ffi::OsString;
 use std::fmt;
@@ -16,17 +14,16 @@ use std::io::{self, BufReader, Cursor, Read};
 use std::path::PathBuf;
 
 use meta0::{
-    Digits, JsonError, Level, MissingLocation, Plan, PrefixMapping, Service, ServiceListError,
-    Topology,
+    Base, Digits, JsonError, Level, MissingLocation, Plan, PrefixMapping, Service,
+    ServiceListError, Topology,
 };
 use serde::de::{DeserializeOwned, Error as _};
 
-pub(crate) use self::kind::Kind;
-use self::kind::Mistake;
-pub(crate) use self::naming::{bases, take_domains};
+use self::not_json::Mistake;
+pub(crate) use self::text::Kind;
 use self::text::{Pieces, Text, Unread};
-use crate::failure::Failure;
-use crate::note::Note;
+use crate::failure::{Failure, RejectedName};
+use crate::notes::Note;
 use crate::words::{escaped, first_names};
 
 /// A mapping, and the cluster that it is for.
@@ -324,6 +321,18 @@ fn trimmed(text: &str) -> String {
         *name = name.trim().to_owned();
     }
     serde_json::to_string(&rows).unwrap_or_default()
+}
+
+/// Parses the bases of an option, in ascending order, without repetitions. Empty names are ignored.
+pub(crate) fn bases(option: &str, names: &[String], digits: Digits) -> Result<Vec<Base>, Failure> {
+    let parse = |name: &String| {
+        Base::parse(name, digits).map_err(|error| {
+            let rejected = RejectedName::Base { option: option.to_owned(), name: name.clone() };
+            Failure::because(option, &error).caused_by(rejected)
+        })
+    };
+    let bases = names.iter().filter(|name| !name.is_empty()).map(parse);
+    Ok(bases.collect::<Result<BTreeSet<_>, _>>()?.into_iter().collect())
 }
 
 #[cfg(test)]

@@ -3,8 +3,6 @@
 use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 
-use crate::input::kind::{Mistake, first_line, shortened};
-
 /// The number of lines from which a text is recognized.
 const LINES: usize = 3;
 
@@ -16,6 +14,46 @@ const MESSAGE: &str = "is an error message, not JSON";
 /// Words that an error message has.
 const FAILURES: [&str; 8] =
     ["error", "errno", "fail", "could not", "cannot", "refused", "denied", "no such"];
+
+/// The maximum number of characters that are shown of a line.
+const SHOWN: usize = 60;
+
+/// What a file is instead of the expected kind.
+#[derive(Debug)]
+pub(crate) struct Mistake {
+    /// `is empty` or the like.
+    pub(crate) what: String,
+    pub(crate) first_line: String,
+    pub(crate) advice: Option<&'static str>,
+}
+
+impl Mistake {
+    /// `what` follows the name of the file in the message. `text` can be empty if there is none to
+    /// show.
+    pub(crate) fn new(what: impl Into<String>, text: &str) -> Self {
+        Self { what: what.into(), first_line: shortened(text), advice: None }
+    }
+
+    /// Adds what to do with the file.
+    pub(crate) fn advice(mut self, advice: &'static str) -> Self {
+        self.advice = Some(advice);
+        self
+    }
+}
+
+/// The first line that is not empty.
+pub(crate) fn first_line(text: &str) -> &str {
+    text.trim_start().split(['\n', '\r']).next().unwrap_or_default().trim_end()
+}
+
+/// The first line that is not empty, truncated if it is long.
+pub(crate) fn shortened(text: &str) -> String {
+    let line = first_line(text);
+    match line.char_indices().nth(SHOWN) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line.to_owned(),
+    }
+}
 
 /// How much of a text is a JSON document.
 pub(crate) enum Extent {

@@ -1,16 +1,19 @@
 //! Lets a run work on a namespace, and asks the user before it changes anything.
 
-use std::io::{self, IsTerminal};
+use std::collections::BTreeMap;
+use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
-use meta0::{Next, Preview, Run, RunError, RunReport};
+use meta0::{
+    Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunProgress, RunReport,
+};
 
 use crate::failure::Failure;
-use crate::live::progress::Meter;
 use crate::live::proxies::{Proxies, Proxy};
-use crate::output::{interrupt, watch_interrupts};
-use crate::report::print_text;
+use crate::notes::Note;
+use crate::output::{interrupt, is_quiet, print_text, watch_interrupts};
 use crate::terminal;
+use crate::words::{agree, first_bases, first_names, grouped, plural};
 
 /// The longest time between two looks for an interrupt.
 const TICK: Duration = Duration::from_millis(100);
@@ -92,4 +95,190 @@ pub(crate) fn confirm(
         return Ok(());
     }
     Err(Failure::new("not confirmed: nothing was changed"))
+}
+
+const BAR: usize = 20;
+
+/// Erases the line of a terminal.
+const ERASE: &str = "\r\x1B[K";
+
+pub(crate) struct Meter {
+    start: Instant,
+    shown: Instant,
+    is_terminal: bool,
+    is_stopping: bool,
+    /// What is counted, such as `change`.
+    unit: &'static str,
+}
+
+impl Meter {
+    pub(crate) fn new(unit: &'static str) -> Self {
+        let start = Instant::now();
+        Self {
+            start,
+            shown: start,
+            is_terminal: io::stderr().is_terminal(),
+            is_stopping: false,
+            unit,
+        }
+    }
+
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.start.elapsed()
+    }
+
+    pub(crate) fn show(&mut self, progress: RunProgress) {
+        let interval = Duration::from_millis(if self.is_terminal { 250 } else { 10_000 });
+        if self.shown.elapsed() < interval {
+            return;
+        }
+        self.shown = Instant::now();
+        let text = line(progress, self.unit, Some(self.elapsed()).filter(|_| !self.is_stopping));
+        if self.is_terminal {
+            let full = (BAR * progress.parts_done / progress.parts.max(1)).min(BAR);
+            self.write(&format!("[{}{}] {text}", "#".repeat(full), "-".repeat(BAR - full)));
+        } else {
+            self.write(&format!("{text}\n"));
+        }
+    }
+
+    pub(crate) fn say_stopping(&mut self, is_late: bool) {
+        self.is_stopping = true;
+        let (cause, more) = if is_late {
+            ("the time is up", "")
+        } else {
+            ("interrupted", ". Ctrl-C again stops at once")
+        };
+        self.write(&format!("{cause}: finishing the changes that have begun{more}\n"));
+    }
+
+    /// The run doesn't depend on this output, so errors are ignored.
+    fn write(&self, text: &str) {
+        if !is_quiet() {
+            _ = write!(io::stderr(), "{}{text}", if self.is_terminal { ERASE } else { "" });
+        }
+    }
+}
+
+impl Drop for Meter {
+    fn drop(&mut self) {
+        self.write("");
+    }
+}
+
+/// The progress in words. With the time that it took, also the remaining time.
+fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String {
+    let RunProgress { changes, done, parts, parts_done, .. } = progress;
+    let done = format!("{} of {} done", grouped(done.min(changes)), plural(changes, unit));
+    let left = elapsed.and_then(|elapsed| {
+        let parts_left = parts.saturating_sub(parts_done) as u128;
+        (elapsed.as_millis() * parts_left).checked_div(parts_done as u128)?.try_into().ok()
+    });
+    match left {
+        Some(left) => format!("{done}, about {} left", rounded(Duration::from_millis(left))),
+        None => done,
+    }
+}
+
+/// A time in its two largest units: `1 h 5 min`, `2 min 10 s`, `7 s`.
+pub(crate) fn rounded(time: Duration) -> String {
+    match time.as_secs().max(1) {
+        seconds @ ..60 => format!("{seconds} s"),
+        seconds @ ..3600 => format!("{} min {} s", seconds / 60, seconds % 60),
+        seconds => format!("{} h {} min", seconds / 3600, seconds / 60 % 60),
+    }
+}
+
+const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
+                         most 60), or lower --jobs";
+
+/// A note for each reason why bases are stuck.
+pub(crate) fn of_stuck(report: &RunReport) -> Vec<Note> {
+    let mut notes = Vec::new();
+    let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+    for stuck in &report.stuck {
+        by_reason.entry(&stuck.reason).or_default().push(stuck.base);
+    }
+    // The messages of failed requests can differ for each base.
+    let mut by_reason: Vec<_> = by_reason.into_iter().collect();
+    by_reason.sort_by_key(|(_, bases)| usize::MAX - bases.len());
+    let more: usize =
+        by_reason.drain(by_reason.len().min(10)..).map(|(_, bases)| bases.len()).sum();
+    notes.extend(by_reason.into_iter().map(|(reason, bases)| {
+        let text = format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(&bases));
+        Note::with_hint("stuck", text, advice(reason))
+    }));
+    if more > 0 {
+        let text = format!(
+            "{} for other reasons",
+            agree(more, "more base is stuck", "more bases are stuck")
+        );
+        notes.push(Note::with_hint("stuck", text, "--format json lists all"));
+    }
+    notes
+}
+
+fn advice(reason: &Hindrance) -> &'static str {
+    match reason {
+        Hindrance::Down { .. } | Hindrance::NoQuorum => {
+            "repeat the command when the services are up, or make a new plan without them"
+        }
+        Hindrance::SlowCopy { .. } => SLOW_COPY,
+        Hindrance::Kept { .. } => "save that copy if you need it. Then --remove-kept overwrites it",
+        Hindrance::Dead => "start one of the services, or make a new plan with --dead recreate",
+        Hindrance::Returned => {
+            "`meta0 plan rest` with the present services makes a plan that copies the data"
+        }
+        Hindrance::OldAddress { .. } => "give the service its new address first",
+        Hindrance::NoOldCopy | Hindrance::LastReplica | Hindrance::Foreign => {
+            "a new plan from the present mapping can move these bases"
+        }
+        Hindrance::OtherPeers => "finish the plan that changes these bases, or take it back",
+        _ => "see the logs of their services, and repeat the command",
+    }
+}
+
+/// Notes about what is left over, although the bases are as planned.
+pub(crate) fn remarks(report: &RunReport) -> Vec<Note> {
+    let mut by_reason = BTreeMap::<_, (Vec<_>, usize)>::new();
+    for OldCopies { service, reason, bases, .. } in &report.old_copies {
+        let (services, count) = by_reason.entry(reason).or_default();
+        services.push(service);
+        *count += bases.len();
+    }
+    let notes = by_reason.into_iter().map(|(reason, (services, count))| {
+        let (why, hint) = match reason {
+            Retention::Kept => ("Such a copy may have data that its base lacks", "--remove-kept removes such copies"),
+            Retention::PeerDown => (
+                "A service that keeps the base is down",
+                "repeat the command as soon as it is up: it then gets the new peers, and the old copies are removed",
+            ),
+            _ => ("Nothing can be removed from a service that is down", "if it returns, the same command removes its old copies"),
+        };
+        let copies = agree(count, "old copy stays", "old copies stay");
+        Note::with_hint("old_copies", format!("{copies} on {}. {why}", first_names(services)), hint)
+    });
+    let slow = agree(report.slow_copies, "copy", "copies") + " ran into the time-out of the proxy";
+    let is_named = report.stuck.iter().any(|it| matches!(it.reason, Hindrance::SlowCopy { .. }));
+    let slow = (report.slow_copies > 0 && !is_named)
+        .then(|| Note::with_hint("slow_copies", slow, SLOW_COPY));
+    notes.chain(slow).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_remaining_time_is_in_proportion_to_the_remaining_parts() {
+        let mut progress = RunProgress::default();
+        (progress.changes, progress.parts) = (2000, 6000);
+        let minute = Some(Duration::from_mins(1));
+        assert_eq!(line(progress, "change", minute), "0 of 2,000 changes done");
+        (progress.done, progress.parts_done) = (10, 80);
+        assert_eq!(
+            line(progress, "change", minute),
+            "10 of 2,000 changes done, about 1 h 14 min left"
+        );
+    }
 }

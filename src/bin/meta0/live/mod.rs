@@ -1,20 +1,18 @@
 //! A running namespace. Nothing outside this folder uses the network.
 
 mod driver;
-mod outcome;
-mod progress;
 mod proxies;
 
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{env, fs, thread};
 
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use configparser::ini::Ini;
 use meta0::{Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Request, RunOptions};
 
-pub(crate) use self::driver::{Driver, Event, confirm};
-pub(crate) use self::outcome::{of_stuck, remarks};
-pub(crate) use self::progress::{Meter, rounded};
+pub(crate) use self::driver::{Driver, Event, Meter, confirm, of_stuck, remarks, rounded};
 pub(crate) use self::proxies::{Proxy, TIMEOUT};
 use crate::failure::Failure;
 use crate::input::Input;
@@ -25,6 +23,47 @@ const UPLOADS: usize = 3;
 
 /// The time after which a link has ended, whatever its answer was.
 const LINK_TIME: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct NamespaceArgs {
+    /// Namespace. It gives the input for which no file is named, and its digits. A plan file gets
+    /// its name
+    #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(help_heading = "Input")]
+    pub(crate) namespace: Option<String>,
+
+    /// Proxy of the namespace, as HOST:PORT or its URL. Can be repeated [default: that of sds.conf]
+    #[arg(long, value_name = "URL", value_delimiter = ',', help_heading = "Input")]
+    pub(crate) proxy: Vec<Proxy>,
+}
+
+impl NamespaceArgs {
+    pub(crate) const fn is_given(&self) -> bool {
+        self.namespace.is_some() || !self.proxy.is_empty()
+    }
+
+    /// Fails if nothing names a namespace or a proxy. `user` is the command or option that needs it.
+    pub(crate) fn require(&self, user: &str) -> Result<(), Failure> {
+        self.is_given().then_some(()).ok_or_else(|| {
+            Failure::new(format!("{user} needs a running namespace"))
+                .hint("add --namespace NS and --proxy HOST:PORT, or a rules file that has them")
+        })
+    }
+
+    /// The namespace with its proxies. This contacts nothing.
+    pub(crate) fn find(&self, user: &str) -> Result<Namespace, Failure> {
+        self.require(user)?;
+        let Some(name) = self.namespace.clone() else {
+            return Err(
+                Failure::new("a proxy is named, but no namespace").hint("add --namespace NS")
+            );
+        };
+        if self.proxy.is_empty() {
+            return Namespace::of_conf(&name);
+        }
+        Ok(Namespace { name, proxies: self.proxy.clone(), is_of_conf: false })
+    }
+}
 
 #[derive(Debug, Clone)]
 pub(crate) struct Namespace {

@@ -23,9 +23,9 @@ pub(crate) use self::charts::{Chart, Miniature};
 pub(crate) use self::cluster::Harms;
 use self::cluster::Shape;
 pub(crate) use self::of_report::loads;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::report::{Cell, Fact, RULES_FILE, Risk, Table, Verdict};
-use crate::styles::BAD;
+use crate::terminal::BAD;
 use crate::words::escaped;
 
 #[derive(Debug, Template)]

@@ -8,10 +8,10 @@ use serde::Serialize;
 
 use crate::args::ReportArgs;
 use crate::failure::Failure;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::planning::files::{Files, NOTHING};
 use crate::report::{Answer, Cell, PlanCounts, Table, Verdict, WIDE};
-use crate::styles::{BAD, STRONG};
+use crate::terminal::{BAD, STRONG};
 use crate::words::{if_any, plural};
 
 /// The number of rows of a table with more than [`WIDE`] rows, without --all.

@@ -15,7 +15,7 @@ use serde::Deserialize;
 
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::output::Output;
 use crate::words::quoted_path;
 

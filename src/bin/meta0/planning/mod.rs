@@ -3,13 +3,12 @@
 mod difference;
 mod files;
 mod journal;
-pub(crate) mod remarks;
 
 use std::collections::BTreeSet;
 
 use meta0::{
-    Base, CheckOptions, CheckReport, Level, Naming, Plan, PrefixMapping, RebalanceOptions,
-    ReplaceError, Rules, ServiceIndex, WithoutSteps,
+    Base, CheckOptions, CheckReport, Naming, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
+    Rules, ServiceIndex, WithoutSteps,
 };
 
 pub(crate) use self::difference::Difference;
@@ -17,19 +16,19 @@ pub(crate) use self::files::{
     Files, NOTHING, Written, cluster_of_names, misfit, of_unchanged, of_unsaid,
 };
 pub(crate) use self::journal::{Journal, of_interrupted};
-pub(crate) use self::remarks::{of_fixed, of_refill};
-use self::remarks::{of_limit, of_weight};
 use crate::args::{GivenArgs, PlanArgs, Unknown};
-use crate::crowding::{Crowding, Spreads};
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
-use crate::losses::{Losses, Planning, check_undamaged, keep, keep_data, spread_undamaged};
-use crate::note::Note;
-use crate::notes;
+use crate::notes::Note;
+use crate::notes::plan::{
+    of_fixed, of_limit, of_missing, of_refill, of_removals, of_weight, plan_notes,
+};
+use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::Output;
 use crate::page::Page;
 use crate::parallel::both;
 use crate::report::{Judged, Report, Running, Verdict};
+use crate::safety::{Crowding, Losses, Planning, Spreads};
 use crate::words::quoted_option;
 
 /// The number of examples that a report shows for each kind of breach.
@@ -145,7 +144,7 @@ impl<'a> Start<'a> {
         let checked = CheckOptions::new(rules).tolerance(asked.tolerance()).examples(EXAMPLES);
         let (result, (was, mut notes)) = both(
             || mapping.apply(&plan).map(|after| (after.check(&target, &checked), after)),
-            || (mapping.check(topology, &checked), notes::of_cluster(&self.cluster, rules)),
+            || (mapping.check(topology, &checked), service_notes(&self.cluster, rules)),
         );
         let (is, after) = result.map_err(|error| misfit(&error))?;
         let (after_it, checks) = ((&after, &target), [Some(&was), Some(&is)]);
@@ -163,11 +162,11 @@ impl<'a> Start<'a> {
         let mut staged = staged?.unwrap_or_default();
         if self.given.answers.unknown == Unknown::Refuse {
             let expected = [&self.leavers[..], options.get_drain()].concat();
-            notes.extend(notes::of_unknown(&was, &expected));
+            notes.extend(unknown_services_note(&was, &expected));
         }
-        notes.extend(remarks::of_missing(&plan, &after).into_iter().chain(known));
-        notes.extend(remarks::of_removals(&planning, &was, asked));
-        notes.extend(remarks::of_plan(&planning, [&was, &is]));
+        notes.extend(of_missing(&plan, &after).into_iter().chain(known));
+        notes.extend(of_removals(&planning, &was, asked));
+        notes.extend(plan_notes(&planning, [&was, &is]));
 
         let is_emptied = |service: &ServiceIndex| {
             let address = topology.services()[service.index()].address();
@@ -264,32 +263,4 @@ fn is_repairable(
     let plan = mapping.rebalance(topology, &options.clone().hold_bases(fixed));
     let after = plan.ok().and_then(|plan| mapping.apply(&plan).ok());
     after.is_some_and(|after| problems(&after.check(topology, checked)) < problems(state))
-}
-
-impl PlanArgs {
-    /// The rules. With `--keep-tolerance`, they have caps with which the cluster survives as much as
-    /// before, and keeps its data in the same losses.
-    pub(crate) fn keep(&self, rules: Rules, before: Placement<'_>) -> Result<Rules, Failure> {
-        if !self.keep_tolerance {
-            return Ok(rules);
-        }
-        let was = check_undamaged(before, rules, None);
-        let kept = keep(rules, |level| was.tolerated(level), Level::ALL.into_iter());
-        kept.map(|rules| keep_data(rules, &spread_undamaged(before, rules, None))).map_err(
-            |obstacle| {
-                Failure::new(format!("--keep-tolerance: {obstacle}"))
-                    .hint("leave it out: the report then says which losses --at-most can prevent")
-            },
-        )
-    }
-
-    /// Adds to a failure that the caps of `--keep-tolerance` may be its reason.
-    pub(crate) fn refused(&self, failure: Failure) -> Failure {
-        if self.keep_tolerance && failure.is_unmet() {
-            return failure.hint(
-                "leave out --keep-tolerance: the report then says what can be lost after the plan",
-            );
-        }
-        failure
-    }
 }

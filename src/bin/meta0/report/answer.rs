@@ -1,17 +1,13 @@
 //! Prints what a command found, as text or as JSON.
 
-use std::io::Write;
-use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, Ordering};
-
 use clap::ValueEnum;
 use serde::Serialize;
 
 use crate::failure::Failure;
-use crate::note::Note;
-use crate::output::ignore_closed_pipe;
+use crate::notes::{Note, to_text};
+use crate::output::{SOURCE, is_quiet, print_if_quiet, print_text};
 use crate::report::verdict::Verdict;
-use crate::terminal::{self, wrap};
+use crate::terminal::wrap;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub(crate) enum Format {
@@ -90,50 +86,6 @@ impl<'a, T: Serialize> Answer<'a, T> {
             notes: [doubts, notes].concat(),
         })
     }
-}
-
-static SOURCE: OnceLock<String> = OnceLock::new();
-
-/// Makes every report say which input came from a namespace.
-pub(crate) fn name_source(source: String) {
-    SOURCE.get_or_init(|| source);
-}
-
-static IS_QUIET: AtomicBool = AtomicBool::new(false);
-
-/// Prints no reports from here on, as `--quiet` demands.
-pub(crate) fn be_quiet() {
-    IS_QUIET.store(true, Ordering::Relaxed);
-}
-
-pub(crate) fn is_quiet() -> bool {
-    IS_QUIET.load(Ordering::Relaxed)
-}
-
-/// Prints a warning on standard error if there is no report that has it.
-pub(crate) fn print_if_quiet(warning: &str) -> Result<(), Failure> {
-    if warning.is_empty() || !is_quiet() {
-        return Ok(());
-    }
-    print_text(&wrap(warning.to_owned(), true), true)
-}
-
-/// Prints a text, even with `--quiet`.
-pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
-    terminal::end_progress();
-    let (name, mut out): (_, Box<dyn Write>) = if to_stderr {
-        ("standard error", Box::new(anstream::stderr().lock()))
-    } else {
-        ("standard output", Box::new(anstream::stdout().lock()))
-    };
-    let result = out.write_all(text.as_bytes()).and_then(|()| out.flush());
-    ignore_closed_pipe(result)
-        .map_err(|error| Failure::because(format_args!("can't write {name}"), &error))
-}
-
-/// The notes as lines of text.
-pub(crate) fn to_text<'a>(notes: impl IntoIterator<Item = &'a Note>) -> String {
-    notes.into_iter().map(|note| note.after("note")).collect()
 }
 
 /// An object and a newline.

@@ -7,7 +7,7 @@ use meta0::{BreachKind, CheckReport, Level, Rules, Service, Spread, Tolerance, T
 
 use crate::args::RuleArgs;
 use crate::report::{Judged, Report, named_levels};
-use crate::styles::{BAD, STRONG};
+use crate::terminal::{BAD, STRONG};
 use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
 /// The title of the fact that names the rules file.

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use meta0::{Band, BreachKind, CheckReport, Level, Plan, Service, ServiceLoad};
 
-use crate::crowding::Crowding;
 use crate::input::Placement;
-use crate::losses::Losses;
-use crate::note::{LAST_COPIES, Note, REMOVALS};
+use crate::notes::{LAST_COPIES, Note, REMOVALS};
 use crate::report::Report;
 use crate::report::outage::Outage;
+use crate::safety::{Crowding, Losses};
 use crate::words::{agree, plural};
 
 impl Report<'_> {

@@ -10,7 +10,7 @@ use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
 
 use crate::report::table::{Cell, Table, bar};
 use crate::report::{Judged, WIDE};
-use crate::styles::{BAD, GOOD, PLAIN};
+use crate::terminal::{BAD, GOOD, PLAIN};
 use crate::words::{agree, grouped, natural, plural};
 
 /// The maximum number of rows that are all shown in a large cluster.

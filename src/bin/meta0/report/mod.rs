@@ -15,9 +15,7 @@ use std::iter;
 
 use meta0::{Base, BreachKind, CheckReport, Level, Plan, Rules, Topology};
 
-pub(crate) use self::answer::{
-    Answer, Format, be_quiet, is_quiet, name_source, print_if_quiet, print_text, to_line, to_text,
-};
+pub(crate) use self::answer::{Answer, Format, to_line};
 pub(crate) use self::facts::{Fact, RULES_FILE, rules_text, survived_losses, weights_text};
 pub(crate) use self::head::{Running, counted, minimum};
 pub(crate) use self::loads::Loads;
@@ -27,9 +25,8 @@ pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::text::Object;
 pub(crate) use self::verdict::Verdict;
 use crate::args::RuleArgs;
-use crate::crowding::{Crowding, Spreads};
-use crate::losses::Losses;
-use crate::note::Note;
+use crate::notes::Note;
+use crate::safety::{Crowding, Losses, Spreads};
 
 /// The number of services above which a report shortens its tables.
 pub(crate) const WIDE: usize = 32;

@@ -9,7 +9,7 @@ use clap::{Arg, Args, Command};
 use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad, Topology};
 
 use crate::args::GivenArgs;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::report::Judged;
 use crate::words::{first_names, natural, quoted, sorted_names};
 

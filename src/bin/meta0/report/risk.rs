@@ -6,7 +6,7 @@ use meta0::{Level, WorstOptions};
 use serde::Serialize;
 
 use crate::input::Placement;
-use crate::losses::{stopped, worst_loss};
+use crate::safety::{stopped, worst_loss};
 use crate::words::plural;
 
 /// The worst loss of some domains. Prints as `losing one site stops 50 % of the containers`.

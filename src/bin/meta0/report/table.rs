@@ -6,7 +6,7 @@ use anstyle::Style;
 use meta0::Band;
 use unicode_width::UnicodeWidthStr;
 
-use crate::styles::{BAD, PLAIN, STRONG};
+use crate::terminal::{BAD, PLAIN, STRONG};
 use crate::words::escaped;
 
 /// The minimum and maximum length of a bar, in characters.

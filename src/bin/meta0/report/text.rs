@@ -4,17 +4,18 @@ use meta0::{Base, BreachKind, CheckReport, Digits, Level, Rules, Spread, Toleran
 use serde::Serialize;
 
 use crate::args::{Kept, ReportArgs};
-use crate::crowding::Crowding;
 use crate::failure::Failure;
-use crate::losses::Losses;
-use crate::report::answer::{Answer, print_if_quiet, to_text};
+use crate::notes::to_text;
+use crate::output::print_if_quiet;
+use crate::report::answer::Answer;
 use crate::report::facts::Fact;
 use crate::report::head::counted;
 use crate::report::loads::Loads;
 use crate::report::moves::{self, PlanCounts};
 use crate::report::verdict::Verdict;
 use crate::report::{Judged, Report};
-use crate::styles::{BAD, STRONG};
+use crate::safety::{Crowding, Losses};
+use crate::terminal::{BAD, STRONG};
 use crate::words::grouped;
 
 impl Report<'_> {

@@ -13,16 +13,16 @@ use meta0::{
 };
 
 use self::report::{Lost, worst_text};
-use crate::args::{Dead, GivenArgs, PageArgs, ReportArgs, at_least, name, order};
+use crate::args::{Dead, GivenArgs, PageArgs, ReportArgs, at_least, name, order, refuse_unnamed};
 use crate::failure::Failure;
 use crate::input::Placement;
-use crate::losses::{Losses, Planning, with_up};
-use crate::note::Note;
+use crate::notes::Note;
+use crate::notes::plan::of_fixed;
 use crate::output::distinct;
 use crate::page::Page;
-use crate::planning::{of_fixed, without_fixed};
-use crate::questions::refuse_unnamed;
+use crate::planning::without_fixed;
 use crate::report::{Answer, Judged, Report, Verdict};
+use crate::safety::{Losses, Planning, with_up};
 use crate::words::plural;
 
 /// The help of `--level`, which has another meaning here besides that of the rule.

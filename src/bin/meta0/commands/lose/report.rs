@@ -3,9 +3,9 @@
 use meta0::{DomainsLost, Harm, Loss, RollingRestart, Topology, WorstLosses};
 use serde::Serialize;
 
-use crate::losses::Losses;
 use crate::report::{Cell, Fact, PlanCounts, Report, Table, Verdict, survived_losses};
-use crate::styles::{BAD, STRONG};
+use crate::safety::Losses;
+use crate::terminal::{BAD, STRONG};
 use crate::words::{agree, grouped, if_any, natural, plural, sorted_names};
 
 /// The number of domains that are shown for each round, without --all.

@@ -3,7 +3,7 @@
 use clap::{Args, ValueHint};
 
 use crate::args::{FormatArgs, Hidden, ListArgs, WaveArgs, at_least};
-use crate::commands::plan::files::{PlanFileArgs, finish};
+use crate::commands::plan::{PlanFileArgs, finish};
 use crate::failure::Failure;
 use crate::output::Output;
 use crate::planning::{Files, cluster_of_names, misfit};

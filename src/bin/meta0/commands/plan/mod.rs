@@ -1,7 +1,6 @@
 //! `meta0 plan`: the commands for plan files.
 
 mod apply;
-mod files;
 mod rest_undo;
 mod run;
 mod runner;
@@ -10,10 +9,20 @@ mod status;
 mod verify;
 mod waves;
 
-use clap::{Args, Subcommand};
+use std::collections::BTreeSet;
 
+use clap::{Arg, Args, Subcommand, ValueHint};
+use meta0::{Base, Change, Location, Plan, PrefixMapping, Service, Topology};
+use serde::Serialize;
+
+use crate::args::{Hidden, RuleArgs, not_given};
 use crate::failure::Failure;
-use crate::report::Verdict;
+use crate::input::Input;
+use crate::notes::Note;
+use crate::output::{Named, Staged, one_stdin};
+use crate::planning::{NOTHING, Written};
+use crate::report::{Answer, Format, PlanCounts, Verdict};
+use crate::words::{agree, first_bases, quoted_path};
 
 const HELP: &str = "\
 Example: write a plan, verify it, and carry it out:
@@ -64,4 +73,169 @@ pub(crate) fn run(args: PlanCommandArgs) -> Result<Verdict, Failure> {
         PlanCommand::Waves(args) => waves::run(args),
         PlanCommand::Runner(args) => runner::run(&args),
     }
+}
+
+/// A plan file and a mapping.
+#[derive(Debug, Args)]
+#[command(mut_args(show_namespace))]
+pub(super) struct PlanFileArgs {
+    /// Plan file; - is standard input
+    #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
+    pub(super) plan: Input,
+
+    /// A plan file has its own rules, but not the weights of the services.
+    #[command(flatten)]
+    pub(super) rules: Hidden<RuleArgs>,
+
+    /// Mapping that the plan was made for; - is standard input
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
+    mapping: Option<Input>,
+}
+
+fn show_namespace(option: Arg) -> Arg {
+    if matches!(option.get_long(), Some("namespace" | "proxy")) {
+        option.hide(false)
+    } else {
+        option
+    }
+}
+
+impl PlanFileArgs {
+    pub(super) const fn inputs(&self) -> [Named<'_, Input>; 2] {
+        [("PLAN", Some(&self.plan)), ("--mapping", self.mapping.as_ref())]
+    }
+
+    /// Without a file of the mapping, fetches it from the namespace, and `services` too.
+    pub(super) fn fetch(&mut self, services: Option<&mut Option<Input>>) -> Result<(), Failure> {
+        if self.mapping.is_some() {
+            return Ok(());
+        }
+        let mut rules = self.rules.0.clone().unwrap_or_default();
+        rules.read_file()?;
+        rules.fetch(services, Some(&mut self.mapping))
+    }
+
+    pub(super) fn mapping(&self) -> Result<&Input, Failure> {
+        self.mapping.as_ref().ok_or_else(|| not_given("--mapping"))
+    }
+
+    pub(super) fn read(&self) -> Result<(Plan, PrefixMapping), Failure> {
+        one_stdin(&self.inputs())?;
+        let plan = self.plan.read_plan()?;
+        let now = self.mapping()?.read_mapping(plan.digits(), known_services(&plan).as_ref())?;
+        refuse_other_mapping(&plan, self.mapping()?, &now)?;
+        Ok((plan, now))
+    }
+
+    /// Reads the files for a command that applies the plan. Fails if somebody edited its changes.
+    pub(super) fn read_to_apply(&self) -> Result<(Plan, PrefixMapping), Failure> {
+        let (plan, before) = self.read()?;
+        let after = before
+            .apply(&plan)
+            .map_err(|error| Failure::unmet("the plan does not fit the mapping", &error))?;
+        if after.digest() == plan.digest_afterwards() {
+            return Ok((plan, before));
+        }
+        let message =
+            format!("{}: its changes don't lead to the mapping of `digest_after`", self.plan);
+        Err(Failure::new(message).hint("somebody edited the file: make a new plan"))
+    }
+}
+
+/// The services whose IDs a plan has, so that a mapping can name them by ID or address. `None` if
+/// it has none.
+pub(super) fn known_services(plan: &Plan) -> Option<Topology> {
+    let service = |(id, address)| Service::new(address, Location::of_host(address)).with_id(id);
+    let services: Vec<_> = plan.replaced_names().map(service).collect();
+    if services.is_empty() { None } else { Topology::new(services).ok() }
+}
+
+/// Fails if a mapping has none of the services of a plan, or lacks bases whose replicas it moves.
+pub(super) fn refuse_other_mapping(
+    plan: &Plan,
+    file: &Input,
+    mapping: &PrefixMapping,
+) -> Result<(), Failure> {
+    refuse_other_cluster(plan, file, mapping.names())?;
+    let is_missing = |change: &Change<'_>| {
+        change.from.is_some() && change.to.is_some() && mapping.services_of(change.base).len() == 0
+    };
+    let missing = plan.changes().filter(is_missing).map(|change| change.base);
+    let missing: Vec<_> = missing.collect::<BTreeSet<_>>().into_iter().collect();
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let are_missing = agree(missing.len(), "base of the plan is", "bases of the plan are");
+    let some = first_bases(&missing);
+    Err(Failure::new(format!(
+        "{are_missing} missing from {file} ({some}): is it a truncated dump?"
+    ))
+    .hint("dump the mapping again"))
+}
+
+/// Fails if a file has none of the services of a plan. `names` are the services of the file.
+pub(super) fn refuse_other_cluster<'a>(
+    plan: &Plan,
+    file: &Input,
+    names: impl Iterator<Item = &'a str>,
+) -> Result<(), Failure> {
+    let names: BTreeSet<_> = names.collect();
+    let is_known = |name: Option<&str>| name.is_some_and(|name| names.contains(name));
+    // A mapping can lack services that only receive replicas, and a list those that only lose some.
+    // So changes with one service don't count.
+    let has_both = |change: &Change<'_>| change.from.is_some() && change.to.is_some();
+    let mut moves = plan.changes().filter(has_both).peekable();
+    if moves.peek().is_none() || moves.any(|it| is_known(it.from) || is_known(it.to)) {
+        return Ok(());
+    }
+    Err(Failure::new(format!("{file} has none of the services of the plan"))
+        .hint("the plan is probably for another cluster: use files of the same cluster"))
+}
+
+/// A hint how to see all changes since the plan was made.
+pub(super) fn diff_hint(plan: &Plan, now: &Input) -> String {
+    let now = match now {
+        Input::File(path) => quoted_path(path),
+        _ => "NOW".to_owned(),
+    };
+    format!(
+        "`meta0 diff OLD {now} --digits {} --plan -` lists all changes since the plan was made. OLD \
+         is the mapping that it was made for",
+        plan.digits()
+    )
+}
+
+/// What the commands that write files report.
+#[derive(Debug, Serialize)]
+pub(super) struct Found<'a> {
+    #[serde(flatten)]
+    pub(super) plan: PlanCounts,
+    pub(super) files: &'a [Written],
+    /// The bases that somebody else changed.
+    #[serde(skip_serializing_if = "<[Base]>::is_empty")]
+    pub(super) foreign: &'a [Base],
+}
+
+/// Reports a plan that a command made from another one, and its files. Then renames these. `title`
+/// is what the plan is, such as `way back`, and `foreign` are the bases that somebody else changed.
+pub(super) fn finish(
+    command: &str,
+    title: &str,
+    plan: &Plan,
+    foreign: &[Base],
+    staged: Staged<'_>,
+    format: Format,
+) -> Result<Verdict, Failure> {
+    let files = staged.files().map(|(kind, output)| {
+        let unsaid = if kind == "mapping" { staged.unsaid.clone() } else { Vec::new() };
+        Written { kind, path: output.to_string(), unsaid }
+    });
+    let files: Vec<_> = files.collect();
+    let found = Found { plan: PlanCounts::of(plan), files: &files, foreign };
+    let text = || format!("{title}: {plan}\n{}\n", staged.describe(NOTHING));
+    let notes = &Note::of_plan(&staged.notes);
+    let answer = Answer { notes, ..Answer::new(command, Verdict::DONE, &found) };
+    let verdict = answer.print(format, staged.use_stdout(), text)?;
+    staged.commit()?;
+    Ok(verdict)
 }

@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use meta0::{Base, BreachKind, CheckOptions, Plan, PrefixMapping, Rules, Topology, WithoutSteps};
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, WaveArgs, order};
-use crate::commands::plan::files::{
+use crate::commands::plan::{
     PlanFileArgs, diff_hint, finish, known_services, refuse_other_mapping,
 };
 use crate::failure::Failure;

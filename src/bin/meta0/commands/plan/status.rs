@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::args::{FormatArgs, Hidden, ListArgs};
-use crate::commands::plan::files::{PlanFileArgs, diff_hint};
+use crate::commands::plan::{PlanFileArgs, diff_hint};
 use crate::failure::Failure;
 use crate::planning::of_interrupted;
 use crate::report::{Answer, Verdict};

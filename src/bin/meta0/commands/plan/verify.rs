@@ -5,12 +5,12 @@ use meta0::{Goal, Verified, VerifyError};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};
-use crate::commands::plan::files::{PlanFileArgs, refuse_other_cluster};
+use crate::commands::plan::{PlanFileArgs, refuse_other_cluster};
 use crate::failure::Failure;
-use crate::losses::{Loss, lost};
-use crate::output::one_stdin;
+use crate::output::{one_stdin, print_if_quiet};
 use crate::planning::misfit;
-use crate::report::{Answer, Verdict, print_if_quiet};
+use crate::report::{Answer, Verdict};
+use crate::safety::{Loss, lost};
 use crate::words::grouped;
 
 const HELP: &str = "\

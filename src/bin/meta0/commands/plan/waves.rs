@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 
 use crate::args::{FormatArgs, Hidden, ListArgs};
-use crate::commands::plan::files::{Found, PlanFileArgs};
+use crate::commands::plan::{Found, PlanFileArgs};
 use crate::failure::Failure;
 use crate::output::write_new;
 use crate::planning::{Written, misfit, of_unsaid};

@@ -11,15 +11,15 @@ use meta0::{
 use crate::args::RuleArgs;
 use crate::failure::Failure;
 use crate::input::Placement;
-use crate::losses::Planning;
-use crate::note::{LAST_COPIES, Note, REMOVALS};
+use crate::notes::{LAST_COPIES, Note, REMOVALS};
+use crate::safety::Planning;
 use crate::words::{agree, first_bases, plural, quoted_option};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;
 
 /// The notes about a plan. `checks` are those of the cluster before and after it.
-pub(crate) fn of_plan(planning: &Planning<'_>, checks: [&CheckReport; 2]) -> Vec<Note> {
+pub(crate) fn plan_notes(planning: &Planning<'_>, checks: [&CheckReport; 2]) -> Vec<Note> {
     let notes = [
         of_empty_starts(planning.plan),
         of_last_copies(planning),

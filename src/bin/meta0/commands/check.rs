@@ -1,26 +1,28 @@
 //! `meta0 check`: the problems of a mapping.
 
-mod monitors;
-
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
+use anstream::adapter::strip_str;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use meta0::{Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, Topology};
+use meta0::{
+    Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, PrefixMapping, ServiceLoad,
+    Topology,
+};
 use serde::Serialize;
 
-pub(crate) use self::monitors::UNKNOWN;
 use crate::args::{FormatArgs, GivenArgs, PageArgs, ReportArgs, Unknown, hide, order};
-use crate::crowding::Spreads;
 use crate::failure::Failure;
-use crate::note::Note;
-use crate::notes;
-use crate::output::{Staged, distinct};
+use crate::notes::services::{service_notes, unknown_services_note};
+use crate::notes::{Note, to_text};
+use crate::output::{Staged, distinct, is_quiet, print_text};
 use crate::page::Page;
 use crate::planning::EXAMPLES;
 use crate::report::{
-    Answer, Format, Judged, Object, Report, Running, Verdict, print_text, to_line, to_text,
+    Answer, Format, Judged, Object, Report, Running, Verdict, named_levels, to_line,
 };
+use crate::safety::Spreads;
 use crate::words::escaped;
 
 const HELP: &str = "\
@@ -151,7 +153,7 @@ impl Finding {
 
 pub(crate) fn run(args: CheckArgs) -> Result<Verdict, Failure> {
     match args.format {
-        Shape::Nagios => check(args).or_else(|failure| monitors::print_unknown(&failure)),
+        Shape::Nagios => check(args).or_else(|failure| print_unknown(&failure)),
         _ => check(args),
     }
 }
@@ -176,13 +178,13 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let is_asked = args.given.answers.unknown == Unknown::Evacuate
         || doubts.notes.iter().any(|note| note.about == "unknown");
     let naming = Naming { cluster: topology, mapping: Some(&mapping) };
-    let unknown = notes::of_unknown(&state, &asked.drained(naming)?).filter(|_| !is_asked);
+    let unknown = unknown_services_note(&state, &asked.drained(naming)?).filter(|_| !is_asked);
     let spreads = Spreads::of_mapping(&mapping, topology, rules);
     let mut report = Report {
         spreads: Some(&spreads),
         running: Running::of((&mapping, topology), rules.replicas(), &state),
         doubts: &doubts.notes,
-        notes: notes::of_cluster(&cluster, rules).into_iter().chain(unknown).collect(),
+        notes: service_notes(&cluster, rules).into_iter().chain(unknown).collect(),
         ..Report::new("check", verdict, judged, asked, rules)
     };
     let mut files = Staged::default();
@@ -191,8 +193,8 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let kinds = args.listed_kinds();
     let to_stderr = !kinds.is_empty() || files.use_stdout();
     let verdict = match args.format {
-        Shape::Prometheus => monitors::print_metrics(&report, &mapping, to_stderr)?,
-        Shape::Nagios => monitors::print_status(&report, to_stderr)?,
+        Shape::Prometheus => print_metrics(&report, &mapping, to_stderr)?,
+        Shape::Nagios => print_status(&report, to_stderr)?,
         _ if args.cron => print_summary(&report, format, to_stderr).map(|()| verdict)?,
         _ => {
             report.print(&ReportArgs { shape: FormatArgs { format }, all: args.all }, to_stderr)?
@@ -267,4 +269,128 @@ fn print_summary(report: &Report<'_>, format: Format, to_stderr: bool) -> Result
     let answer = Answer::new(report.command, report.verdict, &found);
     let answer = Answer { notes: &notes, ..answer };
     answer.print(format, to_stderr, text).map(drop)
+}
+
+/// The exit status of a Nagios plugin that could not check.
+pub(crate) const UNKNOWN: u8 = 3;
+
+fn print(text: &str, to_stderr: bool) -> Result<(), Failure> {
+    if is_quiet() { Ok(()) } else { print_text(text, to_stderr) }
+}
+
+/// A text without colours, and without the bar that begins the figures of a plugin.
+fn plain(text: &str) -> String {
+    strip_str(text).to_string().replace('|', "/")
+}
+
+fn print_unknown(failure: &Failure) -> Result<Verdict, Failure> {
+    print(&format!("META0 UNKNOWN - {}\n", plain(&failure.reason())), false)?;
+    Ok(Verdict::NOT_OK.with_status(UNKNOWN))
+}
+
+/// Prints the lines of a Nagios plugin. The verdict has its status.
+fn print_status(report: &Report<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
+    let state = report.judged.state;
+    let stopped = state.without_quorum() + state.count(BreachKind::Missing);
+    let (word, status) = match () {
+        () if stopped > 0 => ("CRITICAL", 2),
+        () if !report.verdict.is_ok() => ("WARNING", 1),
+        () => ("OK", 0),
+    };
+    let lines = plain(&report.problems().join("\n"));
+    let (first, more) = lines.split_once('\n').unwrap_or((&lines, ""));
+    let first =
+        first.strip_prefix(report.verdict.word).unwrap_or(first).trim_start_matches([':', ' ']);
+    let figures = format!(
+        "without_quorum={stopped};;0;0 dead={};;0;0 unavailable={};;;0 outside_band={};;;0",
+        state.dead(),
+        state.count(BreachKind::Unavailable),
+        state.outside_band().unwrap_or(0),
+    );
+    let text = format!("META0 {word} - {first} | {figures}\n{more}");
+    print(&format!("{}\n", text.trim_end()), to_stderr)?;
+    Ok(report.verdict.with_status(status))
+}
+
+/// Gauges in the text format of Prometheus.
+struct Metrics<'a> {
+    namespace: Option<&'a str>,
+    text: String,
+}
+
+type Labels = Vec<(&'static str, String)>;
+
+impl Metrics<'_> {
+    fn add<T: Display>(
+        &mut self,
+        name: &str,
+        help: &str,
+        values: impl Iterator<Item = (Labels, T)>,
+    ) {
+        let mut lines = vec![format!("# HELP meta0_{name} {help}\n# TYPE meta0_{name} gauge\n")];
+        lines.extend(values.map(|(labels, value)| {
+            let labels = labels.iter().map(|(key, text)| (*key, &**text));
+            let labels = self.namespace.map(|it| ("oio_namespace", it)).into_iter().chain(labels);
+            let labels: Vec<_> =
+                labels.map(|(key, it)| format!("{key}=\"{}\"", label_value(it))).collect();
+            let labels =
+                if labels.is_empty() { String::new() } else { format!("{{{}}}", labels.join(",")) };
+            format!("meta0_{name}{labels} {value}\n")
+        }));
+        self.text.extend(lines);
+    }
+
+    /// A gauge without labels. It has no sample if its value is unknown.
+    fn add_one(&mut self, name: &str, help: &str, value: Option<impl Display>) {
+        self.add(name, help, value.into_iter().map(|value| (Vec::new(), value)));
+    }
+}
+
+fn label_value(label: &str) -> String {
+    label.replace('\\', r"\\").replace('"', r#"\""#).replace('\n', r"\n")
+}
+
+/// Prints the metrics. The verdict has status 0, so that a script always publishes them.
+fn print_metrics(
+    report: &Report<'_>,
+    mapping: &PrefixMapping,
+    to_stderr: bool,
+) -> Result<Verdict, Failure> {
+    let (state, topology) = (report.judged.state, report.judged.topology);
+    let mut metrics =
+        Metrics { namespace: report.asked.named.namespace.as_deref(), text: String::new() };
+    metrics.add_one("ok", "1 if the check passes.", Some(u8::from(report.verdict.is_ok())));
+    metrics.add_one("bases", "Bases of the namespace.", Some(mapping.digits().count()));
+    let crowded = report.spreads.map(|spreads| spreads.now.crowded().len());
+    metrics.add_one("crowded_bases", "Bases that are less spread than possible.", crowded);
+    metrics.add_one(
+        "replicas_outside_band",
+        "Replicas above or below fair loads.",
+        state.outside_band(),
+    );
+    let kinds = BreachKind::ALL.into_iter();
+    let kinds = kinds.map(|kind| (vec![("kind", kind.name().to_owned())], state.count(kind)));
+    metrics.add("breaches", "Breaches of the rules, by kind.", kinds);
+    let tolerated =
+        |level: Level| Some((vec![("level", level.to_string())], state.tolerated(level)?));
+    let tolerated = named_levels(topology).filter_map(tolerated);
+    metrics.add(
+        "tolerated_losses",
+        "Domains that can fail while every base keeps its quorum.",
+        tolerated,
+    );
+    let labels = |load: &ServiceLoad| {
+        let location = load.location().map(ToString::to_string).unwrap_or_default();
+        vec![("service", load.name().to_owned()), ("location", location)]
+    };
+    let loads = || state.loads().iter();
+    metrics.add(
+        "service_replicas",
+        "Replicas on a service.",
+        loads().map(|it| (labels(it), it.load())),
+    );
+    let up = loads().map(|it| (labels(it), u8::from(it.is_up())));
+    metrics.add("service_up", "1 if a service is listed and up.", up);
+    print(&metrics.text, to_stderr)?;
+    Ok(report.verdict.with_status(0))
 }

@@ -1,8 +1,12 @@
 //! A note of a report or an error: one line, and what to do about it.
 
+pub(crate) mod locations;
+pub(crate) mod plan;
+pub(crate) mod services;
+
 use serde::Serialize;
 
-use crate::styles::{BAD, STRONG};
+use crate::terminal::{BAD, STRONG};
 use crate::words::escaped;
 
 /// The subject of a note about bases whose newest data may be on services that are down.
@@ -50,4 +54,9 @@ impl Note {
         let hint = hint.map(|hint| format!("{STRONG}hint:{STRONG:#} {}\n", escaped(hint)));
         format!("{BAD}{word}:{BAD:#} {}\n{}", escaped(&self.text), hint.collect::<String>())
     }
+}
+
+/// The notes as lines of text.
+pub(crate) fn to_text<'a>(notes: impl IntoIterator<Item = &'a Note>) -> String {
+    notes.into_iter().map(|note| note.after("note")).collect()
 }

@@ -3,24 +3,23 @@
 //! [`Staged::add`] writes to a temporary file beside the output, and [`Staged::commit`] renames it at
 //! the end of a run. Pipes and devices can't be replaced, so they are written at once.
 
-mod paths;
-
 use std::ffi::OsString;
 use std::fmt;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use meta0::Base;
+use same_file::Handle;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 use tempfile::{Builder, NamedTempFile};
 
-pub(crate) use self::paths::{Named, distinct, one_stdin};
 use crate::failure::Failure;
-use crate::terminal;
+use crate::input::Input;
+use crate::terminal::{self, wrap};
 use crate::words::escaped;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -188,6 +187,41 @@ pub(crate) fn print_with(
     Staged::default().add("", Some(&Output::Stdout), content)
 }
 
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Prints no reports from here on, as `--quiet` demands.
+pub(crate) fn be_quiet() {
+    IS_QUIET.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn is_quiet() -> bool {
+    IS_QUIET.load(Ordering::Relaxed)
+}
+
+/// Prints a warning on standard error if there is no report that has it.
+pub(crate) fn print_if_quiet(warning: &str) -> Result<(), Failure> {
+    if warning.is_empty() || !is_quiet() {
+        return Ok(());
+    }
+    print_text(&wrap(warning.to_owned(), true), true)
+}
+
+/// Prints a text, even with `--quiet`.
+pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
+    terminal::end_progress();
+    let (name, mut out): (_, Box<dyn Write>) = if to_stderr {
+        ("standard error", Box::new(anstream::stderr().lock()))
+    } else {
+        ("standard output", Box::new(anstream::stdout().lock()))
+    };
+    let result = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    ignore_closed_pipe(result)
+        .map_err(|error| Failure::because(format_args!("can't write {name}"), &error))
+}
+
+/// The input that came from a namespace, in words. Every report ends with it.
+pub(crate) static SOURCE: OnceLock<String> = OnceLock::new();
+
 /// Ignores the error of a pipe whose reader has ended, as in `meta0 … | head`.
 pub(crate) fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
     match result {
@@ -261,4 +295,96 @@ fn refuse_used(option: &str, dir: &Path) -> Result<(), Failure> {
     };
     Err(Failure::new(format!("{} {problem}", dir.display()))
         .hint(format!("give {option} a new or empty folder")))
+}
+
+/// The name of an argument, and its value if it is given.
+pub(crate) type Named<'a, T> = (&'a str, Option<&'a T>);
+
+pub(crate) fn one_stdin(inputs: &[Named<'_, Input>]) -> Result<(), Failure> {
+    let mut stdin = inputs.iter().filter(|(_, input)| *input == Some(&Input::Stdin));
+    match (stdin.next(), stdin.next()) {
+        (Some((first, _)), Some((second, _))) => {
+            Err(Failure::new(format!("{first} and {second} can't both be standard input"))
+                .hint("give a file for one of them"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Fails if an output would replace an input or another output.
+pub(crate) fn distinct(
+    inputs: &[Named<'_, Input>],
+    outputs: &[Named<'_, Output>],
+) -> Result<(), Failure> {
+    let inputs: Vec<_> = inputs
+        .iter()
+        .filter_map(|&(name, input)| Some((name, Place::of_input(input?)?)))
+        .filter(|(_, place)| matches!(place, Place::File(_)))
+        .collect();
+    let mut earlier: Vec<(&str, Place)> = Vec::new();
+    for &(name, output) in outputs {
+        let Some(output) = output else { continue };
+        let Some(place) = Place::of_output(output) else { continue };
+        if let Some((input, _)) = inputs.iter().find(|(_, input)| *input == place) {
+            return Err(Failure::new(format!("{name} {output} is the same file as {input}"))
+                .hint(format!("give {name} another file")));
+        }
+        if let Some((other, _)) = earlier.iter().find(|(_, other)| *other == place) {
+            return Err(Failure::new(format!("{other} and {name} are the same file"))
+                .hint("give another file to one of them"));
+        }
+        earlier.push((name, place));
+    }
+    Ok(())
+}
+
+/// The target of a path. Two paths of one file have equal places.
+#[derive(Debug, PartialEq, Eq)]
+enum Place {
+    /// A regular file.
+    File(Handle),
+    /// A pipe, a device, or a file that doesn't exist yet, with its absolute path.
+    Path(PathBuf),
+    /// Standard output, if it isn't redirected to a regular file.
+    Stdout,
+}
+
+impl Place {
+    fn of_input(input: &Input) -> Option<Self> {
+        match input {
+            Input::Stdin => Self::of_stream(Handle::stdin()),
+            Input::File(path) => Self::of_path(path),
+            Input::Part { .. } => None,
+        }
+    }
+
+    fn of_output(output: &Output) -> Option<Self> {
+        match output {
+            Output::Stdout => Self::of_stream(Handle::stdout()).or(Some(Self::Stdout)),
+            Output::File(path) => Self::of_path(path),
+        }
+    }
+
+    /// The regular file that a stream is redirected to, if it is.
+    fn of_stream(stream: io::Result<Handle>) -> Option<Self> {
+        let stream = stream.ok()?;
+        let is_file = stream.as_file().metadata().is_ok_and(|metadata| metadata.is_file());
+        is_file.then_some(Self::File(stream))
+    }
+
+    /// `None` if the folder doesn't exist. Then the file can't be written, and the error comes from
+    /// there.
+    fn of_path(path: &Path) -> Option<Self> {
+        // A pipe must not be opened here: if it is closed again, its writer fails.
+        if path.is_file()
+            && let Ok(file) = Handle::from_path(path)
+        {
+            return Some(Self::File(file));
+        }
+        let full = fs::canonicalize(path).ok().or_else(|| {
+            let folder = fs::canonicalize(folder_of(path)).ok()?;
+            Some(folder.join(path.file_name()?))
+        });
+        full.map(Self::Path)
+    }
 }

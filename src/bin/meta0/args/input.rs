@@ -1,10 +1,13 @@
 //! The arguments for the input of a command: the cluster, its mapping and the rules.
 
-use clap::{Args, ValueEnum, ValueHint};
-use meta0::{Digits, MissingLocation, Naming, PrefixMapping};
+use std::fmt;
+use std::str::FromStr;
 
-use crate::args::imagined::{ImagineArgs, Locations};
-use crate::args::namespace::not_given;
+use clap::{Args, ValueHint};
+use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Topology};
+
+use crate::args::confirm::{AnswerArgs, Doubts, examine};
+use crate::args::name;
 use crate::args::rules::RuleArgs;
 use crate::failure::Failure;
 use crate::input::{Cluster, Input};
@@ -54,6 +57,17 @@ impl GivenArgs {
         let topology = self.rules.weigh(&cluster, Some(&mapping))?;
         let gone = self.rules.of_gone(Naming { cluster: &topology, mapping: Some(&mapping) });
         Ok((Cluster { topology, gone, ..cluster }, mapping))
+    }
+
+    /// Reads the cluster and its mapping. A command that can write a plan rejects the doubts, and the
+    /// report of others begins with them.
+    pub(crate) fn examine(
+        &self,
+        leavers: &[String],
+    ) -> Result<(Cluster, PrefixMapping, Doubts), Failure> {
+        let (cluster, mapping) = self.read()?;
+        let doubts = examine(self.answers, &self.rules, &cluster.topology, &mapping, leavers)?;
+        Ok((cluster, mapping, doubts))
     }
 }
 
@@ -158,62 +172,56 @@ impl ClusterArgs {
     }
 }
 
-// The answers that confirm an input that looks like a mistake.
-#[derive(Debug, Clone, Copy, Default, Args)]
-#[command(next_help_heading = "Input that looks like a mistake")]
-pub(crate) struct AnswerArgs {
-    /// What to do if the mapping lacks bases, as a truncated dump does
-    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
-    pub(crate) missing: Missing,
+#[derive(Debug, Clone, Default, Args)]
+#[command(next_help_heading = "What if")]
+pub(crate) struct ImagineArgs {
+    /// Add a planned service at each location: 'par1.r09.h{1..4}.d{1,2}'. Can be repeated. No plan
+    /// or mapping can be written, since planned services have no addresses
+    #[arg(long, value_name = "LOCATIONS")]
+    pub(crate) add: Vec<Locations>,
 
-    /// What to do with dead bases: none of their services is up, so nothing can be copied
-    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
-    pub(crate) dead: Dead,
-
-    /// What to do if more than a tenth of all replicas are on services that are missing from
-    /// --services, as in a truncated list
-    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
-    pub(crate) unknown: Unknown,
-
-    /// What to do if the mapping was made for fewer digits than --digits
-    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
-    pub(crate) coarser: Coarser,
+    /// Treat services as down. Can be repeated
+    #[arg(long, value_name = "SERVICE", value_parser = name())]
+    down: Vec<String>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-pub(crate) enum Missing {
-    /// Reject the input
-    #[default]
-    Refuse,
-    /// A rebalance gives them services; a decommission leaves them out
-    Place,
+impl ImagineArgs {
+    pub(crate) fn apply(&self, mut cluster: Topology) -> Result<Topology, Failure> {
+        if !self.add.is_empty() {
+            let locations = self.add.iter().flat_map(|added| added.locations.iter().cloned());
+            cluster =
+                cluster.imagine(locations).map_err(|error| Failure::because("--add", &error))?;
+        }
+        let naming = Naming { cluster: &cluster, mapping: None };
+        let down = naming.services("--down", &self.down)?;
+        Ok(cluster.with_down(&down))
+    }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-pub(crate) enum Dead {
-    /// Reject the input
-    #[default]
-    Refuse,
-    /// They keep their services, which may come back up
-    Leave,
-    /// They start empty on other services. Their old data is lost
-    Recreate,
+/// Locations from a pattern with braces, such as `par1.r09.h{1..4}`. Prints as the pattern.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Locations {
+    pattern: String,
+    pub(crate) locations: Vec<Location>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-pub(crate) enum Unknown {
-    /// Reject the input
-    #[default]
-    Refuse,
-    /// These services are gone: a rebalance moves their replicas
-    Evacuate,
+impl fmt::Display for Locations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.pattern)
+    }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-pub(crate) enum Coarser {
-    /// Reject the input
-    #[default]
-    Refuse,
-    /// The value of --digits is right. Prefixes with the same services may get different ones
-    Split,
+impl FromStr for Locations {
+    type Err = String;
+
+    fn from_str(pattern: &str) -> Result<Self, String> {
+        let locations = Location::expand(pattern).map_err(|error| error.reason)?;
+        Ok(Self { pattern: pattern.to_owned(), locations })
+    }
+}
+
+/// The failure for an input that is neither a file nor from a namespace.
+pub(crate) fn not_given(option: &str) -> Failure {
+    Failure::new(format!("{option} <FILE> is missing"))
+        .hint("name this file, or a running namespace with --namespace NS and --proxy HOST:PORT")
 }

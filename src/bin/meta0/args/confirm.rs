@@ -5,18 +5,78 @@
 //! that can write a plan reject such input unless an option confirms it. Commands that only report
 //! print the same text first.
 
+use clap::{Args, ValueEnum};
 use meta0::{Base, Digits, Level, Naming, PrefixMapping, Rules, Topology, generate_prefixes};
 
-use crate::args::{AnswerArgs, Coarser, Dead, GivenArgs, Missing, RuleArgs, Unknown};
+use crate::args::rules::RuleArgs;
 use crate::failure::{Failure, name_level};
-use crate::input::Cluster;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::report::named_levels;
 use crate::words::{agree, first_bases, first_names, grouped, plural, sorted_names};
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
     "ns.meta1_digits of the namespace (`openio cluster show`, or /etc/oio/sds.conf.d/)";
+
+// The answers that confirm an input that looks like a mistake.
+#[derive(Debug, Clone, Copy, Default, Args)]
+#[command(next_help_heading = "Input that looks like a mistake")]
+pub(crate) struct AnswerArgs {
+    /// What to do if the mapping lacks bases, as a truncated dump does
+    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
+    pub(crate) missing: Missing,
+
+    /// What to do with dead bases: none of their services is up, so nothing can be copied
+    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
+    pub(crate) dead: Dead,
+
+    /// What to do if more than a tenth of all replicas are on services that are missing from
+    /// --services, as in a truncated list
+    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
+    pub(crate) unknown: Unknown,
+
+    /// What to do if the mapping was made for fewer digits than --digits
+    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
+    pub(crate) coarser: Coarser,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+pub(crate) enum Missing {
+    /// Reject the input
+    #[default]
+    Refuse,
+    /// A rebalance gives them services; a decommission leaves them out
+    Place,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+pub(crate) enum Dead {
+    /// Reject the input
+    #[default]
+    Refuse,
+    /// They keep their services, which may come back up
+    Leave,
+    /// They start empty on other services. Their old data is lost
+    Recreate,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+pub(crate) enum Unknown {
+    /// Reject the input
+    #[default]
+    Refuse,
+    /// These services are gone: a rebalance moves their replicas
+    Evacuate,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+pub(crate) enum Coarser {
+    /// Reject the input
+    #[default]
+    Refuse,
+    /// The value of --digits is right. Prefixes with the same services may get different ones
+    Split,
+}
 
 /// A mapping to check, and what is known about it.
 #[derive(Debug, Clone, Copy)]
@@ -42,19 +102,6 @@ impl Doubts {
     /// Fails if there is a doubt. Returns the bases that keep their services.
     pub(crate) fn reject(self) -> Result<Vec<Base>, Failure> {
         if self.notes.is_empty() { Ok(self.kept) } else { Err(Failure::of_notes(self.notes)) }
-    }
-}
-
-impl GivenArgs {
-    /// Reads the cluster and its mapping. A command that can write a plan rejects the doubts, and the
-    /// report of others begins with them.
-    pub(crate) fn examine(
-        &self,
-        leavers: &[String],
-    ) -> Result<(Cluster, PrefixMapping, Doubts), Failure> {
-        let (cluster, mapping) = self.read()?;
-        let doubts = examine(self.answers, &self.rules, &cluster.topology, &mapping, leavers)?;
-        Ok((cluster, mapping, doubts))
     }
 }
 

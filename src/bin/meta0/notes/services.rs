@@ -1,0 +1,246 @@
+//! The notes of a report: facts about the services that no rule covers, one line each.
+
+use std::collections::BTreeSet;
+use std::num::NonZeroU16;
+
+use meta0::{CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Shares, Topology};
+
+use crate::input::Cluster;
+use crate::notes::Note;
+use crate::notes::locations::{
+    ALL_LOCKED, UNLOCK, UNLOCK_SOME, are_all_locked, in_addresses, in_locations,
+};
+use crate::report::named_levels;
+use crate::words::{agree, first_names, plural, sorted_names};
+
+/// The notes about a list of services.
+pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
+    let mut notes = state_notes(&cluster.topology);
+    notes.extend(cluster.gone.clone());
+    for (count, what) in [
+        (cluster.without_score, "without a score, which counts as 0"),
+        (cluster.passed_over, "of other types in the list, ignored"),
+    ] {
+        if count > 0 {
+            notes.push(Note::new("list", format!("{} {what}", plural(count, "service"))));
+        }
+    }
+    if are_all_locked(&cluster.topology) {
+        notes.push(Note::with_hint("score", ALL_LOCKED, UNLOCK));
+    }
+    let address = in_addresses(&cluster.topology);
+    notes.extend(address.map(|text| Note::new("address", text)));
+    let mistakes = in_locations(&cluster.topology).into_iter();
+    let mistakes = mistakes.chain(single_domain(&cluster.topology, rules));
+    notes.extend(mistakes.map(|text| Note::new("location", text)));
+    notes.extend(unequal_loads(&cluster.topology, rules));
+    notes
+}
+
+/// The services that a mapping names and the list lacks. `expected` are names of such services that
+/// the user gave.
+pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) -> Option<Note> {
+    let unknown = state.loads().iter().filter(|load| load.service().is_none() && load.load() > 0);
+    let unknown: Vec<_> =
+        unknown.filter(|it| !expected.iter().any(|name| name == it.name())).collect();
+    let replicas: u64 = unknown.iter().map(|load| load.load()).sum();
+    (!unknown.is_empty()).then(|| {
+        let text = format!(
+            "{} on {} missing from the list: {}",
+            agree(replicas, "replica is", "replicas are"),
+            plural(unknown.len(), "service"),
+            first_names(sorted_names(unknown.iter().map(|load| load.name())))
+        );
+        let hint = "if they have new addresses, `meta0 replace OLD NEW --no-copy` copies nothing";
+        Note::with_hint("unknown", text, hint)
+    })
+}
+
+/// The services that are down, put-locked or have score 0.
+fn state_notes(cluster: &Topology) -> Vec<Note> {
+    let note = |about, is_so: fn(&Service) -> bool, what| {
+        let services = cluster.by_location().iter().copied();
+        let mut some: BTreeSet<_> =
+            services.filter(|it| cluster.service(*it).is_some_and(is_so)).collect();
+        let are = agree(some.len(), "service is", "services are");
+        let domains = take_domains(cluster, &mut some, |_| true, 2).into_iter();
+        let others = some.iter().filter_map(|&it| Some(cluster.service(it)?.address().to_owned()));
+        let domains = domains.map(|name| format!("all of {name}"));
+        let names = [sorted_names(domains), sorted_names(others)].concat();
+        let text = format!("{are} {what}: {}", first_names(&names));
+        (!names.is_empty()).then(|| Note::new(about, text))
+    };
+    let is_emptied = |service: &Service| service.is_up() && !service.is_available();
+    [
+        note("down", |service| !service.is_up(), "down"),
+        note("put_locked", Service::is_put_locked, "put-locked and can get no new replicas"),
+        note("score", is_emptied, "unavailable, with score 0")
+            .filter(|_| !are_all_locked(cluster))
+            .map(|note| Note { hint: Some(UNLOCK_SOME.to_owned()), ..note }),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
+/// Says that all services are in one domain, if they are.
+fn single_domain(cluster: &Topology, rules: Rules) -> Option<String> {
+    let services = cluster.services();
+    let has_one_part = |service: &Service| service.location().tokens().count() == 1;
+    if services.len() < 2 {
+        return None;
+    }
+    if services.iter().all(has_one_part) {
+        return Some(format!(
+            "locations have one part, like {}: they don't say which services fail together",
+            services[0].location(),
+        ));
+    }
+    let levels = [Level::Host, rules.get_level()].into_iter();
+    let mut levels = levels.filter(|&level| level < Level::Volume);
+    let level = levels.find(|&level| cluster.domains(level).len() == 1)?;
+    let name = cluster.domains(level)[0].name();
+    if named_levels(cluster).any(|named| named == level) {
+        return Some(format!("every service is in {level} {name}, whose loss stops every base"));
+    }
+    let is_asked = !rules.is_cluster_level();
+    is_asked.then(|| format!("no location has a {level}, so this level is the whole cluster"))
+}
+
+/// The ratio of loads, in percent, from which there is a note: without weights, and with them.
+const NOTABLE: [u128; 2] = [200, 125];
+
+/// The services with the highest and the lowest load for their weight.
+#[derive(Debug, Clone, Copy)]
+struct Extremes {
+    high: ServiceIndex,
+    low: ServiceIndex,
+    /// The ratio of their loads for their weight.
+    percent: u128,
+}
+
+impl Extremes {
+    fn of(cluster: &Topology, shares: &Shares) -> Option<Self> {
+        let height = |&index: &ServiceIndex| {
+            let service = cluster.service(index).filter(|it| it.is_available())?;
+            let (part, whole) = shares.services()[index.index()].parts();
+            Some((part.saturating_mul(1 << 48) / whole / u128::from(service.weight().get()), index))
+        };
+        let heights = || cluster.by_location().iter().filter_map(height);
+        let (most, high) = heights().rev().max_by_key(|(height, _)| *height)?;
+        let (least, low) = heights().min_by_key(|(height, _)| *height)?;
+        // Heights are rounded down, so an exact ratio can be slightly too small.
+        Some(Self { high, low, percent: (200 * most / least.max(1)).div_ceil(2) })
+    }
+
+    /// The ratio, such as `2.4 times`.
+    fn times(self) -> String {
+        match (self.percent + 5) / 10 {
+            tenths if tenths % 10 == 0 => format!("{} times", tenths / 10),
+            tenths => format!("{}.{} times", tenths / 10, tenths % 10),
+        }
+    }
+}
+
+/// A note if the fair shares give some services far more load than others, or defeat their weights.
+///
+/// Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
+/// with `--level cluster` show which, since only the caps affect them.
+fn unequal_loads(cluster: &Topology, rules: Rules) -> Option<Note> {
+    let shares = Shares::new(cluster, Digits::MAX, rules).ok()?;
+    let (now, has_weights) = (Extremes::of(cluster, &shares)?, cluster.has_weights());
+    if now.percent < NOTABLE[usize::from(has_weights)] {
+        return None;
+    }
+    let (other, option) = by_weight(rules, has_weights)?;
+    let best_shares = Shares::new(cluster, Digits::MAX, other).ok()?;
+    let best = Extremes::of(cluster, &best_shares)?;
+    let (cause, hint) = if 10 * best.percent < 9 * now.percent {
+        let result = match best.percent {
+            ..105 if has_weights => "gives each service a load by its weight".to_owned(),
+            ..105 => "gives all services the same load".to_owned(),
+            _ => format!("lowers this to {}", best.times()),
+        };
+        (format!("all {}s get equal loads", rules.get_level()), Some(format!("{option} {result}")))
+    } else {
+        (limit(cluster, other, &best_shares, best.low), None)
+    };
+    let [high, low] = [now.high, now.low].map(|it| cluster.services()[it.index()].address());
+    let times = now.times();
+    let (about, effect) = match has_weights {
+        true if !have_effect(cluster, rules, &shares) => {
+            ("weight", "weights have no effect".to_owned())
+        }
+        true => ("weight", format!("for its weight, {high} gets {times} the load of {low}")),
+        false => ("unequal", format!("{high} gets {times} the load of {low}")),
+    };
+    Some(Note { hint, ..Note::new(about, format!("{effect}: {cause}")) })
+}
+
+/// Rules with the same caps that divide the load among services, and the options for them.
+fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
+    let (other, name) = if has_weights {
+        (rules.cluster_level(), "cluster")
+    } else {
+        (rules.level(Level::Volume), "volume")
+    };
+    let level = rules.get_level();
+    if other.cap(level) <= rules.cap(level) {
+        return Some((other, format!("--level {name}")));
+    }
+    // The degradation applies to another level then.
+    let other = other.at_most(level, rules.cap(level)).ok()?;
+    let caps =
+        Level::ALL.into_iter().filter_map(|it| Some(format!("{it}={}", other.get_at_most(it)?)));
+    Some((other, format!("--level {name} --at-most {}", caps.collect::<Vec<_>>().join(","))))
+}
+
+/// The cap that keeps a service from getting more.
+fn limit(cluster: &Topology, rules: Rules, shares: &Shares, service: ServiceIndex) -> String {
+    let full = Level::ALL.into_iter().find_map(|level| {
+        let (place, cap) = (cluster.domain_of(level, service)?, rules.cap(level));
+        let most = Ratio::whole(Digits::MAX.count() as u64 * u64::from(cap));
+        let name = cluster.domains(level)[place].name();
+        (cap < rules.replicas() && shares.domains(level)[place] == most).then(|| {
+            let domain = match name {
+                "-" => format!("the services without a {level}"),
+                name => format!("{level} {name}"),
+            };
+            format!("{domain} can hold only {} of each base", plural(cap, "replica"))
+        })
+    });
+    full.unwrap_or_else(|| "the rules leave no choice".to_owned())
+}
+
+/// Whether the shares differ from those without weights.
+fn have_effect(cluster: &Topology, rules: Rules, shares: &Shares) -> bool {
+    let alike = |service: &Service| service.clone().with_weight(NonZeroU16::MIN);
+    let alike = Topology::new(cluster.services().iter().map(alike)).ok();
+    let alike = alike.and_then(|alike| Shares::new(&alike, Digits::MAX, rules).ok());
+    alike.is_none_or(|alike| alike.services() != shares.services())
+}
+
+/// Takes the domains out of `some` that it fills, and returns their names, the coarsest first. Only
+/// services that `counts` accepts count, and only domains with at least `least` of them.
+pub(crate) fn take_domains<'a>(
+    cluster: &'a Topology,
+    some: &mut BTreeSet<ServiceIndex>,
+    counts: impl Fn(&ServiceIndex) -> bool,
+    least: usize,
+) -> Vec<&'a str> {
+    let mut names = Vec::new();
+    for domain in Level::ALL.iter().flat_map(|&level| cluster.domains(level)) {
+        let members = cluster.members(domain).iter().copied().filter(&counts);
+        // The domain of services without this level has no name.
+        if domain.name() != "-"
+            && members.clone().all(|it| some.contains(&it))
+            && members.clone().count() >= least
+        {
+            for service in members {
+                some.remove(&service);
+            }
+            names.push(domain.name());
+        }
+    }
+    names
+}
