@@ -11,7 +11,7 @@ use meta0::{
 };
 
 use crate::notes::Note;
-use crate::notes::locations::{ALL_LOCKED, UNLOCK, are_all_locked, behind_refusal};
+use crate::notes::locations::{ALL_LOCKED, UNLOCK, are_all_locked, shared_location_as_cause};
 use crate::terminal::{self, wrap};
 use crate::words::quoted;
 
@@ -34,11 +34,11 @@ pub(crate) enum RejectedName {
 impl Failure {
     /// Wrong usage, or a file that can't be read or written: status 2.
     pub(crate) fn new(message: impl Into<String>) -> Self {
-        Self::of_notes(vec![Note::new("", message)])
+        Self::from_notes(vec![Note::new("", message)])
     }
 
     /// Input that looks like a mistake: status 2.
-    pub(crate) const fn of_notes(problems: Vec<Note>) -> Self {
+    pub(crate) const fn from_notes(problems: Vec<Note>) -> Self {
         Self { status: 2, problems, rejected_name: None }
     }
 
@@ -53,7 +53,7 @@ impl Failure {
     }
 
     /// The end after a signal.
-    pub(crate) fn of_signal(signal: usize, message: &str) -> Self {
+    pub(crate) fn interrupted(signal: usize, message: &str) -> Self {
         // The status that shells report for a program that a signal ended.
         let status = u8::try_from(128 + signal).unwrap_or(u8::MAX);
         Self { status, ..Self::new(message) }
@@ -95,7 +95,7 @@ impl Failure {
     }
 
     /// Names the option that the errors are about. An argument has no name.
-    pub(crate) fn of_option(mut self, option: &str) -> Self {
+    pub(crate) fn prefixed(mut self, option: &str) -> Self {
         if !option.is_empty() {
             for problem in &mut self.problems {
                 problem.text.insert_str(0, &format!("{option}: "));
@@ -148,11 +148,11 @@ impl Failure {
             });
         }
         if let Some(unnamed) = error.domains.iter().find(|domain| domain.name == "-") {
-            return failure.hint(name_level(unnamed.level));
+            return failure.hint(missing_level_hint(unnamed.level));
         }
         let drained: Vec<_> = drained.into_iter().flat_map(|name| cluster.select(name)).collect();
         let cluster = cluster.drained(&drained);
-        if let Some(mistake) = behind_refusal(&cluster, error.rules) {
+        if let Some(mistake) = shared_location_as_cause(&cluster, error.rules) {
             return failure.hint(mistake);
         }
         // Fewer replicas would help too, but the next plan would then delete copies.
@@ -171,7 +171,7 @@ impl Failure {
 
 impl From<InputError> for Failure {
     fn from(error: InputError) -> Self {
-        let failure = Self::new(error.reason).of_option(&error.key);
+        let failure = Self::new(error.reason).prefixed(&error.key);
         if !error.similar.is_empty() {
             let similar: Vec<_> = error.similar.iter().map(quoted).collect();
             return failure.hint(format!("did you mean {}?", similar.join(" or ")));
@@ -183,7 +183,7 @@ impl From<InputError> for Failure {
 }
 
 /// The hint if locations lack a level.
-pub(crate) fn name_level(level: Level) -> String {
+pub(crate) fn missing_level_hint(level: Level) -> String {
     let bare = ". If the locations are host names, use --location-from-address";
     format!(
         "add the {level} to the locations, as in site.rack.host.volume: services without a {level} \

@@ -254,7 +254,7 @@ pub(crate) fn watch_interrupts() {
 
 /// Fails if there was an interrupt.
 fn fail_if_interrupted() -> Result<(), Failure> {
-    let failure = |signal| Failure::of_signal(signal, "interrupted: no file was written");
+    let failure = |signal| Failure::interrupted(signal, "interrupted: no file was written");
     interrupt().map(failure).map_or(Ok(()), Err)
 }
 
@@ -265,14 +265,14 @@ pub(crate) fn interrupt() -> Option<usize> {
 
 /// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty. They
 /// are written to a temporary folder beside it, which is renamed at the end.
-pub(crate) fn write_new(
+pub(crate) fn write_folder(
     option: &str,
     dir: &Path,
     files: &[(String, String)],
 ) -> Result<(), Failure> {
     let cant_write =
         |error| Failure::because(format_args!("can't write {}", dir.display()), &error);
-    refuse_used(option, dir)?;
+    reject_used(option, dir)?;
     let (builder, parent) = temporary_beside(dir, 0o777).map_err(cant_write)?;
     let temporary = builder.tempdir_in(parent).map_err(cant_write)?;
     for (name, text) in files {
@@ -286,7 +286,7 @@ pub(crate) fn write_new(
 }
 
 /// Fails if `dir` is a file, or a folder that is not empty.
-fn refuse_used(option: &str, dir: &Path) -> Result<(), Failure> {
+fn reject_used(option: &str, dir: &Path) -> Result<(), Failure> {
     let is_empty = fs::read_dir(dir).map(|mut entries| entries.next().is_none());
     let problem = match is_empty {
         Ok(false) => "is not empty",
@@ -300,7 +300,7 @@ fn refuse_used(option: &str, dir: &Path) -> Result<(), Failure> {
 /// The name of an argument, and its value if it is given.
 pub(crate) type Named<'a, T> = (&'a str, Option<&'a T>);
 
-pub(crate) fn one_stdin(inputs: &[Named<'_, Input>]) -> Result<(), Failure> {
+pub(crate) fn reject_shared_stdin(inputs: &[Named<'_, Input>]) -> Result<(), Failure> {
     let mut stdin = inputs.iter().filter(|(_, input)| *input == Some(&Input::Stdin));
     match (stdin.next(), stdin.next()) {
         (Some((first, _)), Some((second, _))) => {
@@ -312,35 +312,35 @@ pub(crate) fn one_stdin(inputs: &[Named<'_, Input>]) -> Result<(), Failure> {
 }
 
 /// Fails if an output would replace an input or another output.
-pub(crate) fn distinct(
+pub(crate) fn reject_overwrites(
     inputs: &[Named<'_, Input>],
     outputs: &[Named<'_, Output>],
 ) -> Result<(), Failure> {
     let inputs: Vec<_> = inputs
         .iter()
-        .filter_map(|&(name, input)| Some((name, Place::of_input(input?)?)))
-        .filter(|(_, place)| matches!(place, Place::File(_)))
+        .filter_map(|&(name, input)| Some((name, Target::from_input(input?)?)))
+        .filter(|(_, target)| matches!(target, Target::File(_)))
         .collect();
-    let mut earlier: Vec<(&str, Place)> = Vec::new();
+    let mut earlier: Vec<(&str, Target)> = Vec::new();
     for &(name, output) in outputs {
         let Some(output) = output else { continue };
-        let Some(place) = Place::of_output(output) else { continue };
-        if let Some((input, _)) = inputs.iter().find(|(_, input)| *input == place) {
+        let Some(target) = Target::from_output(output) else { continue };
+        if let Some((input, _)) = inputs.iter().find(|(_, input)| *input == target) {
             return Err(Failure::new(format!("{name} {output} is the same file as {input}"))
                 .hint(format!("give {name} another file")));
         }
-        if let Some((other, _)) = earlier.iter().find(|(_, other)| *other == place) {
+        if let Some((other, _)) = earlier.iter().find(|(_, other)| *other == target) {
             return Err(Failure::new(format!("{other} and {name} are the same file"))
                 .hint("give another file to one of them"));
         }
-        earlier.push((name, place));
+        earlier.push((name, target));
     }
     Ok(())
 }
 
 /// The target of a path. Two paths of one file have equal places.
 #[derive(Debug, PartialEq, Eq)]
-enum Place {
+enum Target {
     /// A regular file.
     File(Handle),
     /// A pipe, a device, or a file that doesn't exist yet, with its absolute path.
@@ -349,24 +349,24 @@ enum Place {
     Stdout,
 }
 
-impl Place {
-    fn of_input(input: &Input) -> Option<Self> {
+impl Target {
+    fn from_input(input: &Input) -> Option<Self> {
         match input {
-            Input::Stdin => Self::of_stream(Handle::stdin()),
-            Input::File(path) => Self::of_path(path),
-            Input::Part { .. } => None,
+            Input::Stdin => Self::from_stream(Handle::stdin()),
+            Input::File(path) => Self::from_path(path),
+            Input::Text { .. } => None,
         }
     }
 
-    fn of_output(output: &Output) -> Option<Self> {
+    fn from_output(output: &Output) -> Option<Self> {
         match output {
-            Output::Stdout => Self::of_stream(Handle::stdout()).or(Some(Self::Stdout)),
-            Output::File(path) => Self::of_path(path),
+            Output::Stdout => Self::from_stream(Handle::stdout()).or(Some(Self::Stdout)),
+            Output::File(path) => Self::from_path(path),
         }
     }
 
     /// The regular file that a stream is redirected to, if it is.
-    fn of_stream(stream: io::Result<Handle>) -> Option<Self> {
+    fn from_stream(stream: io::Result<Handle>) -> Option<Self> {
         let stream = stream.ok()?;
         let is_file = stream.as_file().metadata().is_ok_and(|metadata| metadata.is_file());
         is_file.then_some(Self::File(stream))
@@ -374,7 +374,7 @@ impl Place {
 
     /// `None` if the folder doesn't exist. Then the file can't be written, and the error comes from
     /// there.
-    fn of_path(path: &Path) -> Option<Self> {
+    fn from_path(path: &Path) -> Option<Self> {
         // A pipe must not be opened here: if it is closed again, its writer fails.
         if path.is_file()
             && let Ok(file) = Handle::from_path(path)

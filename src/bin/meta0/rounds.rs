@@ -43,12 +43,12 @@ pub(crate) fn play(
     for (name, round, expected) in rounds {
         let failed = |error| Failure::because(&name, &error);
         let options = CheckOptions::new(scenario.rules());
-        let before = is_whole(scenario.topology())
+        let before = are_all_up(scenario.topology())
             .then(|| scenario.mapping().check(scenario.topology(), &options));
         let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
         let refused = refused.map(|error| format!("the rules can't be satisfied: {error}"));
         let missed = refused.into_iter().chain(expected.differences(&outcome)).collect();
-        let weaker = before.filter(|_| is_whole(scenario.topology())).and_then(|before| {
+        let weaker = before.filter(|_| are_all_up(scenario.topology())).and_then(|before| {
             let survived = |state: &CheckReport, level| state.tolerated(level);
             let is_weaker =
                 |&level: &Level| survived(outcome.report(), level) < survived(&before, level);
@@ -82,7 +82,7 @@ pub(crate) struct PlayedRound {
 }
 
 /// Whether all services are up.
-fn is_whole(cluster: &Topology) -> bool {
+fn are_all_up(cluster: &Topology) -> bool {
     cluster.services().iter().all(Service::is_up)
 }
 
@@ -101,12 +101,12 @@ impl PlayedRounds {
     pub(crate) fn report(
         &self,
         command: &'static str,
-        doubts: &[Note],
+        warnings: &[Note],
         end: &Scenario,
         page: &PageArgs,
         format: Format,
     ) -> Result<Verdict, Failure> {
-        let answer = Answer::new(command, self.verdict(), self).doubts(doubts);
+        let answer = Answer::new(command, self.verdict(), self).warnings(warnings);
         page.report(&answer, format, || self.page(command, end), || self.text())
     }
 
@@ -124,7 +124,7 @@ impl PlayedRounds {
             let mut row = vec![
                 Cell::new(name),
                 Cell::new(outcome.moves()),
-                Cell::of(outcome.lower_bound()),
+                Cell::optional(outcome.lower_bound()),
                 problems(report.dead()),
                 problems(report.without_quorum()),
             ];
@@ -186,10 +186,10 @@ impl PlayedRounds {
         let figures = rounds.iter().map(|round| {
             let moves = plural(round.outcome.moves(), "move");
             let caption = format!("{}: {moves}", round.name);
-            Figure::new(caption, &Miniature::of(round.outcome.report()))
+            Figure::new(caption, &Miniature::new(round.outcome.report()))
         });
         let mut table = self.table();
-        let off = rounds.iter().map(|round| Cell::of(round.outcome.report().outside_band()));
+        let off = rounds.iter().map(|round| Cell::optional(round.outcome.report().outside_band()));
         table.push_column(">replicas outside bands", off);
         page.sections.push(Section {
             title: "Rounds",

@@ -18,11 +18,11 @@ use crate::words::{agree, grouped, plural};
 
 /// The maximum number of steps of a search for the worst loss. The first steps find a loss that
 /// stops bases, the others only a worse one.
-pub(crate) const STEPS: u64 = 4_000_000;
+pub(crate) const SEARCH_STEPS: u64 = 4_000_000;
 
 /// A plan, and how to make it with other rules.
 #[derive(Clone, Copy)]
-pub(crate) struct Planning<'a> {
+pub(crate) struct Transition<'a> {
     pub(crate) rules: Rules,
     pub(crate) plan: &'a Plan,
     pub(crate) before: Placement<'a>,
@@ -40,7 +40,7 @@ pub(crate) struct Losses {
     levels: Vec<Loss>,
     /// Why no caps prevent the first one.
     obstacle: Option<String>,
-    kept_by: Option<Way>,
+    kept_by: Option<Prevention>,
     /// Whether some services are down. They count as up here.
     #[serde(skip)]
     is_damaged: bool,
@@ -62,7 +62,7 @@ pub(crate) struct Loss {
 
 /// Rules that prevent the losses.
 #[derive(Debug, Serialize)]
-struct Way {
+struct Prevention {
     /// The coarsest level for which they do so.
     level: Level,
     rules: Rules,
@@ -75,8 +75,8 @@ struct Way {
 impl Losses {
     /// Compares the cluster before and after a plan. `None` if the cluster survives as much as
     /// before.
-    pub(crate) fn of(planning: &Planning<'_>) -> Option<Self> {
-        let Planning { rules, before, after, checks: [was, is], .. } = *planning;
+    pub(crate) fn new(transition: &Transition<'_>) -> Option<Self> {
+        let Transition { rules, before, after, checks: [was, is], .. } = *transition;
         let checks = [check_undamaged(before, rules, was), check_undamaged(after, rules, is)];
         let levels = compare(&checks, after);
         let finest = levels.last()?.level;
@@ -84,10 +84,10 @@ impl Losses {
         let mut losses = Self { levels, obstacle: None, kept_by: None, is_damaged };
         // Where a cluster has too few sites, it may still have hosts enough.
         for level in Level::ALL.into_iter().filter(|&level| level <= finest) {
-            match planning.keep_from(level, &checks, &losses.levels) {
-                Ok(way) => {
+            match transition.prevention_from(level, &checks, &losses.levels) {
+                Ok(prevention) => {
                     losses.obstacle = losses.obstacle.filter(|_| level > losses.levels[0].level);
-                    losses.kept_by = Some(way);
+                    losses.kept_by = Some(prevention);
                     break;
                 }
                 Err(obstacle) => losses.obstacle = losses.obstacle.or(Some(obstacle)),
@@ -107,12 +107,14 @@ impl Losses {
     pub(crate) fn hints(&self) -> Vec<String> {
         let obstacle = self.obstacle.iter();
         let obstacle = obstacle.map(|obstacle| format!("no --at-most prevents this: {obstacle}"));
-        obstacle.chain(self.kept_by.iter().map(|way| way.describe(&self.levels))).collect()
+        obstacle
+            .chain(self.kept_by.iter().map(|prevention| prevention.describe(&self.levels)))
+            .collect()
     }
 }
 
 /// The levels of which fewer domains can be lost after a plan than before, the coarsest first.
-pub(crate) fn lost(rules: Rules, before: Placement<'_>, after: Placement<'_>) -> Vec<Loss> {
+pub(crate) fn new_losses(rules: Rules, before: Placement<'_>, after: Placement<'_>) -> Vec<Loss> {
     let checks = [before, after].map(|placement| check_undamaged(placement, rules, None));
     compare(&checks, after)
 }
@@ -127,7 +129,7 @@ fn compare([was, is]: &[Cow<'_, CheckReport>; 2], after: Placement<'_>) -> Vec<L
     let target = with_up(after.1, after.1.by_location());
     let loss = |level| {
         let before = was.tolerated(level)?;
-        let losses = worst_loss((after.0, &target), level, before, STEPS);
+        let losses = worst_loss((after.0, &target), level, before, SEARCH_STEPS);
         let bases = losses.hurt_already() + stopped(&losses);
         let (after, is_exact) = (is.tolerated(level), losses.is_exact());
         Some(Loss { level, before, after, bases, is_exact })
@@ -153,14 +155,14 @@ pub(crate) fn stopped(losses: &WorstLosses) -> u32 {
     losses.worst().first().map_or(0, DomainsLost::hurt)
 }
 
-impl Planning<'_> {
+impl Transition<'_> {
     /// Plans with caps that keep the tolerance of a level and of all finer ones.
-    fn keep_from(
+    fn prevention_from(
         &self,
         coarsest: Level,
         [was, is_now]: &[Cow<'_, CheckReport>; 2],
         lost: &[Loss],
-    ) -> Result<Way, String> {
+    ) -> Result<Prevention, String> {
         let levels = Level::ALL.into_iter().filter(|&level| level >= coarsest);
         // With fewer replicas than before, a base survives fewer losses under any caps. The first
         // loss still has to be prevented.
@@ -170,10 +172,14 @@ impl Planning<'_> {
             let losses = was.tolerated(level)?;
             Some(if Some(level) == first { losses } else { losses.min(most) })
         };
-        let rules = keep(self.rules, wanted, levels.clone())?;
+        let rules = tolerating_rules(self.rules, wanted, levels.clone())?;
         let plan = (self.replan)(rules)?;
-        let way =
-            Way { level: coarsest, rules, moves: plan.moves(), instead_of: self.plan.moves() };
+        let prevention = Prevention {
+            level: coarsest,
+            rules,
+            moves: plan.moves(),
+            instead_of: self.plan.moves(),
+        };
         // After a complete rebalance without holds, every base keeps the caps.
         if let Some(Goal::Rebalance(options)) = plan.goal()
             && options.get_hold().is_empty()
@@ -181,7 +187,7 @@ impl Planning<'_> {
             && plan.is_minimal()
             && plan.shortfall().is_none()
         {
-            return Ok(way);
+            return Ok(prevention);
         }
         let after = self.before.0.apply(&plan).map_err(|error| error.to_string())?;
         let is = check_undamaged((&after, self.after.1), rules, None);
@@ -198,13 +204,13 @@ impl Planning<'_> {
                 "replicas that would have to move can't move".to_owned()
             });
         }
-        Ok(way)
+        Ok(prevention)
     }
 }
 
 /// Adds caps with which the cluster survives the wanted number of losses of some levels. The error
 /// says why no caps do.
-pub(crate) fn keep(
+pub(crate) fn tolerating_rules(
     rules: Rules,
     wanted: impl Fn(Level) -> Option<u32>,
     mut levels: impl Iterator<Item = Level>,
@@ -231,7 +237,7 @@ impl fmt::Display for Loss {
     }
 }
 
-impl Way {
+impl Prevention {
     /// The option, the losses that it prevents, and its cost.
     fn describe(&self, losses: &[Loss]) -> String {
         let cap = |level| Some(format!("{level}={}", self.rules.get_at_most(level)?));
@@ -271,8 +277,8 @@ pub(crate) fn check_undamaged<'a>(
             return check;
         }
     }
-    let filled = filled((mapping, cluster));
-    check(filled.as_ref().unwrap_or(mapping), &with_up(cluster, cluster.by_location()))
+    let patched = patched((mapping, cluster));
+    check(patched.as_ref().unwrap_or(mapping), &with_up(cluster, cluster.by_location()))
 }
 
 /// The spread of a mapping as if all services were up, like [`check_undamaged`]. `known` is the spread
@@ -288,15 +294,15 @@ pub(crate) fn spread_undamaged<'a>(
     {
         return Cow::Borrowed(known);
     }
-    let filled = (!are_listed).then(|| filled((mapping, cluster))).flatten();
+    let patched = (!are_listed).then(|| patched((mapping, cluster))).flatten();
     Cow::Owned(
-        filled.as_ref().unwrap_or(mapping).spread(&with_up(cluster, cluster.by_location()), rules),
+        patched.as_ref().unwrap_or(mapping).spread(&with_up(cluster, cluster.by_location()), rules),
     )
 }
 
 /// Adds caps with which the loss of one domain leaves a replica to every base, at the levels where
 /// it does so `before`.
-pub(crate) fn keep_data(rules: Rules, before: &Spread) -> Rules {
+pub(crate) fn data_keeping_rules(rules: Rules, before: &Spread) -> Rules {
     // A cap at one level holds for the finer ones too.
     let level = Level::ALL.into_iter().find(|&level| before.confined(level) == 0);
     let cap = rules.replicas() - 1;
@@ -319,18 +325,18 @@ pub(crate) fn with_up(cluster: &Topology, services: &[ServiceIndex]) -> Topology
 
 /// The mapping in which each base without services, or with unlisted ones, has the services of the
 /// first other base. `None` if there is no other.
-fn filled((mapping, cluster): Placement<'_>) -> Option<PrefixMapping> {
+fn patched((mapping, cluster): Placement<'_>) -> Option<PrefixMapping> {
     let unlisted: Vec<_> = mapping.names().filter(|name| cluster.find(name).is_none()).collect();
     let (whole, broken): (Vec<_>, Vec<_>) = mapping.digits().bases().partition(|&base| {
         let mut services = mapping.services_of(base);
         services.len() > 0 && services.all(|name| !unlisted.contains(&name))
     });
-    let mut filled = mapping.clone();
+    let mut patched = mapping.clone();
     let services = mapping.services_of(*whole.first()?);
     for base in broken {
-        filled.assign_services(base, services.clone()).ok()?;
+        patched.assign_services(base, services.clone()).ok()?;
     }
-    Some(filled)
+    Some(patched)
 }
 
 /// The spread of a mapping. After a change, also the one before it.
@@ -341,7 +347,7 @@ pub(crate) struct Spreads {
 }
 
 impl Spreads {
-    pub(crate) fn of_mapping(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Self {
+    pub(crate) fn new(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Self {
         Self { before: None, now: mapping.spread(topology, rules) }
     }
 }
@@ -368,8 +374,8 @@ struct Confined {
 
 impl Crowding {
     /// Compares the bases before and after a plan. `None` if they are spread as well as before.
-    pub(crate) fn of(planning: &Planning<'_>, spreads: &Spreads) -> Option<Self> {
-        let Planning { rules, plan, before, after, .. } = *planning;
+    pub(crate) fn new(transition: &Transition<'_>, spreads: &Spreads) -> Option<Self> {
+        let Transition { rules, plan, before, after, .. } = *transition;
         let bases = if spreads.now.crowded().is_empty() || plan.is_empty() {
             0
         } else {
@@ -389,9 +395,9 @@ impl Crowding {
             }
             None => return None,
         };
-        let other = stricter.map(planning.replan);
+        let other = stricter.map(transition.replan);
         let hint = match &other {
-            Ok(Ok(other)) => format!("{option} prevents this, with {}", price(plan, other)),
+            Ok(Ok(other)) => format!("{option} prevents this, with {}", cost(plan, other)),
             Ok(Err(obstacle)) => format!("{option} can't prevent this: {obstacle}"),
             Err(_) => "a base needs 2 replicas to outlast the loss of one".to_owned(),
         };
@@ -423,7 +429,7 @@ fn all_moves(plan: &Plan) -> usize {
     plan.lower_bound().unwrap_or(0).max(plan.moves())
 }
 
-fn price(plan: &Plan, other: &Plan) -> String {
+fn cost(plan: &Plan, other: &Plan) -> String {
     let moves = plural(all_moves(other), "move");
     let in_all = if all_moves(other) > other.moves() { " in all" } else { "" };
     match all_moves(plan) {

@@ -55,11 +55,11 @@ pub(crate) fn first_bases(bases: &[Base]) -> String {
 pub(crate) fn first_names(
     names: impl IntoIterator<Item: Display, IntoIter: ExactSizeIterator>,
 ) -> String {
-    first_of(4, names.into_iter())
+    first_n(4, names.into_iter())
 }
 
 /// The same, with up to `most` names. Control characters are escaped.
-pub(crate) fn first_of(most: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
+pub(crate) fn first_n(most: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
     let more = names.len().saturating_sub(most);
     let name = |name| escaped(&format!("{name}"));
     let some: Vec<_> = names.take(most).map(name).collect();

@@ -9,7 +9,7 @@ use clap::{Args, ValueEnum};
 use meta0::{Base, Digits, Level, Naming, PrefixMapping, Rules, Topology, generate_prefixes};
 
 use crate::args::rules::RuleArgs;
-use crate::failure::{Failure, name_level};
+use crate::failure::{Failure, missing_level_hint};
 use crate::notes::Note;
 use crate::report::named_levels;
 use crate::words::{agree, first_bases, first_names, grouped, plural, sorted_names};
@@ -21,7 +21,7 @@ pub(crate) const DIGITS: &str =
 // The answers that confirm an input that looks like a mistake.
 #[derive(Debug, Clone, Copy, Default, Args)]
 #[command(next_help_heading = "Input that looks like a mistake")]
-pub(crate) struct AnswerArgs {
+pub(crate) struct ConfirmArgs {
     /// What to do if the mapping lacks bases, as a truncated dump does
     #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
     pub(crate) missing: Missing,
@@ -80,8 +80,8 @@ pub(crate) enum Coarser {
 
 /// A mapping to check, and what is known about it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Questions<'a> {
-    pub(crate) answers: AnswerArgs,
+pub(crate) struct Inspector<'a> {
+    pub(crate) confirm: ConfirmArgs,
     pub(crate) rules: &'a RuleArgs,
     pub(crate) cluster: &'a Topology,
     /// The mapping, with the addresses of the cluster.
@@ -92,92 +92,90 @@ pub(crate) struct Questions<'a> {
 
 /// What looks like a mistake and is not confirmed.
 #[derive(Debug, Default)]
-pub(crate) struct Doubts {
+pub(crate) struct Inspection {
     pub(crate) notes: Vec<Note>,
     /// Bases that keep their services, since they are dead or can't be moved.
     pub(crate) kept: Vec<Base>,
 }
 
-impl Doubts {
+impl Inspection {
     /// Fails if there is a doubt. Returns the bases that keep their services.
     pub(crate) fn reject(self) -> Result<Vec<Base>, Failure> {
-        if self.notes.is_empty() { Ok(self.kept) } else { Err(Failure::of_notes(self.notes)) }
+        if self.notes.is_empty() { Ok(self.kept) } else { Err(Failure::from_notes(self.notes)) }
     }
 }
 
 /// Checks a mapping for a command that can change all bases except those of `--hold-base`.
-pub(crate) fn examine(
-    answers: AnswerArgs,
+pub(crate) fn inspect(
+    confirm: ConfirmArgs,
     rules: &RuleArgs,
     cluster: &Topology,
     mapping: &PrefixMapping,
     leavers: &[String],
-) -> Result<Doubts, Failure> {
+) -> Result<Inspection, Failure> {
     let held = rules.held_bases(mapping.digits())?;
     let naming = Naming { cluster, mapping: Some(mapping) };
     let mut named = rules.drained(naming)?;
     named.extend(rules.held(naming)?);
     named.extend(naming.all("", leavers)?);
-    let questions = Questions { answers, rules, cluster, mapping, named: &named };
-    Ok(questions.ask(|base| held.binary_search(&base).is_err()))
+    let inspector = Inspector { confirm, rules, cluster, mapping, named: &named };
+    Ok(inspector.inspect(|base| held.binary_search(&base).is_err()))
 }
 
-impl Questions<'_> {
+impl Inspector<'_> {
     /// Checks the mapping. `can_change` says which bases the command may change.
-    pub(crate) fn ask(&self, can_change: impl Fn(Base) -> bool) -> Doubts {
+    pub(crate) fn inspect(&self, can_change: impl Fn(Base) -> bool) -> Inspection {
         let missing: Vec<_> = self.mapping.missing_bases().collect();
         let notes = [
-            self.ask_for_missing(self.mapping, &missing, "the mapping"),
-            self.ask_for_digits(self.mapping.coarser_digits()),
-            self.ask_for_replicas(),
+            self.check_missing(self.mapping, &missing, "the mapping"),
+            self.check_digits(self.mapping.coarser_digits()),
+            self.check_replicas(),
         ];
-        let mut doubts = self.ask_for_services(notes, &can_change);
+        let mut warnings = self.check_services(notes, &can_change);
         let stuck = self.mapping.stuck_bases(self.cluster).into_iter();
-        doubts.kept.extend(stuck.filter(|&base| can_change(base)));
-        doubts.kept.sort_unstable();
-        doubts
+        warnings.kept.extend(stuck.filter(|&base| can_change(base)));
+        warnings.kept.sort_unstable();
+        warnings
     }
 
     /// Checks two mappings of which the first is to become `new`. If both lack bases, both are
     /// parts of a mapping on purpose. If only one does, it looks truncated.
-    pub(crate) fn ask_for_both(
+    pub(crate) fn inspect_pair(
         &self,
         new: &PrefixMapping,
         can_change: impl Fn(Base) -> bool,
-    ) -> Doubts {
+    ) -> Inspection {
         let missing = [self.mapping, new].map(|it| it.missing_bases().collect::<Vec<_>>());
-        let are_parts = missing.iter().all(|missing| !missing.is_empty());
+        let are_partial = missing.iter().all(|missing| !missing.is_empty());
         let [old_missing, new_missing] =
-            if are_parts { [&[][..]; 2] } else { missing.each_ref().map(Vec::as_slice) };
+            if are_partial { [&[][..]; 2] } else { missing.each_ref().map(Vec::as_slice) };
         let coarser = self.mapping.coarser_digits().zip(new.coarser_digits());
         let notes = [
-            self.ask_for_missing(self.mapping, old_missing, "OLD"),
-            self.ask_for_missing(new, new_missing, "NEW"),
-            self.ask_for_digits(coarser.map(|(old, new)| old.max(new))),
+            self.check_missing(self.mapping, old_missing, "OLD"),
+            self.check_missing(new, new_missing, "NEW"),
+            self.check_digits(coarser.map(|(old, new)| old.max(new))),
         ];
-        self.ask_for_services(notes, can_change)
+        self.check_services(notes, can_change)
     }
 
     /// Adds the checks for unknown services and dead bases.
-    fn ask_for_services(
+    fn check_services(
         &self,
         notes: [Option<Note>; 3],
         can_change: impl Fn(Base) -> bool,
-    ) -> Doubts {
+    ) -> Inspection {
         let mut dead = self.mapping.dead_bases(self.cluster);
         dead.retain(|&base| can_change(base));
-        let notes = notes.into_iter().chain([self.ask_for_unknown(), self.ask_for_dead(&dead)]);
+        let notes = notes.into_iter().chain([self.check_unknown(), self.check_dead(&dead)]);
         let notes = notes.flatten().collect();
-        Doubts { notes, kept: if self.answers.dead == Dead::Recreate { Vec::new() } else { dead } }
+        Inspection {
+            notes,
+            kept: if self.confirm.dead == Dead::Recreate { Vec::new() } else { dead },
+        }
     }
 
-    fn ask_for_missing(
-        &self,
-        mapping: &PrefixMapping,
-        missing: &[Base],
-        name: &str,
-    ) -> Option<Note> {
-        if missing.is_empty() || self.answers.missing == Missing::Place {
+    fn check_missing(&self, mapping: &PrefixMapping, missing: &[Base], name: &str) -> Option<Note> {
+        if missing.is_empty() || self.confirm.missing == Missing::Place {
             return None;
         }
         let text = format!(
@@ -199,14 +197,14 @@ impl Questions<'_> {
     }
 
     /// `coarser` is the result of [`PrefixMapping::coarser_digits`].
-    fn ask_for_digits(&self, coarser: Option<Digits>) -> Option<Note> {
+    fn check_digits(&self, coarser: Option<Digits>) -> Option<Note> {
         let coarser = coarser?;
         let digits = self.rules.digits();
         let is_empty = self.mapping.names().len() == 0;
         // All bases have the same services, so the mapping fits any number of digits.
         let fits_all = coarser.get() == 0;
         let is_confirmed = fits_all && self.rules.digits.is_some();
-        if self.answers.coarser == Coarser::Split || is_empty || is_confirmed {
+        if self.confirm.coarser == Coarser::Split || is_empty || is_confirmed {
             return None;
         }
         if fits_all {
@@ -231,7 +229,7 @@ impl Questions<'_> {
 
     /// Without --replicas, checks whether most bases have another number of replicas than the
     /// default.
-    fn ask_for_replicas(&self) -> Option<Note> {
+    fn check_replicas(&self) -> Option<Note> {
         if self.rules.replicas.is_some() {
             return None;
         }
@@ -263,11 +261,11 @@ impl Questions<'_> {
     }
 
     /// Checks whether more than a tenth of all replicas are on unknown services.
-    fn ask_for_unknown(&self) -> Option<Note> {
+    fn check_unknown(&self) -> Option<Note> {
         let is_unknown = |name: &str| {
             self.cluster.find(name).is_none() && !self.named.iter().any(|named| named == name)
         };
-        if self.answers.unknown == Unknown::Evacuate || !self.mapping.names().any(is_unknown) {
+        if self.confirm.unknown == Unknown::Evacuate || !self.mapping.names().any(is_unknown) {
             return None;
         }
         let loads: Vec<_> = self.mapping.count_bases_by_service().collect();
@@ -293,8 +291,8 @@ impl Questions<'_> {
         ))
     }
 
-    fn ask_for_dead(&self, dead: &[Base]) -> Option<Note> {
-        if dead.is_empty() || self.answers.dead != Dead::Refuse {
+    fn check_dead(&self, dead: &[Base]) -> Option<Note> {
+        if dead.is_empty() || self.confirm.dead != Dead::Refuse {
             return None;
         }
         let mut services = dead.iter().flat_map(|&base| self.mapping.services_of(base));
@@ -319,11 +317,11 @@ impl Questions<'_> {
 }
 
 /// Fails if no location of a cluster has this level.
-pub(crate) fn refuse_unnamed(cluster: &Topology, level: Level) -> Result<(), Failure> {
+pub(crate) fn require_level(cluster: &Topology, level: Level) -> Result<(), Failure> {
     if named_levels(cluster).any(|named| named == level) || cluster.services().is_empty() {
         return Ok(());
     }
-    Err(Failure::new(format!("no location has a {level}")).hint(name_level(level)))
+    Err(Failure::new(format!("no location has a {level}")).hint(missing_level_hint(level)))
 }
 
 /// The smaller number of digits with which a mapping would lack no base: it has exactly the first

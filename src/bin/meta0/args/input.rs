@@ -6,16 +6,16 @@ use std::str::FromStr;
 use clap::{Args, ValueHint};
 use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Topology};
 
-use crate::args::confirm::{AnswerArgs, Doubts, examine};
+use crate::args::confirm::{ConfirmArgs, Inspection, inspect};
 use crate::args::name;
 use crate::args::rules::RuleArgs;
 use crate::failure::Failure;
 use crate::input::{Cluster, Input};
-use crate::output::{Named, Output, one_stdin};
+use crate::output::{Named, Output, reject_shared_stdin};
 use crate::parallel::both;
 
 #[derive(Debug, Args)]
-pub(crate) struct GivenArgs {
+pub(crate) struct InputArgs {
     #[command(flatten)]
     pub(crate) cluster: ClusterArgs,
 
@@ -27,10 +27,10 @@ pub(crate) struct GivenArgs {
     pub(crate) rules: RuleArgs,
 
     #[command(flatten)]
-    pub(crate) answers: AnswerArgs,
+    pub(crate) confirm: ConfirmArgs,
 }
 
-impl GivenArgs {
+impl InputArgs {
     pub(crate) fn inputs(&self) -> [Named<'_, Input>; 3] {
         [self.cluster.input(), ("--mapping", self.mapping.as_ref()), self.rules.input()]
     }
@@ -48,26 +48,26 @@ impl GivenArgs {
     }
 
     pub(crate) fn mapping(&self) -> Result<&Input, Failure> {
-        self.mapping.as_ref().ok_or_else(|| not_given("--mapping"))
+        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping"))
     }
 
     /// Reads the cluster, with its weights, and the mapping, with the addresses of the cluster.
     pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
         let (cluster, mapping) = self.cluster.read_with(self.mapping()?, self.rules.digits())?;
         let topology = self.rules.weigh(&cluster, Some(&mapping))?;
-        let gone = self.rules.of_gone(Naming { cluster: &topology, mapping: Some(&mapping) });
+        let gone = self.rules.gone_note(Naming { cluster: &topology, mapping: Some(&mapping) });
         Ok((Cluster { topology, gone, ..cluster }, mapping))
     }
 
     /// Reads the cluster and its mapping. A command that can write a plan rejects the doubts, and the
     /// report of others begins with them.
-    pub(crate) fn examine(
+    pub(crate) fn inspect(
         &self,
         leavers: &[String],
-    ) -> Result<(Cluster, PrefixMapping, Doubts), Failure> {
+    ) -> Result<(Cluster, PrefixMapping, Inspection), Failure> {
         let (cluster, mapping) = self.read()?;
-        let doubts = examine(self.answers, &self.rules, &cluster.topology, &mapping, leavers)?;
-        Ok((cluster, mapping, doubts))
+        let warnings = inspect(self.confirm, &self.rules, &cluster.topology, &mapping, leavers)?;
+        Ok((cluster, mapping, warnings))
     }
 }
 
@@ -77,7 +77,7 @@ pub(crate) struct ClusterArgs {
     list: ListArgs,
 
     #[command(flatten)]
-    imagined: ImagineArgs,
+    what_if: WhatIfArgs,
 }
 
 /// The list of services, and how to read it.
@@ -121,7 +121,7 @@ impl ClusterArgs {
     }
 
     fn services(&self) -> Result<&Input, Failure> {
-        self.list.file.services.as_ref().ok_or_else(|| not_given("--services"))
+        self.list.file.services.as_ref().ok_or_else(|| missing_input("--services"))
     }
 
     pub(crate) const fn services_mut(&mut self) -> &mut Option<Input> {
@@ -130,22 +130,22 @@ impl ClusterArgs {
 
     /// Whether there are planned services.
     pub(crate) const fn has_added(&self) -> bool {
-        !self.imagined.add.is_empty()
+        !self.what_if.add.is_empty()
     }
 
     /// Adds planned services, as --add does.
     pub(crate) fn add(&mut self, planned: &[Locations]) {
-        self.imagined.add.extend_from_slice(planned);
+        self.what_if.add.extend_from_slice(planned);
     }
 
     /// Reads the cluster, changed by --add and --down.
     pub(crate) fn read(&self) -> Result<Cluster, Failure> {
         let cluster = self.services()?.read_cluster(self.list.location.missing())?;
-        Ok(Cluster { topology: self.imagined.apply(cluster.topology)?, ..cluster })
+        Ok(Cluster { topology: self.what_if.apply(cluster.topology)?, ..cluster })
     }
 
     /// Fails if an output is given with --add, since added services have no addresses yet.
-    pub(crate) fn refuse_outputs<'a>(
+    pub(crate) fn reject_outputs<'a>(
         &self,
         outputs: impl IntoIterator<Item = Named<'a, Output>>,
     ) -> Result<(), Failure> {
@@ -164,7 +164,7 @@ impl ClusterArgs {
         mapping: &Input,
         digits: Digits,
     ) -> Result<(Cluster, PrefixMapping), Failure> {
-        one_stdin(&[self.input(), ("--mapping", Some(mapping))])?;
+        reject_shared_stdin(&[self.input(), ("--mapping", Some(mapping))])?;
         let (plain, cluster) = both(|| mapping.read_plain_mapping(digits), || self.read());
         let cluster = cluster?;
         let mapping = mapping.finish_mapping(plain?, digits, Some(&cluster.topology))?;
@@ -174,7 +174,7 @@ impl ClusterArgs {
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "What if")]
-pub(crate) struct ImagineArgs {
+pub(crate) struct WhatIfArgs {
     /// Add a planned service at each location: 'par1.r09.h{1..4}.d{1,2}'. Can be repeated. No plan
     /// or mapping can be written, since planned services have no addresses
     #[arg(long, value_name = "LOCATIONS")]
@@ -185,7 +185,7 @@ pub(crate) struct ImagineArgs {
     down: Vec<String>,
 }
 
-impl ImagineArgs {
+impl WhatIfArgs {
     pub(crate) fn apply(&self, mut cluster: Topology) -> Result<Topology, Failure> {
         if !self.add.is_empty() {
             let locations = self.add.iter().flat_map(|added| added.locations.iter().cloned());
@@ -221,7 +221,7 @@ impl FromStr for Locations {
 }
 
 /// The failure for an input that is neither a file nor from a namespace.
-pub(crate) fn not_given(option: &str) -> Failure {
+pub(crate) fn missing_input(option: &str) -> Failure {
     Failure::new(format!("{option} <FILE> is missing"))
         .hint("name this file, or a running namespace with --namespace NS and --proxy HOST:PORT")
 }

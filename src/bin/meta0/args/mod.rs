@@ -17,15 +17,15 @@ use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
 use meta0::{DecimalWeight, Level, Rules, RulesError};
 
 pub(crate) use self::confirm::{
-    AnswerArgs, DIGITS, Dead, Doubts, Questions, Unknown, examine, refuse_unnamed,
+    ConfirmArgs, DIGITS, Dead, Inspection, Inspector, Unknown, inspect, require_level,
 };
 pub(crate) use self::input::{
-    ClusterArgs, GivenArgs, ListArgs, LocationArgs, Locations, ServicesArgs, not_given,
+    ClusterArgs, InputArgs, ListArgs, LocationArgs, Locations, ServicesArgs, missing_input,
 };
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
-pub(crate) use self::rules::{Kept, RuleArgs, refuse_both};
+pub(crate) use self::rules::{RuleArgs, RulesSource, reject_held_and_drained};
 use crate::input::Input;
 
 /// The everyday options for a cluster with a mapping.

@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::input::Placement;
 use crate::output::{Named, Output};
 use crate::report::Format;
-use crate::safety::{check_undamaged, keep, keep_data, spread_undamaged};
+use crate::safety::{check_undamaged, data_keeping_rules, spread_undamaged, tolerating_rules};
 
 /// The namespace of steps, if the user names none.
 pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
@@ -16,8 +16,9 @@ pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Output")]
 pub(crate) struct ReportArgs {
-    #[command(flatten)]
-    pub(crate) shape: FormatArgs,
+    /// Format of the report
+    #[arg(long, value_enum, default_value_t)]
+    pub(crate) format: Format,
 
     /// Show all services and domains in the tables
     #[arg(long)]
@@ -100,8 +101,8 @@ impl PlanArgs {
             return Ok(rules);
         }
         let was = check_undamaged(before, rules, None);
-        let kept = keep(rules, |level| was.tolerated(level), Level::ALL.into_iter());
-        kept.map(|rules| keep_data(rules, &spread_undamaged(before, rules, None))).map_err(
+        let kept = tolerating_rules(rules, |level| was.tolerated(level), Level::ALL.into_iter());
+        kept.map(|rules| data_keeping_rules(rules, &spread_undamaged(before, rules, None))).map_err(
             |obstacle| {
                 Failure::new(format!("--keep-tolerance: {obstacle}"))
                     .hint("leave it out: the report then says which losses --at-most can prevent")

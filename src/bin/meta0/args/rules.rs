@@ -29,11 +29,11 @@ pub(crate) struct RuleArgs {
     pub(crate) file: Option<Input>,
 
     #[command(flatten)]
-    pub(crate) named: NamespaceArgs,
+    pub(crate) live: NamespaceArgs,
 
     /// The file that was read, for the report.
     #[arg(skip)]
-    pub(crate) kept: Option<Kept>,
+    pub(crate) loaded: Option<RulesSource>,
 
     /// The level of the command line, without that of the file.
     #[arg(skip)]
@@ -120,10 +120,10 @@ impl RuleArgs {
     }
 
     /// Where the names of an option are from, for errors: the option, and perhaps the rules file.
-    pub(crate) fn source(&self, option: &'static str) -> String {
-        let mut sources = self.kept.iter().flat_map(|kept| &kept.sources);
+    pub(crate) fn origin(&self, option: &'static str) -> String {
+        let mut sources = self.loaded.iter().flat_map(|loaded| &loaded.sources);
         let found = sources.find(|(other, _)| *other == option);
-        found.map_or_else(|| option.to_owned(), |(_, source)| source.clone())
+        found.map_or_else(|| option.to_owned(), |(_, origin)| origin.clone())
     }
 
     /// The names of `--drain`, as the library accepts them.
@@ -145,20 +145,20 @@ impl RuleArgs {
         names: &[String],
     ) -> Result<Vec<String>, Failure> {
         let names: Vec<_> = names.iter().filter(|it| !self.is_gone(naming, it)).cloned().collect();
-        Ok(naming.all(&self.source(option), &names)?)
+        Ok(naming.all(&self.origin(option), &names)?)
     }
 
     /// Whether only the rules file has this name, and the cluster no longer has it. A host that
     /// has left the list must not stop the repair of its bases.
     pub(super) fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
         naming.mapping.is_some()
-            && self.kept.as_ref().is_some_and(|kept| kept.names.contains(name))
+            && self.loaded.as_ref().is_some_and(|loaded| loaded.names.contains(name))
             && naming.is_gone(name)
     }
 
     /// A note about the names in the rules file that have gone.
-    pub(crate) fn of_gone(&self, naming: Naming<'_>) -> Option<Note> {
-        let Kept { file, names, .. } = self.kept.as_ref()?;
+    pub(crate) fn gone_note(&self, naming: Naming<'_>) -> Option<Note> {
+        let RulesSource { file, names, .. } = self.loaded.as_ref()?;
         let gone: Vec<_> = names.iter().filter(|name| self.is_gone(naming, name)).collect();
         let text = format!("{file} names {}, which the list of services lacks", first_names(&gone));
         let hint = "such a name has no effect. Remove it from the file if it has gone for good";
@@ -167,7 +167,7 @@ impl RuleArgs {
 
     /// The bases of `--hold-base`, in ascending order.
     pub(crate) fn held_bases(&self, digits: Digits) -> Result<Vec<Base>, Failure> {
-        bases(&self.source("--hold-base"), &self.hold_base, digits)
+        bases(&self.origin("--hold-base"), &self.hold_base, digits)
     }
 
     /// The rules, if they are valid.
@@ -222,7 +222,7 @@ impl RuleArgs {
         let naming = Naming { cluster, mapping };
         let drained = naming.services("", &self.drained(naming)?)?;
         let held = naming.services("", &self.held(naming)?)?;
-        refuse_both(cluster, &drained, &held)?;
+        reject_held_and_drained(cluster, &drained, &held)?;
         Ok((held, drained))
     }
 
@@ -236,18 +236,20 @@ impl RuleArgs {
     /// Adds the rules of a file. An option overrides the same key of the file. Services and bases
     /// are added to those of the file.
     fn add(&mut self, file: &Input) -> Result<(), Failure> {
-        let kept: RulesFile = file.read_object(Kind::RULES)?;
-        let whole = kept.weight.into_iter().map(|(name, weight)| (name, weight.into()));
-        let weights: BTreeMap<_, _> = whole.chain(kept.decimal_weight).collect();
-        let level =
-            kept.level.map(LoadLevel::Domains).or(kept.cluster_level.then_some(LoadLevel::Cluster));
+        let loaded: RulesFile = file.read_object(Kind::RULES)?;
+        let whole = loaded.weight.into_iter().map(|(name, weight)| (name, weight.into()));
+        let weights: BTreeMap<_, _> = whole.chain(loaded.decimal_weight).collect();
+        let level = loaded
+            .level
+            .map(LoadLevel::Domains)
+            .or(loaded.cluster_level.then_some(LoadLevel::Cluster));
         let sources = [
-            ("--drain", "drained", kept.drained.len(), self.drain.len()),
-            ("--hold", "held", kept.held.len(), self.hold.len()),
-            ("--hold-base", "held_bases", kept.held_bases.len(), self.hold_base.len()),
+            ("--drain", "drained", loaded.drained.len(), self.drain.len()),
+            ("--hold", "held", loaded.held.len(), self.hold.len()),
+            ("--hold-base", "held_bases", loaded.held_bases.len(), self.hold_base.len()),
             ("--weight", "weight", weights.len(), self.weight.len()),
         ];
-        let sources = sources.into_iter().filter(|&(_, _, kept, _)| kept > 0);
+        let sources = sources.into_iter().filter(|&(_, _, loaded, _)| loaded > 0);
         let sources = sources.map(|(option, key, _, typed)| match typed {
             0 => (option, format!("{file}: {key}")),
             _ => (option, format!("{option} or {file}")),
@@ -255,37 +257,38 @@ impl RuleArgs {
         let sources = sources.collect();
         let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
         let names: BTreeSet<_> =
-            kept.drained.iter().chain(&kept.held).chain(weights.keys()).cloned().collect();
+            loaded.drained.iter().chain(&loaded.held).chain(weights.keys()).cloned().collect();
         let names = &names - &typed.cloned().collect::<BTreeSet<_>>();
         // The proxies of the file are those of its own namespace.
-        let namespace = fill("namespace", &mut self.named.namespace, kept.namespace);
-        let has_proxies = namespace.is_none() && self.named.proxy.is_empty();
+        let namespace = fill("namespace", &mut self.live.namespace, loaded.namespace);
+        let has_proxies = namespace.is_none() && self.live.proxy.is_empty();
         if has_proxies {
-            for proxy in &kept.proxies {
+            for proxy in &loaded.proxies {
                 let invalid =
                     |it| Failure::new(format!("{file}: proxies: {}: {it}", escaped(proxy)));
-                self.named.proxy.push(proxy.parse().map_err(invalid)?);
+                self.live.proxy.push(proxy.parse().map_err(invalid)?);
             }
         }
         let overridden = [
             namespace,
-            fill("replicas", &mut self.replicas, kept.replicas),
-            fill("digits", &mut self.digits, kept.digits),
-            fill("min_dist", &mut self.min_dist, kept.min_dist),
+            fill("replicas", &mut self.replicas, loaded.replicas),
+            fill("digits", &mut self.digits, loaded.digits),
+            fill("min_dist", &mut self.min_dist, loaded.min_dist),
             fill("level", &mut self.level, level),
-            fill("degradation", &mut self.degradation, kept.degradation),
-            fill("at_most", &mut self.at_most, kept.at_most),
-            fill("spread", &mut self.spread, kept.spread),
-            fill("tolerance", &mut self.tolerance, kept.tolerance),
-            fill("weight_from", &mut self.weight_from, kept.weight_from),
+            fill("degradation", &mut self.degradation, loaded.degradation),
+            fill("at_most", &mut self.at_most, loaded.at_most),
+            fill("spread", &mut self.spread, loaded.spread),
+            fill("tolerance", &mut self.tolerance, loaded.tolerance),
+            fill("weight_from", &mut self.weight_from, loaded.weight_from),
         ];
         let overridden = overridden.into_iter().flatten().collect();
         // If a name has several weights, the last one counts.
         self.weight.splice(..0, weights);
-        self.drain.extend(kept.drained);
-        self.hold.extend(kept.held);
-        self.hold_base.extend(kept.held_bases);
-        self.kept = Some(Kept { file: file.to_string(), overridden, sources, names, has_proxies });
+        self.drain.extend(loaded.drained);
+        self.hold.extend(loaded.held);
+        self.hold_base.extend(loaded.held_bases);
+        self.loaded =
+            Some(RulesSource { file: file.to_string(), overridden, sources, names, has_proxies });
         Ok(())
     }
 
@@ -300,8 +303,10 @@ impl RuleArgs {
     /// are no proxies.
     pub(crate) fn proxy_options(&self) -> Option<String> {
         match &self.file {
-            _ if self.named.proxy.is_empty() => None,
-            Some(Input::File(path)) if self.kept.as_ref().is_some_and(|kept| kept.has_proxies) => {
+            _ if self.live.proxy.is_empty() => None,
+            Some(Input::File(path))
+                if self.loaded.as_ref().is_some_and(|loaded| loaded.has_proxies) =>
+            {
                 let is_default = default_file().as_ref() == Some(path);
                 Some(if is_default {
                     String::new()
@@ -312,7 +317,7 @@ impl RuleArgs {
             _ => {
                 let option =
                     |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
-                Some(self.named.proxy.iter().map(option).collect())
+                Some(self.live.proxy.iter().map(option).collect())
             }
         }
     }
@@ -327,7 +332,7 @@ impl RuleArgs {
         #[rustfmt::skip]
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
-            spread, drain, hold, hold_base, named, file: _, kept: _, typed_level: _, replaced: _,
+            spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _, replaced: _,
         } = self.clone();
         let mut file = RulesFile::default();
         (file.replicas, file.digits, file.min_dist, file.spread) =
@@ -341,8 +346,8 @@ impl RuleArgs {
         (file.weight, file.weight_from) = (whole.collect(), weight_from);
         file.decimal_weight.retain(|_, weight| weight.whole().is_none());
         (file.drained, file.held, file.held_bases) = (drain, hold, hold_base);
-        file.namespace = named.namespace;
-        file.proxies = named.proxy.iter().map(ToString::to_string).collect();
+        file.namespace = live.namespace;
+        file.proxies = live.proxy.iter().map(ToString::to_string).collect();
         file
     }
 
@@ -359,7 +364,7 @@ impl RuleArgs {
         weighed.map_err(|mut error| {
             error.key = match error.key.strip_prefix("weight_from") {
                 Some(tag) => format!("--weight-from{tag}"),
-                None => self.source("--weight"),
+                None => self.origin("--weight"),
             };
             error.into()
         })
@@ -384,7 +389,7 @@ impl RuleArgs {
 
     /// Contacts the namespace, and takes its digits.
     pub(crate) fn connect(&mut self, user: &str) -> Result<Namespace, Failure> {
-        let namespace = self.named.find(user)?;
+        let namespace = self.live.find(user)?;
         let digits = namespace.digits()?;
         if let Some(given) = self.digits.filter(|&given| given != digits) {
             let name = escaped(&namespace.name);
@@ -406,7 +411,7 @@ impl RuleArgs {
     ) -> Result<(), Failure> {
         let [services, mapping] = [services, mapping].map(|it| it.filter(|it| it.is_none()));
         let what = match (&services, &mapping) {
-            _ if !self.named.is_given() => return Ok(()),
+            _ if !self.live.is_given() => return Ok(()),
             (None, None) => return Ok(()),
             (Some(_), None) => "services",
             (None, Some(_)) => "mapping",
@@ -424,7 +429,7 @@ impl RuleArgs {
             })?);
         }
         let proxies: Vec<_> = namespace.proxies.iter().map(ToString::to_string).collect();
-        let conf = if namespace.is_of_conf { " (from sds.conf)" } else { "" };
+        let conf = if namespace.is_from_conf { " (from sds.conf)" } else { "" };
         let proxies = proxies.join(", ");
         SOURCE.get_or_init(|| {
             format!("{what} and digits of the namespace {name}, through {proxies}{conf}")
@@ -434,7 +439,7 @@ impl RuleArgs {
 }
 
 /// Fails if a service is both drained and held. Both lists ascend.
-pub(crate) fn refuse_both(
+pub(crate) fn reject_held_and_drained(
     cluster: &Topology,
     drained: &[ServiceIndex],
     held: &[ServiceIndex],
@@ -457,7 +462,7 @@ fn default_file() -> Option<PathBuf> {
 ///
 /// Prints as `rules.json (overridden: min_dist)`.
 #[derive(Debug, Clone, Serialize)]
-pub(crate) struct Kept {
+pub(crate) struct RulesSource {
     file: String,
     overridden: Vec<&'static str>,
     /// For each option with names from the file, where its names are from.
@@ -471,7 +476,7 @@ pub(crate) struct Kept {
     has_proxies: bool,
 }
 
-impl fmt::Display for Kept {
+impl fmt::Display for RulesSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.file)?;
         match &self.overridden[..] {
@@ -486,11 +491,11 @@ impl fmt::Display for Kept {
 fn fill<T: PartialEq>(
     key: &'static str,
     option: &mut Option<T>,
-    kept: Option<T>,
+    loaded: Option<T>,
 ) -> Option<&'static str> {
     if option.is_none() {
-        *option = kept;
+        *option = loaded;
         return None;
     }
-    (kept.is_some() && *option != kept).then_some(key)
+    (loaded.is_some() && *option != loaded).then_some(key)
 }

@@ -8,7 +8,9 @@ use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
 use crate::failure::Failure;
-use crate::live::{Driver, Event, Meter, Namespace, TIMEOUT, confirm, of_stuck, remarks};
+use crate::live::{
+    Driver, Event, Namespace, ProgressBar, TIMEOUT, confirm, leftover_notes, stuck_notes,
+};
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
 use crate::report::{Answer, Verdict};
@@ -61,7 +63,7 @@ pub(crate) struct AuditArgs {
     jobs: u16,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 fn hide_rules(option: clap::Arg) -> clap::Arg {
@@ -69,7 +71,7 @@ fn hide_rules(option: clap::Arg) -> clap::Arg {
 }
 
 #[derive(Serialize)]
-struct Found<'a> {
+struct Json<'a> {
     namespace: &'a str,
     down: &'a [String],
     #[serde(flatten)]
@@ -91,14 +93,14 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     let findings = findings(&audit, &down);
     let problems: String = findings.iter().map(|note| note.after("problem")).collect();
     let summary = summary(&audit, &namespace.name);
-    let found = Found { namespace: &namespace.name, down: &down, audit: &audit, repair: None };
+    let found = Json { namespace: &namespace.name, down: &down, audit: &audit, repair: None };
     if !args.repair || changes == 0 {
         let verdict = Verdict::ok_if(findings.is_empty());
         let next = (changes > audit.stranded.len())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
         let text = || format!("{verdict}: {summary}\n{problems}{}", next.unwrap_or_default());
         let answer = Answer { notes: &findings, ..Answer::new("audit", verdict, &found) };
-        return answer.print(args.shape.format, false, text);
+        return answer.print(args.report.format, false, text);
     }
     confirm(args.yes, |asks| {
         let warning = (!audit.stray.is_empty()).then(|| Note::new("stray", UNCOMPARED));
@@ -112,19 +114,20 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
         () => Verdict::NOT_OK,
     };
     let failure = report.failure.iter().map(|it| Note::new("failure", format!("gave up: {it}")));
-    let notes: Vec<_> = failure.chain(of_stuck(&report)).chain(remarks(&report)).collect();
+    let notes: Vec<_> =
+        failure.chain(stuck_notes(&report)).chain(leftover_notes(&report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
     let text = || format!("{verdict}: {done} of {all} repaired\n{}", to_text(&notes));
-    let found = Found { repair: Some(&report), ..found };
+    let found = Json { repair: Some(&report), ..found };
     let answer = Answer { notes: &notes, ..Answer::new("audit", verdict, &found) };
-    answer.print(args.shape.format, false, text)
+    answer.print(args.report.format, false, text)
 }
 
 /// Looks at all bases, and shows the progress.
 fn survey(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure> {
     terminal::end_progress();
-    let mut meter = Meter::new("base");
-    match driver.until_event(|run| meter.show(run.progress())) {
+    let mut bar = ProgressBar::new("base");
+    match driver.until_event(|run| bar.show(run.progress())) {
         Event::Preview(preview) if preview.audit.as_ref().is_some_and(|it| it.bases > 0) => {
             Ok(preview)
         }
@@ -159,18 +162,18 @@ fn summary(audit: &Audit, namespace: &str) -> String {
 
 /// The problems, the worst first.
 fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
-    let of_bases = |about, bases: &[Base], [one, several]: [&str; 2], hint: &str| {
+    let bases_note = |about, bases: &[Base], [one, several]: [&str; 2], hint: &str| {
         let text = format!("{} ({})", agree(bases.len(), one, several), first_bases(bases));
         (!bases.is_empty()).then(|| Note::with_hint(about, text, hint))
     };
     let mut notes = Vec::new();
-    notes.extend(of_bases(
+    notes.extend(bases_note(
         "stranded",
         &audit.stranded,
         ["base has files only outside the mapping", "bases have files only outside the mapping"],
         "save these files: clients don't reach their data. A repair leaves them alone",
     ));
-    notes.extend(of_bases(
+    notes.extend(bases_note(
         "endangered",
         &audit.endangered,
         [
@@ -197,7 +200,7 @@ fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
         [] => "some requests failed".to_owned(),
         down => format!("{} did not answer", first_names(down)),
     };
-    notes.extend(of_bases(
+    notes.extend(bases_note(
         "unseen",
         &audit.unseen,
         ["base was not seen on all its services", "bases were not seen on all their services"],

@@ -8,12 +8,12 @@ use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
 use crate::live::Namespace;
 use crate::notes::Note;
-use crate::notes::locations::unlock_for_room;
+use crate::notes::locations::unlock_hint;
 use crate::notes::services::service_notes;
-use crate::output::{Output, Staged, distinct};
+use crate::output::{Output, Staged, reject_overwrites};
 use crate::page::Page;
-use crate::report::{Judged, Report, Verdict, named_levels};
-use crate::safety::{STEPS, Spreads, stopped, worst_loss};
+use crate::report::{Checks, Report, Verdict, named_levels};
+use crate::safety::{SEARCH_STEPS, Spreads, stopped, worst_loss};
 use crate::words::{escaped, plural};
 
 const EVERYDAY: &str =
@@ -70,8 +70,8 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     (args.rules.tolerance, args.rules.hold_base) = (None, Vec::new());
     let [html, svg] = args.page.outputs();
     let outputs = [("--output", args.output.as_ref()), html, svg];
-    distinct(&[args.cluster.input(), args.rules.input()], &outputs)?;
-    args.cluster.refuse_outputs([("--output", args.output.as_ref())])?;
+    reject_overwrites(&[args.cluster.input(), args.rules.input()], &outputs)?;
+    args.cluster.reject_outputs([("--output", args.output.as_ref())])?;
     let namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
     args.rules.fetch(Some(args.cluster.services_mut()), None)?;
     let cluster = args.cluster.read()?;
@@ -89,7 +89,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
         }
         let failure = Failure::refused("no mapping", error, topology, []);
         if cluster.topology.put_locked().next().is_some() {
-            failure.hint(unlock_for_room())
+            failure.hint(unlock_hint())
         } else {
             failure.hint("held services get no replicas: leave out --hold")
         }
@@ -103,9 +103,9 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     if args.rules.degradation.is_none() {
         notes.extend(degradation_note((&mapping, topology), rules, &after));
     }
-    let judged = Judged { topology, before: None, state: &after };
-    let report = Report::new("bootstrap", verdict, judged, &args.rules, rules);
-    let spreads = Spreads::of_mapping(&mapping, &target, rules);
+    let checks = Checks { topology, before: None, state: &after };
+    let report = Report::new("bootstrap", verdict, checks, &args.rules, rules);
+    let spreads = Spreads::new(&mapping, &target, rules);
     let mut report = Report { spreads: Some(&spreads), notes, ..report };
     args.page.stage(&mut files, || Page::of_report(&report, None, &mapping))?;
     report.outcome = match &namespace {
@@ -115,7 +115,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
             let uploaded = format!("mapping uploaded to {name}, and read back. {FIRST_CONTAINER}");
             format!("{uploaded}\n{}", files.describe("")).trim_end().to_owned()
         }
-        None if args.rules.named.namespace.is_some() => {
+        None if args.rules.live.namespace.is_some() => {
             files.describe("nothing changed: --upload gives the mapping to the namespace")
         }
         None => files.describe("no file written: --output FILE writes the mapping"),
@@ -132,7 +132,7 @@ fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Fai
         return Err(Failure::new(text).hint("start the services, and leave out --add"));
     }
     let namespace = rules.connect("--upload")?;
-    namespace.refuse_mapping()?;
+    namespace.reject_mapping()?;
     Ok(namespace)
 }
 
@@ -144,7 +144,7 @@ fn degradation_note(placement: Placement<'_>, rules: Rules, state: &CheckReport)
     if !is_named || state.tolerated(level) >= Some(losses) {
         return None;
     }
-    let worst = worst_loss(placement, level, losses, STEPS);
+    let worst = worst_loss(placement, level, losses, SEARCH_STEPS);
     let text = format!(
         "the loss of {} can stop {}",
         plural(losses, level),

@@ -12,15 +12,15 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{FormatArgs, GivenArgs, PageArgs, ReportArgs, Unknown, hide, order};
+use crate::args::{InputArgs, PageArgs, ReportArgs, Unknown, hide, order};
 use crate::failure::Failure;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::notes::{Note, to_text};
-use crate::output::{Staged, distinct, is_quiet, print_text};
+use crate::output::{Staged, is_quiet, print_text, reject_overwrites};
 use crate::page::Page;
 use crate::planning::EXAMPLES;
 use crate::report::{
-    Answer, Format, Judged, Object, Report, Running, Verdict, named_levels, to_line,
+    Answer, Checks, Format, Object, ReducedBases, Report, Verdict, named_levels, to_line,
 };
 use crate::safety::Spreads;
 use crate::words::escaped;
@@ -55,13 +55,13 @@ conditions. With --format nagios, it is 2 if a base has no quorum, and 3 after a
 #[command(mut_args(|option| hide(option, &["hold", "hold-base"])))]
 pub(crate) struct CheckArgs {
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     /// List all problems of these kinds on standard output, one per line: base, kind, services and
     /// domains, separated by tabs. The report then goes to standard error
     #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = kind())]
     #[arg(help_heading = "Output")]
-    list: Vec<Kind>,
+    list: Vec<ListedKind>,
 
     /// Exit with status 1 only for these problems, separated by commas. Without this option, all
     /// count
@@ -78,7 +78,7 @@ pub(crate) struct CheckArgs {
 
     /// Format of the report
     #[arg(long, value_enum, default_value_t, help_heading = "Output")]
-    format: Shape,
+    format: CheckFormat,
 
     /// Show all services and domains in the tables
     #[arg(long, help_heading = "Output")]
@@ -86,7 +86,7 @@ pub(crate) struct CheckArgs {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-enum Shape {
+enum CheckFormat {
     /// Text for people
     #[default]
     Text,
@@ -115,9 +115,9 @@ impl CheckArgs {
 }
 
 /// A kind of breach, or `None` for `all`.
-type Kind = Option<BreachKind>;
+type ListedKind = Option<BreachKind>;
 
-fn kind() -> impl TypedValueParser<Value = Kind> {
+fn kind() -> impl TypedValueParser<Value = ListedKind> {
     let names = BreachKind::ALL.map(BreachKind::name).into_iter().chain(["all"]);
     PossibleValuesParser::new(names).map(|text| text.parse().ok())
 }
@@ -153,39 +153,39 @@ impl Finding {
 
 pub(crate) fn run(args: CheckArgs) -> Result<Verdict, Failure> {
     match args.format {
-        Shape::Nagios => check(args).or_else(|failure| print_unknown(&failure)),
+        CheckFormat::Nagios => check(args).or_else(|failure| print_unknown(&failure)),
         _ => check(args),
     }
 }
 
 fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
-    let format = if args.format == Shape::Json { Format::Json } else { Format::Text };
-    args.given.open()?;
+    let format = if args.format == CheckFormat::Json { Format::Json } else { Format::Text };
+    args.input.open()?;
     // These rules have no effect on a check, so the report leaves them out.
-    (args.given.rules.hold, args.given.rules.hold_base) = (Vec::new(), Vec::new());
-    distinct(&args.given.inputs(), &args.page.outputs())?;
-    let asked = &args.given.rules;
-    let (cluster, mapping, doubts) = args.given.examine(&[])?;
-    let topology = &asked.restrict(&cluster.topology, Some(&mapping))?;
-    let rules = asked.get()?;
-    let options = CheckOptions::new(rules).tolerance(asked.tolerance()).examples(EXAMPLES);
+    (args.input.rules.hold, args.input.rules.hold_base) = (Vec::new(), Vec::new());
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    let rule_args = &args.input.rules;
+    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
+    let topology = &rule_args.restrict(&cluster.topology, Some(&mapping))?;
+    let rules = rule_args.get()?;
+    let options = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
     let state = mapping.check(topology, &options);
     let verdict = match state.is_clean() {
         false if !args.is_failed(&state) => Verdict::OK_BUT,
         is_clean => Verdict::ok_if(is_clean),
     };
-    let judged = Judged { topology, before: None, state: &state };
-    let is_asked = args.given.answers.unknown == Unknown::Evacuate
-        || doubts.notes.iter().any(|note| note.about == "unknown");
+    let checks = Checks { topology, before: None, state: &state };
+    let is_asked = args.input.confirm.unknown == Unknown::Evacuate
+        || warnings.notes.iter().any(|note| note.about == "unknown");
     let naming = Naming { cluster: topology, mapping: Some(&mapping) };
-    let unknown = unknown_services_note(&state, &asked.drained(naming)?).filter(|_| !is_asked);
-    let spreads = Spreads::of_mapping(&mapping, topology, rules);
+    let unknown = unknown_services_note(&state, &rule_args.drained(naming)?).filter(|_| !is_asked);
+    let spreads = Spreads::new(&mapping, topology, rules);
     let mut report = Report {
         spreads: Some(&spreads),
-        running: Running::of((&mapping, topology), rules.replicas(), &state),
-        doubts: &doubts.notes,
+        running: ReducedBases::new((&mapping, topology), rules.replicas(), &state),
+        warnings: &warnings.notes,
         notes: service_notes(&cluster, rules).into_iter().chain(unknown).collect(),
-        ..Report::new("check", verdict, judged, asked, rules)
+        ..Report::new("check", verdict, checks, rule_args, rules)
     };
     let mut files = Staged::default();
     args.page.stage(&mut files, || Page::of_report(&report, None, &mapping))?;
@@ -193,12 +193,10 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let kinds = args.listed_kinds();
     let to_stderr = !kinds.is_empty() || files.use_stdout();
     let verdict = match args.format {
-        Shape::Prometheus => print_metrics(&report, &mapping, to_stderr)?,
-        Shape::Nagios => print_status(&report, to_stderr)?,
+        CheckFormat::Prometheus => print_metrics(&report, &mapping, to_stderr)?,
+        CheckFormat::Nagios => print_status(&report, to_stderr)?,
         _ if args.cron => print_summary(&report, format, to_stderr).map(|()| verdict)?,
-        _ => {
-            report.print(&ReportArgs { shape: FormatArgs { format }, all: args.all }, to_stderr)?
-        }
+        _ => report.print(&ReportArgs { format, all: args.all }, to_stderr)?,
     };
     files.commit()?;
     if !kinds.is_empty() {
@@ -258,14 +256,14 @@ fn print_summary(report: &Report<'_>, format: Format, to_stderr: bool) -> Result
     }
     let text = || {
         // The problems already include breaches, so notes about them are left out.
-        let is_found = |kind| report.judged.state.count(kind) > 0;
+        let is_found = |kind| report.checks.state.count(kind) > 0;
         let is_repeated = |note: &&Note| note.about.parse().is_ok_and(is_found);
-        let others = report.doubts.iter().filter(|note| !is_repeated(note));
+        let others = report.warnings.iter().filter(|note| !is_repeated(note));
         let hints = report.hints().into_iter().map(|hint| format!("hint: {hint}\n"));
         report.problems().join("\n") + "\n" + &to_text(others) + &hints.collect::<Vec<_>>().concat()
     };
-    let notes = [report.doubts, &report.notes].concat();
-    let found = Object::of(report);
+    let notes = [report.warnings, &report.notes].concat();
+    let found = Object::new(report);
     let answer = Answer::new(report.command, report.verdict, &found);
     let answer = Answer { notes: &notes, ..answer };
     answer.print(format, to_stderr, text).map(drop)
@@ -290,7 +288,7 @@ fn print_unknown(failure: &Failure) -> Result<Verdict, Failure> {
 
 /// Prints the lines of a Nagios plugin. The verdict has its status.
 fn print_status(report: &Report<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
-    let state = report.judged.state;
+    let state = report.checks.state;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
     let (word, status) = match () {
         () if stopped > 0 => ("CRITICAL", 2),
@@ -356,9 +354,9 @@ fn print_metrics(
     mapping: &PrefixMapping,
     to_stderr: bool,
 ) -> Result<Verdict, Failure> {
-    let (state, topology) = (report.judged.state, report.judged.topology);
+    let (state, topology) = (report.checks.state, report.checks.topology);
     let mut metrics =
-        Metrics { namespace: report.asked.named.namespace.as_deref(), text: String::new() };
+        Metrics { namespace: report.rule_args.live.namespace.as_deref(), text: String::new() };
     metrics.add_one("ok", "1 if the check passes.", Some(u8::from(report.verdict.is_ok())));
     metrics.add_one("bases", "Bases of the namespace.", Some(mapping.digits().count()));
     let crowded = report.spreads.map(|spreads| spreads.now.crowded().len());

@@ -7,13 +7,13 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{FormatArgs, GivenArgs, PageArgs, RuleArgs, file, order};
+use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, order};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::notes::Note;
-use crate::output::distinct;
+use crate::output::reject_overwrites;
 use crate::page::{Page, Rows, Section};
-use crate::planning::misfit;
+use crate::planning::mismatch;
 use crate::report::{
     Answer, Cell, Fact, Risk, Table, Verdict, named_levels, rules_text, weights_text,
 };
@@ -39,13 +39,13 @@ pub(crate) struct CompareArgs {
     from_rules: Input,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     page: PageArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 /// Reads the file of the old rules, and that of the new rules if there is one. Either can have the
@@ -66,42 +66,42 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
 }
 
 pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
-    let from = read_rules(&args.from_rules, &mut args.given.rules)?;
-    args.given.fetch()?;
-    let mut inputs = args.given.inputs().to_vec();
+    let from = read_rules(&args.from_rules, &mut args.input.rules)?;
+    args.input.fetch()?;
+    let mut inputs = args.input.inputs().to_vec();
     inputs.push(("--from-rules", Some(&args.from_rules)));
-    distinct(&inputs, &args.page.outputs())?;
-    let rules = [from.get()?, args.given.rules.get()?];
+    reject_overwrites(&inputs, &args.page.outputs())?;
+    let rules = [from.get()?, args.input.rules.get()?];
     // The cluster is read without the new weights, which the old rules must not get.
-    let to = args.given.rules.clone();
-    (args.given.rules.weight, args.given.rules.weight_from) = (Vec::new(), None);
-    let (cluster, mapping, mut doubts) = args.given.examine(&from.drain)?;
+    let to = args.input.rules.clone();
+    (args.input.rules.weight, args.input.rules.weight_from) = (Vec::new(), None);
+    let (cluster, mapping, mut warnings) = args.input.inspect(&from.drain)?;
     let (old_cluster, new_cluster) =
         (&from.weigh(&cluster, Some(&mapping))?, &to.weigh(&cluster, Some(&mapping))?);
-    let old = from.options(rules[0], (&mapping, old_cluster), &doubts.kept)?;
-    let new = to.options(rules[1], (&mapping, new_cluster), &doubts.kept)?;
+    let old = from.options(rules[0], (&mapping, old_cluster), &warnings.kept)?;
+    let new = to.options(rules[1], (&mapping, new_cluster), &warnings.kept)?;
     let comparison = &mapping
         .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
         .map_err(|error| Failure::refused("no answer", error, new_cluster, new.get_drain()))?;
-    let after = mapping.apply(comparison.to().plan()).map_err(|error| misfit(&error))?;
+    let after = mapping.apply(comparison.to().plan()).map_err(|error| mismatch(&error))?;
     let compared = Compared {
         comparison,
-        risk: Risks::of((&mapping, old_cluster), (&after, new_cluster)),
-        from: Side { asked: &from, rules: rules[0], cluster: old_cluster },
-        to: Side { asked: &to, rules: rules[1], cluster: new_cluster },
+        risk: Risks::new((&mapping, old_cluster), (&after, new_cluster)),
+        from: Side { rule_args: &from, rules: rules[0], cluster: old_cluster },
+        to: Side { rule_args: &to, rules: rules[1], cluster: new_cluster },
     };
-    doubts.notes.extend(of_restrictions(&args.from_rules, &from, &to));
-    let notes = &Vec::from_iter(compared.of_omissions(&args.from_rules));
-    let answer =
-        Answer::new("compare", compared.verdict().as_finding(), &compared).doubts(&doubts.notes);
+    warnings.notes.extend(restrictions_note(&args.from_rules, &from, &to));
+    let notes = &Vec::from_iter(compared.omissions_note(&args.from_rules));
+    let answer = Answer::new("compare", compared.verdict().as_finding(), &compared)
+        .warnings(&warnings.notes);
     let (page, text) = (|| compared.page(&after, notes), || compared.text(notes));
-    args.page.report(&Answer { notes, ..answer }, args.shape.format, page, text)
+    args.page.report(&Answer { notes, ..answer }, args.report.format, page, text)
 }
 
 /// A set of rules, and the cluster with its weights.
 #[derive(Debug, Clone, Copy)]
 struct Side<'a> {
-    asked: &'a RuleArgs,
+    rule_args: &'a RuleArgs,
     rules: Rules,
     cluster: &'a Topology,
 }
@@ -109,28 +109,29 @@ struct Side<'a> {
 impl Side<'_> {
     /// The rules and the weights in words.
     fn text(self) -> String {
-        let weights = weights_text(self.cluster, self.asked).map(|it| format!(", weights {it}"));
-        rules_text(self.rules, self.asked.tolerance()) + &weights.unwrap_or_default()
+        let weights =
+            weights_text(self.cluster, self.rule_args).map(|it| format!(", weights {it}"));
+        rules_text(self.rules, self.rule_args.tolerance()) + &weights.unwrap_or_default()
     }
 
     /// The name of each rule, whether it is given, and its value.
     fn values(self) -> [(&'static str, bool, String); 8] {
-        let Self { asked, rules, cluster } = self;
+        let Self { rule_args, rules, cluster } = self;
         let level =
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
         let cap = |level: Level| Some(format!("{level}={}", rules.get_at_most(level)?));
         let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
         let caps = if caps.is_empty() { "none".to_owned() } else { caps.join(",") };
-        let has_weights = !asked.weight.is_empty() || asked.weight_from.is_some();
+        let has_weights = !rule_args.weight.is_empty() || rule_args.weight_from.is_some();
         [
-            ("replicas", asked.replicas.is_some(), rules.replicas().to_string()),
-            ("min_dist", asked.min_dist.is_some(), rules.get_min_dist().to_string()),
-            ("level", asked.level.is_some(), level),
-            ("degradation", asked.degradation.is_some(), rules.get_degradation().to_string()),
-            ("at_most", asked.at_most.is_some(), caps),
-            ("spread", asked.spread.is_some(), rules.is_spread().to_string()),
-            ("tolerance", asked.tolerance.is_some(), asked.tolerance().to_string()),
-            ("weight", has_weights, weights_text(cluster, asked).unwrap_or("equal".to_owned())),
+            ("replicas", rule_args.replicas.is_some(), rules.replicas().to_string()),
+            ("min_dist", rule_args.min_dist.is_some(), rules.get_min_dist().to_string()),
+            ("level", rule_args.level.is_some(), level),
+            ("degradation", rule_args.degradation.is_some(), rules.get_degradation().to_string()),
+            ("at_most", rule_args.at_most.is_some(), caps),
+            ("spread", rule_args.spread.is_some(), rules.is_spread().to_string()),
+            ("tolerance", rule_args.tolerance.is_some(), rule_args.tolerance().to_string()),
+            ("weight", has_weights, weights_text(cluster, rule_args).unwrap_or("equal".to_owned())),
         ]
     }
 }
@@ -145,8 +146,8 @@ struct Risks {
 impl Risks {
     /// Those of the coarsest level that has several domains. If the risk changes only at a finer
     /// level, those of this level.
-    fn of(now: Placement<'_>, to: Placement<'_>) -> Self {
-        let at = |level| Self { now: Risk::of(now, level, 1), to: Risk::of(to, level, 1) };
+    fn new(now: Placement<'_>, to: Placement<'_>) -> Self {
+        let at = |level| Self { now: Risk::new(now, level, 1), to: Risk::new(to, level, 1) };
         let levels = named_levels(now.1).filter(|&level| now.1.domains(level).len() > 1);
         let all: Vec<_> = levels.map(at).collect();
         let changed = all.iter().find(|risks| risks.now.stopped != risks.to.stopped);
@@ -213,7 +214,7 @@ impl Compared<'_> {
     }
 
     /// A note about the old rules that fall back to their defaults, since the new ones omit them.
-    fn of_omissions(&self, from_file: &Input) -> Option<Note> {
+    fn omissions_note(&self, from_file: &Input) -> Option<Note> {
         let pairs = self.from.values().into_iter().zip(self.to.values());
         let omitted = pairs.filter_map(|((name, was_given, old), (_, is_given, new))| {
             (was_given && !is_given && old != new)
@@ -222,7 +223,7 @@ impl Compared<'_> {
         let omitted: Vec<_> = omitted.collect();
         let them = if omitted.len() == 1 { "it" } else { "them" };
         let text = format!("{}, since the new rules don't repeat {them}", omitted.join(", "));
-        let hint = match (from_file, &self.to.asked.file) {
+        let hint = match (from_file, &self.to.rule_args.file) {
             (Input::File(path), None) => {
                 Some(format!("--rules {} starts from the old rules", quoted_path(path)))
             }
@@ -283,7 +284,7 @@ impl Compared<'_> {
 }
 
 /// A note if only the old rules drain or hold something.
-fn of_restrictions(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Option<Note> {
+fn restrictions_note(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Option<Note> {
     let has_any = |rules: &RuleArgs| {
         !rules.drain.is_empty() || !rules.hold.is_empty() || !rules.hold_base.is_empty()
     };

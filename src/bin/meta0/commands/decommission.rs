@@ -9,12 +9,12 @@ use meta0::{
     Strategy, Topology,
 };
 
-use crate::args::{GivenArgs, PlanArgs, Questions, name, order, refuse_both};
+use crate::args::{InputArgs, Inspector, PlanArgs, name, order, reject_held_and_drained};
 use crate::failure::Failure;
 use crate::input::{Placement, bases};
-use crate::notes::locations::unlock_for_room;
-use crate::notes::plan::{of_fixed, of_refill};
-use crate::planning::{Files, Start, without_fixed};
+use crate::notes::locations::unlock_hint;
+use crate::notes::plan::{immovable_note, refill_note};
+use crate::planning::{PlanContext, PlanFiles, plan_without_immovable};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -46,7 +46,7 @@ pub(crate) struct DecommissionArgs {
     leavers: Vec<String>,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     /// Move only these bases, separated by commas [default: all]
     #[arg(long, value_name = "BASE", value_delimiter = ',', help_heading = "Limits")]
@@ -71,26 +71,26 @@ fn strategy() -> impl TypedValueParser<Value = Strategy> {
 }
 
 pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    let asked = &args.given.rules;
-    let files = Files::of_plan(&args.plan, &args.given)?;
-    let rules = asked.get()?;
-    let (cluster, before) = args.given.read()?;
+    args.input.open()?;
+    let rule_args = &args.input.rules;
+    let files = PlanFiles::from_args(&args.plan, &args.input)?;
+    let rules = rule_args.get()?;
+    let (cluster, before) = args.input.read()?;
     let topology = &cluster.topology;
     let naming = Naming { cluster: topology, mapping: Some(&before) };
     let leavers = naming.all("", &args.leavers)?;
-    let mut drained = asked.drained(naming)?;
-    let held = asked.held(naming)?;
+    let mut drained = rule_args.drained(naming)?;
+    let held = rule_args.held(naming)?;
     // Without --base, the services get no replicas, even if they keep dead bases.
     drained.extend(leavers.iter().filter(|_| args.base.is_none()).cloned());
     let emptied = naming.services("", &[&leavers[..], &drained].concat())?;
-    refuse_both(topology, &emptied, &naming.services("", &held)?)?;
+    reject_held_and_drained(topology, &emptied, &naming.services("", &held)?)?;
     let named = [&leavers[..], &drained, &held].concat();
     let (mut leaving, mut left) = bases_to_move(&args, (&before, topology), &leavers, &named)?;
     let rules = args.plan.keep(rules, (&before, topology))?;
     let plan = |(mapping, cluster): Placement<'_>, rules, bases: &Option<Vec<Base>>| {
         let options = DecommissionOptions::new(rules)
-            .tolerance(asked.tolerance())
+            .tolerance(rule_args.tolerance())
             .strategy(args.strategy)
             .drain(&drained)
             .hold(&held);
@@ -104,7 +104,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         if has_room {
             failure
         } else if plan((&before, &unlocked(topology)), rules, leaving).is_ok() {
-            failure.hint(unlock_for_room())
+            failure.hint(unlock_hint())
         } else if before.rebalance(topology, &options).is_ok_and(|plan| !plan.is_empty()) {
             failure.hint("`meta0 rebalance --drain` moves other replicas to make room")
         } else {
@@ -112,9 +112,9 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         }
     };
     let mut changed = Vec::new();
-    let replan = |fixed: &[Base]| {
-        if !fixed.is_empty() {
-            changed.retain(|base| !fixed.contains(base));
+    let replan = |immovable: &[Base]| {
+        if !immovable.is_empty() {
+            changed.retain(|base| !immovable.contains(base));
             leaving = Some(changed.clone());
         }
         let made =
@@ -122,24 +122,25 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         changed = made.changed_bases().collect();
         Ok::<_, Failure>(made)
     };
-    let (made, fixed) = without_fixed((&before, topology), false, |plan| Some(plan), replan)?;
-    let refill = of_refill(&args.leavers, asked, naming)?;
-    let mut stay = of_fixed(&fixed, (&before, topology), rules);
-    if let (false, Some(note)) = (fixed.is_empty(), &mut stay) {
+    let (made, immovable) =
+        plan_without_immovable((&before, topology), false, |plan| Some(plan), replan)?;
+    let refill = refill_note(&args.leavers, rule_args, naming)?;
+    let mut stay = immovable_note(&immovable, (&before, topology), rules);
+    if let (false, Some(note)) = (immovable.is_empty(), &mut stay) {
         note.hint = Some("`meta0 rebalance --drain` restores the quorum first".to_owned());
     }
-    left.extend(fixed);
+    left.extend(immovable);
     left.sort_unstable();
-    refuse_held(&made, &asked.held_bases(before.digits())?)?;
-    let start = Start {
-        given: &args.given,
+    reject_held(&made, &rule_args.held_bases(before.digits())?)?;
+    let start = PlanContext {
+        input: &args.input,
         args: &args.plan,
         files,
         leavers: leavers.iter().filter(|_| args.base.is_none()).cloned().collect(),
         cluster,
         mapping: before,
         options: RebalanceOptions::new(rules)
-            .tolerance(asked.tolerance())
+            .tolerance(rule_args.tolerance())
             .drain(&drained)
             .hold(&held)
             .hold_bases(left),
@@ -169,7 +170,7 @@ fn refused(error: DecommissionError, cluster: &Topology, drained: &[String]) -> 
     }
 }
 
-fn refuse_held(plan: &Plan, held: &[Base]) -> Result<(), Failure> {
+fn reject_held(plan: &Plan, held: &[Base]) -> Result<(), Failure> {
     match plan.changes().find(|change| held.binary_search(&change.base).is_ok()) {
         Some(change) => {
             let base = change.base.first_prefix();
@@ -195,14 +196,14 @@ fn bases_to_move(
     let leaving: BTreeSet<_> = known.chain(leavers.iter().map(String::as_str)).collect();
     let is_leaving = |base| before.services_of(base).any(|name| leaving.contains(name));
     let is_named = |base| named.as_ref().is_none_or(|named| named.binary_search(&base).is_ok());
-    let questions = Questions {
-        answers: args.given.answers,
-        rules: &args.given.rules,
+    let inspector = Inspector {
+        confirm: args.input.confirm,
+        rules: &args.input.rules,
         cluster,
         mapping: before,
         named: named_services,
     };
-    let dead = questions.ask(|base| is_named(base) && is_leaving(base)).reject()?;
+    let dead = inspector.inspect(|base| is_named(base) && is_leaving(base)).reject()?;
     if !dead.is_empty() {
         let all = || before.digits().bases().filter(|base| is_leaving(*base)).collect();
         named.get_or_insert_with(all).retain(|base| dead.binary_search(base).is_err());

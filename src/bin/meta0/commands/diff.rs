@@ -4,13 +4,13 @@ use clap::{Arg, Args, ValueHint};
 use meta0::{PrefixMapping, Topology};
 
 use crate::args::{
-    AnswerArgs, Hidden, LocationArgs, Questions, ReportArgs, RuleArgs, WaveArgs, order,
+    ConfirmArgs, Hidden, Inspector, LocationArgs, ReportArgs, RuleArgs, WaveArgs, order,
 };
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::notes::Note;
-use crate::output::{Named, Output, one_stdin};
-use crate::planning::{Difference, Files, cluster_of_names, misfit};
+use crate::output::{Named, Output, reject_shared_stdin};
+use crate::planning::{Difference, PlanFiles, cluster_of_names, mismatch};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -50,7 +50,7 @@ pub(crate) struct DiffArgs {
     rules: RuleArgs,
 
     #[command(flatten)]
-    answers: AnswerArgs,
+    confirm: ConfirmArgs,
 
     /// Write the changed bases, for a merge by meta0
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
@@ -86,7 +86,7 @@ impl DiffArgs {
     }
 
     fn read(&self) -> Result<(PrefixMapping, PrefixMapping, Option<Topology>), Failure> {
-        one_stdin(&self.inputs())?;
+        reject_shared_stdin(&self.inputs())?;
         let cluster = self.services.as_ref().map(Input::read_topology).transpose()?;
         let mapping = |input: &Input| input.read_mapping(self.rules.digits(), cluster.as_ref());
         Ok((mapping(&self.old)?, mapping(&self.new)?, cluster))
@@ -95,7 +95,7 @@ impl DiffArgs {
 
 /// A doubt if only one of two mappings names services by ID. Then a change can copy a service to
 /// itself.
-fn of_ids(old: &PrefixMapping, new: &PrefixMapping) -> Option<Note> {
+fn ids_note(old: &PrefixMapping, new: &PrefixMapping) -> Option<Note> {
     let is_id = |name: &&str| !name.contains(':');
     let (name, id) = match [old, new].map(|mapping| mapping.names().find(is_id)) {
         [Some(id), None] => ("OLD", id),
@@ -108,31 +108,31 @@ fn of_ids(old: &PrefixMapping, new: &PrefixMapping) -> Option<Note> {
 
 pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
-    let files = Files::new(&args.old, args.output.as_ref(), true, &args.waves);
+    let files = PlanFiles::new(&args.old, args.output.as_ref(), true, &args.waves);
     let files = files.named_by(Some(&args.rules)).beside(&args.inputs())?;
     let (old, mut new, cluster) = args.read()?;
     let up = cluster.clone().map_or_else(|| cluster_of_names(&old, &new), Ok)?;
     let mut plan = old.diff(&new).map_err(|error| Failure::because("no plan", &error))?;
-    let (answers, rules) = (args.answers, &args.rules);
-    let questions = Questions { answers, rules, cluster: &up, mapping: &old, named: &[] };
+    let (confirm, rules) = (args.confirm, &args.rules);
+    let inspector = Inspector { confirm, rules, cluster: &up, mapping: &old, named: &[] };
     let changed: Vec<_> = plan.changed_bases().collect();
-    let mut doubts = questions.ask_for_both(&new, |base| changed.binary_search(&base).is_ok());
+    let mut warnings = inspector.inspect_pair(&new, |base| changed.binary_search(&base).is_ok());
     if cluster.is_none() {
-        doubts.notes.extend(of_ids(&old, &new));
+        warnings.notes.extend(ids_note(&old, &new));
     }
     // Only with --plan they are errors, and dead bases can keep their services: the mapping of
     // --output is the same for any number of digits.
-    let (kept, doubts) = if args.waves.plan.is_some() {
-        (doubts.reject()?, Vec::new())
+    let (kept, warnings) = if args.waves.plan.is_some() {
+        (warnings.reject()?, Vec::new())
     } else {
-        (Vec::new(), doubts.notes)
+        (Vec::new(), warnings.notes)
     };
     if !kept.is_empty() {
-        plan = plan.without_bases(&old, &kept).map_err(|error| misfit(&error))?;
-        new = old.apply(&plan).map_err(|error| misfit(&error))?;
+        plan = plan.without_bases(&old, &kept).map_err(|error| mismatch(&error))?;
+        new = old.apply(&plan).map_err(|error| mismatch(&error))?;
     }
     let plan = files.waves.arrange(plan.starting_on(&old, &up), (&old, &up));
-    let (cluster, doubts) = (cluster.as_ref(), &doubts);
-    let report = Difference { old: &old, new: &new, cluster, plan: &plan, doubts };
+    let (cluster, warnings) = (cluster.as_ref(), &warnings);
+    let report = Difference { old: &old, new: &new, cluster, plan: &plan, warnings };
     report.deliver(files, &up, &args.report)
 }

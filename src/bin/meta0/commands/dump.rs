@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::output::write_new;
+use crate::output::write_folder;
 use crate::report::{Answer, Verdict};
 use crate::words::escaped;
 
@@ -32,31 +32,31 @@ pub(crate) struct DumpArgs {
     _location: Hidden<LocationArgs>,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 #[derive(Serialize)]
-struct Found<'a> {
+struct Json<'a> {
     dir: &'a str,
     files: Vec<&'a str>,
 }
 
 pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
-    args.rules.named.require("dump")?;
+    args.rules.live.require("dump")?;
     args.rules.get()?;
     let (mut services, mut mapping) = (None, None);
     args.rules.fetch(Some(&mut services), Some(&mut mapping))?;
-    args.rules.named.proxy.clear();
+    args.rules.live.proxy.clear();
     let mut files = vec![("rules.json".to_owned(), args.rules.to_text())];
     for (name, input) in [("services.json", services), ("mapping.json", mapping)] {
-        if let Some(Input::Part { text, .. }) = input {
+        if let Some(Input::Text { text, .. }) = input {
             files.push((name.to_owned(), text));
         }
     }
-    write_new("dump", &args.dir, &files)?;
+    write_folder("dump", &args.dir, &files)?;
     let dir = args.dir.to_string_lossy();
-    let found = Found { dir: &dir, files: files.iter().map(|(name, _)| &**name).collect() };
+    let found = Json { dir: &dir, files: files.iter().map(|(name, _)| &**name).collect() };
     let text = || format!("{} written to {}\n", found.files.join(", "), escaped(&dir));
-    Answer::new("dump", Verdict::DONE, &found).print(args.shape.format, false, text)
+    Answer::new("dump", Verdict::DONE, &found).print(args.report.format, false, text)
 }

@@ -10,7 +10,7 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{DIGITS, GivenArgs, ReportArgs, name, order};
+use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::failure::Failure;
 use crate::notes::services::take_domains;
 use crate::report::{Answer, Cell, Fact, Table, Verdict, WIDE, named_levels};
@@ -48,7 +48,7 @@ pub(crate) struct ExplainArgs {
     container: Option<String>,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     report: ReportArgs,
@@ -68,13 +68,13 @@ fn container_id(text: &str) -> Result<String, &'static str> {
 const ID_DIGITS: usize = 64;
 
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    let asked = &args.given.rules;
-    let (cluster, mapping, doubts) = args.given.examine(&[])?;
+    args.input.open()?;
+    let rule_args = &args.input.rules;
+    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
     let topology = &cluster.topology;
-    let options = asked.options(asked.get()?, (&mapping, topology), &doubts.kept)?;
+    let options = rule_args.options(rule_args.get()?, (&mapping, topology), &warnings.kept)?;
     let refused = |error| Failure::refused("no answer", error, topology, options.get_drain());
-    let (format, all) = (args.report.shape.format, args.report.all);
+    let (format, all) = (args.report.format, args.report.all);
     let container = args.container.as_deref();
     let what = container.or(args.what.as_deref()).unwrap_or_default();
     if let Some(base) = base_of(what, mapping.digits()) {
@@ -100,7 +100,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
         let explained = mapping.explain_base(topology, base, &options).map_err(refused)?;
         let is_held = options.get_hold_bases().contains(&base);
         let found = FoundBase { container, explained: &explained, is_held };
-        let answer = Answer::new("explain", Verdict::DONE, &found).doubts(&doubts.notes);
+        let answer = Answer::new("explain", Verdict::DONE, &found).warnings(&warnings.notes);
         answer.print(format, false, || base_text(&found, topology, all))
     } else {
         let what = &Naming { cluster: topology, mapping: Some(&mapping) }.one(what)?;
@@ -109,7 +109,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
             RebalanceError::UnknownService { service } if service == *what => not_found(what),
             error => refused(error),
         })?;
-        let answer = Answer::new("explain", Verdict::DONE, &explained).doubts(&doubts.notes);
+        let answer = Answer::new("explain", Verdict::DONE, &explained).warnings(&warnings.notes);
         answer.print(format, false, || load_text(&explained, topology, all))
     }
 }
@@ -177,7 +177,7 @@ fn replicas_table(explained: &ExplainedBase) -> Table {
         let style = if replica.state().is_up() { PLAIN } else { BAD };
         let held = if replica.is_held() && !replica.state().is_up() { ", held" } else { "" };
         let state = Cell::styled(format_args!("{}{held}", replica.state()), style);
-        table.push(vec![Cell::new(replica.name()), Cell::of(replica.location()), state]);
+        table.push(vec![Cell::new(replica.name()), Cell::optional(replica.location()), state]);
     }
     table
 }
@@ -189,7 +189,7 @@ fn alternatives_table(explained: &ExplainedBase) -> Table {
         table.push(vec![
             Cell::new(other.address()),
             Cell::new(other.location()),
-            Cell::of(other.obstacle()),
+            Cell::optional(other.obstacle()),
             Cell::new(other.cost()),
         ]);
     }
@@ -209,7 +209,7 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
     for (obstacle, others) in reasons {
         let count = |is: fn(&Cost) -> bool| {
             let count = others.iter().filter(|it| is(it.cost())).count();
-            Cell::of((count > 0).then_some(count))
+            Cell::optional((count > 0).then_some(count))
         };
         table.push(vec![
             Cell::new(others.len()),

@@ -5,11 +5,11 @@ use std::iter;
 use clap::Args;
 use meta0::{Naming, RoundFile, RoundRebalance};
 
-use crate::args::{FormatArgs, GivenArgs, Locations, PageArgs, examine, order};
+use crate::args::{FormatArgs, InputArgs, Locations, PageArgs, inspect, order};
 use crate::failure::Failure;
 use crate::notes::Note;
-use crate::notes::locations::in_locations;
-use crate::output::distinct;
+use crate::notes::locations::location_mistakes;
+use crate::output::reject_overwrites;
 use crate::report::Verdict;
 use crate::rounds::{play, prepare};
 
@@ -30,28 +30,29 @@ pub(crate) struct GrowArgs {
     steps: Vec<Locations>,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     page: PageArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    distinct(&args.given.inputs(), &args.page.outputs())?;
-    args.given.cluster.add(&args.steps);
-    let GivenArgs { rules, answers, .. } = &args.given;
-    let (cluster, mapping) = args.given.cluster.read_with(args.given.mapping()?, rules.digits())?;
-    let doubts = examine(*answers, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
+    args.input.open()?;
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    args.input.cluster.add(&args.steps);
+    let InputArgs { rules, confirm, .. } = &args.input;
+    let (cluster, mapping) = args.input.cluster.read_with(args.input.mapping()?, rules.digits())?;
+    let warnings =
+        inspect(*confirm, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
     // These errors name options, and those of the library name keys.
     rules.get()?;
     rules.held_and_drained(&cluster.topology, Some(&mapping))?;
-    let mut doubts = doubts.notes;
-    let mistakes = in_locations(&cluster.topology).into_iter();
-    doubts.extend(mistakes.map(|text| Note::new("location", text)));
+    let mut warnings = warnings.notes;
+    let mistakes = location_mistakes(&cluster.topology).into_iter();
+    warnings.extend(mistakes.map(|text| Note::new("location", text)));
     let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
     // Nothing joins in the first round.
     let rounds = iter::once(("now".to_owned(), Vec::new())).chain(steps).map(|(name, add)| {
@@ -61,7 +62,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     });
     let file = rules.to_file_for(Naming { cluster: &cluster.topology, mapping: Some(&mapping) });
     let (mut scenario, rounds) =
-        prepare(&file, &rounds.collect::<Vec<_>>(), &cluster, Some(mapping), answers.dead)?;
+        prepare(&file, &rounds.collect::<Vec<_>>(), &cluster, Some(mapping), confirm.dead)?;
     let played = play(&mut scenario, rounds)?;
-    played.report("grow", &doubts, &scenario, &args.page, args.shape.format)
+    played.report("grow", &warnings, &scenario, &args.page, args.report.format)
 }

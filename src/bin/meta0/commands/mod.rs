@@ -135,7 +135,7 @@ fn program(only: Option<&str>) -> Command {
 pub(crate) fn parse(arguments: &[OsString]) -> Result<(Cli, Run), Error> {
     let first = commands().find(|it| arguments.get(1).is_some_and(|word| word == it.name));
     let mut matches = program(first.map(|it| it.name)).try_get_matches_from(arguments)?;
-    let (name, mut of_command) = matches.remove_subcommand().expect("a command is required");
+    let (name, mut command_matches) = matches.remove_subcommand().expect("a command is required");
     let command = commands().find(|it| it.name == name).expect("the program has no others");
-    Ok((Cli::from_arg_matches(&matches)?, (command.parse)(&mut of_command)?))
+    Ok((Cli::from_arg_matches(&matches)?, (command.parse)(&mut command_matches)?))
 }

@@ -5,9 +5,9 @@ use meta0::{CheckOptions, Level, Rules, Way};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::args::{FormatArgs, GivenArgs, PageArgs, level, order, refuse_unnamed};
+use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level};
 use crate::failure::Failure;
-use crate::output::distinct;
+use crate::output::reject_overwrites;
 use crate::page::{Page, Rows, Section};
 use crate::report::{Answer, Cell, Risk, Table, Verdict};
 use crate::words::{if_any, plural};
@@ -35,47 +35,49 @@ pub(crate) struct OutliveArgs {
     lost: Level,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     page: PageArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    distinct(&args.given.inputs(), &args.page.outputs())?;
-    let (asked, level, losses) = (&args.given.rules, args.lost, args.losses);
-    let rules = asked.get()?;
-    let (cluster, mapping, doubts) = args.given.examine(&[])?;
+    args.input.open()?;
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
+    let rules = rule_args.get()?;
+    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
     let cluster = &cluster.topology;
-    refuse_unnamed(cluster, level)?;
-    let options = asked.options(rules, (&mapping, cluster), &doubts.kept)?;
+    require_level(cluster, level)?;
+    let options = rule_args.options(rules, (&mapping, cluster), &warnings.kept)?;
     let ways = mapping
         .ways_to_outlive(cluster, level, losses, &options)
         .map_err(|error| Failure::because("no answer", &error))?;
-    let found = Found { risk: Risk::of((&mapping, cluster), level, losses), ways: &ways };
+    let found = Json { risk: Risk::new((&mapping, cluster), level, losses), ways: &ways };
     let page = || {
         let mut page = found.page(rules);
-        let state = mapping.check(cluster, &CheckOptions::new(rules).tolerance(asked.tolerance()));
+        let state =
+            mapping.check(cluster, &CheckOptions::new(rules).tolerance(rule_args.tolerance()));
         page.add_cluster("now", &state, (&mapping, cluster));
         page
     };
-    let answer = Answer::new("outlive", found.verdict().as_finding(), &found).doubts(&doubts.notes);
-    args.page.report(&answer, args.shape.format, page, || found.text(rules))
+    let answer =
+        Answer::new("outlive", found.verdict().as_finding(), &found).warnings(&warnings.notes);
+    args.page.report(&answer, args.report.format, page, || found.text(rules))
 }
 
 #[derive(Debug, Serialize)]
-struct Found<'a> {
+struct Json<'a> {
     /// The worst loss now.
     #[serde(flatten)]
     risk: Risk,
     ways: &'a [Way],
 }
 
-impl Found<'_> {
+impl Json<'_> {
     const fn verdict(&self) -> Verdict {
         match self.risk {
             _ if self.ways.is_empty() => Verdict::NOT_OK,
@@ -113,7 +115,7 @@ impl Found<'_> {
         let mut table = Table::new([">moves", ">removals", "change"]);
         for way in self.ways {
             let plan = way.outlook().plan();
-            let removals = Cell::of(Some(plan.removals()).filter(|&removals| removals > 0));
+            let removals = Cell::optional(Some(plan.removals()).filter(|&removals| removals > 0));
             table.push(vec![Cell::new(plan.moves()), removals, Cell::new(changes(way, rules))]);
         }
         table

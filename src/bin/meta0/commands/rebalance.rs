@@ -4,10 +4,10 @@ use clap::Args;
 use meta0::{Curve, CurvePoint, RebalanceOptions};
 use serde::Serialize;
 
-use crate::args::{GivenArgs, PlanArgs, at_least, order};
+use crate::args::{InputArgs, PlanArgs, at_least, order};
 use crate::failure::Failure;
 use crate::page::{Chart, Figure, Page, Rows, Section};
-use crate::planning::Start;
+use crate::planning::PlanContext;
 use crate::report::{Answer, Cell, Table, Verdict};
 use crate::terminal::STRONG;
 use crate::words::{agree, plural};
@@ -40,7 +40,7 @@ If the rules can't be satisfied, the exit status is 1 and no file is written.";
 #[command(mut_args(|option| order(option, "INPUT drain max-moves plan html")))]
 pub(crate) struct RebalanceArgs {
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     /// Maximum number of moves. The plan first restores quorums, then repairs bases, then balances
     /// loads
@@ -64,8 +64,8 @@ pub(crate) struct RebalanceArgs {
 }
 
 pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    let mut start = Start::new(&args.given, &args.plan, &[])?;
+    args.input.open()?;
+    let mut start = PlanContext::new(&args.input, &args.plan, &[])?;
     let (most, per_base) = (args.max_moves.into_iter(), args.max_moves_per_base.into_iter());
     start.options = most.fold(start.options, RebalanceOptions::max_moves);
     start.options = per_base.fold(start.options, RebalanceOptions::max_moves_per_base);
@@ -89,7 +89,7 @@ fn report_curve(curve: &Curve, is_held: bool, args: &PlanArgs) -> Result<Verdict
     let answer = Answer::new("rebalance", Verdict::DONE, &found);
     args.page.report(
         &answer,
-        args.report.shape.format,
+        args.report.format,
         || page_of(curve, is_held),
         || text(curve, is_held),
     )
@@ -144,8 +144,8 @@ fn page_of(curve: &Curve, is_held: bool) -> Page {
         words: "Invalid bases are repaired first. Then misplaced replicas move, until every load is \
                 in its band.",
         figures: vec![
-            Figure::new("", &Chart::of(curve, "invalid bases", CurvePoint::to_mend)),
-            Figure::new("", &Chart::of(curve, "misplaced replicas", CurvePoint::misplaced)),
+            Figure::new("", &Chart::new(curve, "invalid bases", CurvePoint::to_mend)),
+            Figure::new("", &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced)),
         ],
         tables: vec![Rows::new("Results", &table)],
         ..Section::default()

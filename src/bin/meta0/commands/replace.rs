@@ -6,10 +6,10 @@ use std::slice;
 use clap::Args;
 use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
 
-use crate::args::{GivenArgs, PlanArgs, name, order};
+use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::failure::{Failure, RejectedName};
 use crate::notes::Note;
-use crate::planning::{Difference, Files, Start, misfit};
+use crate::planning::{Difference, PlanContext, PlanFiles, mismatch};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -47,19 +47,19 @@ pub(crate) struct ReplaceArgs {
     no_copy: bool,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     plan: PlanArgs,
 }
 
 pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    args.given.rules.replaced = Some([args.old.clone(), args.new.clone()]);
+    args.input.open()?;
+    args.input.rules.replaced = Some([args.old.clone(), args.new.clone()]);
     if args.no_copy {
         return readdress(&args);
     }
-    let start = Start::new(&args.given, &args.plan, slice::from_ref(&args.old))?;
+    let start = PlanContext::new(&args.input, &args.plan, slice::from_ref(&args.old))?;
     let (topology, mapping) = (&start.cluster.topology, &start.mapping);
     let naming = Naming { cluster: topology, mapping: Some(mapping) };
     if naming.find(&args.new)?.is_empty() {
@@ -75,8 +75,8 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
 /// Plans the change of addresses for `--no-copy`. The input isn't checked for dead bases and
 /// unknown services, since all old addresses are unknown.
 fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
-    let files = Files::of_plan(&args.plan, &args.given)?;
-    let (cluster, before) = args.given.read()?;
+    let files = PlanFiles::from_args(&args.plan, &args.input)?;
+    let (cluster, before) = args.input.read()?;
     let names: Vec<_> = [&args.old, &args.new].into_iter().chain(&args.more).collect();
     let (pairs, []) = names.as_chunks() else {
         return Err(Failure::new(format!("{} addresses are not pairs", names.len()))
@@ -84,8 +84,8 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     };
     let pairs = pairs.iter().map(|[old, new]| addresses(&before, old, new));
     let pairs = pairs.collect::<Result<Vec<_>, _>>()?.concat();
-    refuse_absent(&pairs, &cluster.topology)?;
-    let doubts: Vec<_> = still_up(&pairs, &cluster.topology).into_iter().collect();
+    reject_absent(&pairs, &cluster.topology)?;
+    let warnings: Vec<_> = still_up(&pairs, &cluster.topology).into_iter().collect();
     let plan = before.readdress(pairs).map_err(|error| {
         let failure = Failure::because("no plan", &error);
         match error {
@@ -97,14 +97,14 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     })?;
     let cluster = &cluster.topology;
     let plan = files.waves.arrange(plan, (&before, cluster));
-    let after = before.apply(&plan).map_err(|error| misfit(&error))?;
+    let after = before.apply(&plan).map_err(|error| mismatch(&error))?;
     let (old, new, plan) = (&before, &after, &plan);
-    let report = Difference { old, new, cluster: Some(cluster), plan, doubts: &doubts };
+    let report = Difference { old, new, cluster: Some(cluster), plan, warnings: &warnings };
     report.deliver(files, cluster, &args.plan.report)
 }
 
 /// Fails if no service is up at a new address: with a wrong one, bases would lose a replica.
-fn refuse_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), Failure> {
+fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), Failure> {
     for (old, new) in pairs {
         let service = cluster.find(new).map(|service| &cluster.services()[service.index()]);
         let problem = match service {

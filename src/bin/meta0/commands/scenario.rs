@@ -6,13 +6,13 @@ use clap::{Args, ValueHint};
 use meta0::{FilePart, RulesFile, Scenario, ScenarioFile};
 
 use crate::args::{
-    AnswerArgs, Doubts, FormatArgs, Hidden, LocationArgs, PageArgs, RuleArgs, ServicesArgs,
-    examine, order,
+    ConfirmArgs, FormatArgs, Hidden, Inspection, LocationArgs, PageArgs, RuleArgs, ServicesArgs,
+    inspect, order,
 };
 use crate::failure::Failure;
 use crate::input::{Input, Kind};
 use crate::notes::Note;
-use crate::output::{distinct, write_new};
+use crate::output::{reject_overwrites, write_folder};
 use crate::report::Verdict;
 use crate::rounds::{NamedRound, PlayedRounds, play, prepare};
 
@@ -53,7 +53,7 @@ pub(crate) struct ScenarioArgs {
     location: LocationArgs,
 
     #[command(flatten)]
-    answers: AnswerArgs,
+    confirm: ConfirmArgs,
 
     #[command(flatten)]
     services: Hidden<ServicesArgs>,
@@ -69,28 +69,28 @@ pub(crate) struct ScenarioArgs {
     page: PageArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let (mut scenario, rounds, doubts) = read(args)?;
-    let mut doubts = if args.plans.is_some() {
-        doubts.reject()?;
+    let (mut scenario, rounds, warnings) = read(args)?;
+    let mut warnings = if args.plans.is_some() {
+        warnings.reject()?;
         Vec::new()
     } else {
-        doubts.notes
+        warnings.notes
     };
-    doubts.extend(args.of_unused());
+    warnings.extend(args.unused_options_note());
     let played = play(&mut scenario, rounds)?;
     if let Some(dir) = &args.plans {
-        write_new("--plans", dir, &plan_files(&played))?;
+        write_folder("--plans", dir, &plan_files(&played))?;
     }
-    played.report("scenario", &doubts, &scenario, &args.page, args.shape.format)
+    played.report("scenario", &warnings, &scenario, &args.page, args.report.format)
 }
 
 impl ScenarioArgs {
     /// A note about options that every command accepts, and that have no effect here.
-    fn of_unused(&self) -> Option<Note> {
+    fn unused_options_note(&self) -> Option<Note> {
         let has_rules =
             |rules: &RuleArgs| rules.file.is_some() || rules.to_file() != RulesFile::default();
         (self.services.0.as_ref().is_some_and(|it| it.services.is_some())
@@ -118,7 +118,7 @@ fn plan_files(played: &PlayedRounds) -> Vec<(String, String)> {
 
 /// Reads a scenario, its rounds, and the files that it names. Also returns what looks like a
 /// mistake in its mapping.
-fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Doubts), Failure> {
+fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Inspection), Failure> {
     let (input, without_location) = (&args.file, args.location.missing());
     let file: ScenarioFile = input.read_object(Kind::SCENARIO)?;
     let folder = match input {
@@ -127,7 +127,7 @@ fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Doubts), Fail
     };
     let part = |key: &str, part: &FilePart| match part {
         FilePart::Path(path) => Input::File(folder.join(path)),
-        FilePart::Json(text) => Input::Part { name: format!("{input}: {key}"), text: text.clone() },
+        FilePart::Json(text) => Input::Text { name: format!("{input}: {key}"), text: text.clone() },
     };
     let services = part("services", &file.services);
     let mapping = file.mapping.as_ref().map(|mapping| part("mapping", mapping));
@@ -138,15 +138,15 @@ fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Doubts), Fail
         ("its mapping", mapping.as_ref()),
         ("its rules", rules.as_ref()),
     ];
-    distinct(&inputs, &args.page.outputs())?;
+    reject_overwrites(&inputs, &args.page.outputs())?;
     let rules = rules.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
     let cluster = services.read_cluster(without_location)?;
     let mapping = mapping.map(|it| it.read_mapping(rules.digits(), Some(&cluster.topology)));
-    let (has_mapping, dead) = (mapping.is_some(), args.answers.dead);
+    let (has_mapping, dead) = (mapping.is_some(), args.confirm.dead);
     let (scenario, rounds) =
         prepare(&rules.to_file(), &file.rounds, &cluster, mapping.transpose()?, dead)
-            .map_err(|error| Failure::from(error).of_option(&input.to_string()))?;
-    let examine = || examine(args.answers, &rules, scenario.topology(), scenario.mapping(), &[]);
-    let doubts = has_mapping.then(examine).transpose()?.unwrap_or_default();
-    Ok((scenario, rounds, doubts))
+            .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
+    let inspect = || inspect(args.confirm, &rules, scenario.topology(), scenario.mapping(), &[]);
+    let warnings = has_mapping.then(inspect).transpose()?.unwrap_or_default();
+    Ok((scenario, rounds, warnings))
 }

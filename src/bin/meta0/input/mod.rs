@@ -19,9 +19,9 @@ use meta0::{
 };
 use serde::de::{DeserializeOwned, Error as _};
 
-use self::not_json::Mistake;
+use self::not_json::WrongContent;
 pub(crate) use self::text::Kind;
-use self::text::{Pieces, Text, Unread};
+use self::text::{Decoder, Pieces, ReadError};
 use crate::failure::{Failure, RejectedName};
 use crate::notes::Note;
 use crate::words::{escaped, first_names};
@@ -34,7 +34,7 @@ pub(crate) enum Input {
     Stdin,
     File(PathBuf),
     /// The text of a key in another file, or of the answer of a proxy.
-    Part {
+    Text {
         name: String,
         text: String,
     },
@@ -51,7 +51,7 @@ impl fmt::Display for Input {
         match self {
             Self::Stdin => f.write_str("standard input"),
             Self::File(path) => escaped(&path.to_string_lossy()).fmt(f),
-            Self::Part { name, .. } => f.write_str(name),
+            Self::Text { name, .. } => f.write_str(name),
         }
     }
 }
@@ -209,7 +209,7 @@ impl Input {
     }
 
     fn read(&self, kind: Kind) -> Result<String, Failure> {
-        self.open(kind)?.whole().map_err(|unread| self.unreadable(kind, unread))
+        self.open(kind)?.read_all().map_err(|unread| self.unreadable(kind, unread))
     }
 
     /// The failure for a text that is not of a kind. It says what the text is instead, or else what
@@ -221,7 +221,7 @@ impl Input {
         }
     }
 
-    fn open(&self, kind: Kind) -> Result<Text, Failure> {
+    fn open(&self, kind: Kind) -> Result<Decoder, Failure> {
         let input = || -> io::Result<(Box<dyn Read>, u64)> {
             Ok(match self {
                 Self::Stdin => (Box::new(io::stdin().lock()), 0),
@@ -230,16 +230,17 @@ impl Input {
                     let size = file.metadata()?.len();
                     (Box::new(file), size)
                 }
-                Self::Part { text, .. } => (Box::new(Cursor::new(text.clone())), 0),
+                Self::Text { text, .. } => (Box::new(Cursor::new(text.clone())), 0),
             })
         };
-        let text =
-            input().map_err(Unread::Io).and_then(|(input, size)| Text::open(input, size, kind));
+        let text = input()
+            .map_err(ReadError::Io)
+            .and_then(|(input, size)| Decoder::open(input, size, kind));
         text.map_err(|unread| self.unreadable(kind, unread))
     }
 
     /// The failure for a file that is something else.
-    fn wrong_kind(&self, mistake: &Mistake, wanted: Kind) -> Failure {
+    fn wrong_kind(&self, mistake: &WrongContent, wanted: Kind) -> Failure {
         let shown = match &mistake.first_line {
             // A single bracket says nothing.
             line if ["", "{", "["].contains(&&**line) => String::new(),
@@ -250,13 +251,13 @@ impl Input {
             .hint(format!("{advice}{}", wanted.source))
     }
 
-    fn unreadable(&self, kind: Kind, unread: Unread) -> Failure {
+    fn unreadable(&self, kind: Kind, unread: ReadError) -> Failure {
         match unread {
-            Unread::Mistake(mistake) => self.wrong_kind(&mistake, kind),
-            Unread::Io(error) if error.kind() == io::ErrorKind::IsADirectory => {
-                self.wrong_kind(&Mistake::new("is a folder", ""), kind)
+            ReadError::WrongContent(mistake) => self.wrong_kind(&mistake, kind),
+            ReadError::Io(error) if error.kind() == io::ErrorKind::IsADirectory => {
+                self.wrong_kind(&WrongContent::new("is a folder", ""), kind)
             }
-            Unread::Io(error) => {
+            ReadError::Io(error) => {
                 let failure = Failure::because(format_args!("can't read {self}"), &error);
                 if *self == Self::File("-".into()) {
                     failure

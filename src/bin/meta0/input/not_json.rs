@@ -20,14 +20,14 @@ const SHOWN: usize = 60;
 
 /// What a file is instead of the expected kind.
 #[derive(Debug)]
-pub(crate) struct Mistake {
+pub(crate) struct WrongContent {
     /// `is empty` or the like.
     pub(crate) what: String,
     pub(crate) first_line: String,
     pub(crate) advice: Option<&'static str>,
 }
 
-impl Mistake {
+impl WrongContent {
     /// `what` follows the name of the file in the message. `text` can be empty if there is none to
     /// show.
     pub(crate) fn new(what: impl Into<String>, text: &str) -> Self {
@@ -56,8 +56,8 @@ pub(crate) fn shortened(text: &str) -> String {
 }
 
 /// How much of a text is a JSON document.
-pub(crate) enum Extent {
-    Whole,
+pub(crate) enum JsonState {
+    Complete,
     /// The text ends within the document.
     Truncated,
     /// The document is complete, and other text begins at this byte.
@@ -66,13 +66,13 @@ pub(crate) enum Extent {
     Broken(usize),
 }
 
-impl Extent {
-    pub(crate) fn of(text: &str) -> Self {
+impl JsonState {
+    pub(crate) fn new(text: &str) -> Self {
         let mut documents = Deserializer::from_str(text).into_iter::<IgnoredAny>();
         match documents.next() {
             None => Self::Truncated,
             Some(Ok(_)) => match text[documents.byte_offset()..].trim_start() {
-                "" => Self::Whole,
+                "" => Self::Complete,
                 rest => Self::Followed(text.len() - rest.len()),
             },
             Some(Err(error)) if error.is_eof() => Self::Truncated,
@@ -89,34 +89,36 @@ impl Extent {
 }
 
 /// Recognizes a text. `None` if it is JSON, or if its error is best described by the JSON parser.
-pub(crate) fn recognize(text: &str) -> Option<Mistake> {
+pub(crate) fn recognize(text: &str) -> Option<WrongContent> {
     const AGAIN: &str = "the command that wrote it may have failed";
     let line = |place: usize| text[..place].split(line_end(text)).count();
     if text.trim_start().is_empty() {
-        return Some(Mistake::new("is empty", "").advice(AGAIN));
+        return Some(WrongContent::new("is empty", "").advice(AGAIN));
     }
     if text.starts_with('\0') {
-        return Some(Mistake::new("is binary, not text", ""));
+        return Some(WrongContent::new("is binary, not text", ""));
     }
     if !text.trim_start().starts_with(['{', '[']) {
         let described = || {
-            let found = Mistake::new(describe(text), text);
+            let found = WrongContent::new(describe(text), text);
             if found.what == MESSAGE { found.advice(AGAIN) } else { found }
         };
         return text_before(text).or_else(|| text_above(text)).or_else(|| Some(described()));
     }
-    match Extent::of(text) {
-        Extent::Whole => None,
-        Extent::Truncated => {
+    match JsonState::new(text) {
+        JsonState::Complete => None,
+        JsonState::Truncated => {
             let what =
                 format!("is truncated: it ends within its JSON, in line {}", line(text.len()));
-            Some(Mistake::new(what, text).advice(AGAIN))
+            Some(WrongContent::new(what, text).advice(AGAIN))
         }
-        Extent::Followed(place) => {
-            Some(Mistake::new(text_after(&text[place..], line(place)), text))
+        JsonState::Followed(place) => {
+            Some(WrongContent::new(text_after(&text[place..], line(place)), text))
         }
-        Extent::Broken(place) => match syntax_mistake(&text[..place], &text[place..]) {
-            Some(slip) => Some(Mistake::new(format!("has {slip} in line {}", line(place)), text)),
+        JsonState::Broken(place) => match syntax_mistake(&text[..place], &text[place..]) {
+            Some(slip) => {
+                Some(WrongContent::new(format!("has {slip} in line {}", line(place)), text))
+            }
             // It can be a prompt, such as `[root@node ~]# `.
             None if !text[..place].contains(['"', '\n']) => text_above(text),
             None => None,
@@ -139,23 +141,23 @@ fn text_after(rest: &str, line: usize) -> String {
 }
 
 /// Describes the text before a document that begins in the first line, such as `Password: `.
-fn text_before(text: &str) -> Option<Mistake> {
+fn text_before(text: &str) -> Option<WrongContent> {
     let line = first_line(text);
     let place = text.find(line)? + line.find(['{', '['])?;
-    let is_json = matches!(Extent::of(&text[place..]), Extent::Whole);
+    let is_json = matches!(JsonState::new(&text[place..]), JsonState::Complete);
     let what = "has other text before its JSON, in the same line";
-    is_json.then(|| Mistake::new(what, text).advice("remove what is not JSON"))
+    is_json.then(|| WrongContent::new(what, text).advice("remove what is not JSON"))
 }
 
 /// Describes the text above a document, if one begins on its own line.
-fn text_above(text: &str) -> Option<Mistake> {
+fn text_above(text: &str) -> Option<WrongContent> {
     let mut place = 0;
     for (above, line) in text.split_inclusive(line_end(text)).enumerate().take(ABOVE) {
         let is_start = above > 0 && line.trim_start().starts_with(['{', '[']);
-        if is_start && !matches!(Extent::of(&text[place..]), Extent::Broken(_)) {
+        if is_start && !matches!(JsonState::new(&text[place..]), JsonState::Broken(_)) {
             let what =
                 format!("has {} above its JSON, which begins in line {}", heading(text), above + 1);
-            return Some(Mistake::new(what, text).advice("remove what is not JSON"));
+            return Some(WrongContent::new(what, text).advice("remove what is not JSON"));
         }
         place += line.len();
     }

@@ -7,7 +7,7 @@ use meta0::{Prefix, RulesFile};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use crate::input::not_json::{Extent, Mistake};
+use crate::input::not_json::{JsonState, WrongContent};
 
 type Keys<'a> = BTreeMap<String, &'a RawValue>;
 
@@ -62,21 +62,21 @@ impl Kind {
     };
 
     /// Recognizes a JSON document that is not of this kind.
-    pub(crate) fn mistaken_for(self, text: &str) -> Option<Mistake> {
+    pub(crate) fn mistaken_for(self, text: &str) -> Option<WrongContent> {
         // An array has no keys.
         let keys: Keys<'_> = serde_json::from_str(text).unwrap_or_default();
         let has = |names: [&str; 2]| names.iter().all(|name| keys.contains_key(*name));
         if has(["command", "verdict"]) {
-            return Some(Mistake::new("is a report of meta0", text));
+            return Some(WrongContent::new("is a report of meta0", text));
         }
         if has(["status", "message"]) {
-            return Some(Mistake::new("is an error message of a server", text));
+            return Some(WrongContent::new("is an error message of a server", text));
         }
-        let found = Self::of(text, &keys).filter(|found| *found != self)?;
-        Some(Mistake::new(format!("is {}", found.name), text).advice(found.taken_by))
+        let found = Self::detect(text, &keys).filter(|found| *found != self)?;
+        Some(WrongContent::new(format!("is {}", found.name), text).advice(found.taken_by))
     }
 
-    fn of(text: &str, keys: &Keys<'_>) -> Option<Self> {
+    fn detect(text: &str, keys: &Keys<'_>) -> Option<Self> {
         let is_prefix = |key: &String| key.parse::<Prefix>().is_ok();
         // Whether a rules file could have only this entry.
         let is_rule = |(key, value): (&String, &&RawValue)| {
@@ -105,7 +105,7 @@ impl Kind {
 const START: usize = 64 << 10;
 
 /// A text whose start has been read.
-pub(crate) struct Text {
+pub(crate) struct Decoder {
     kind: Kind,
     /// The bytes that were read, in UTF-8 without a byte order mark.
     start: Vec<u8>,
@@ -119,21 +119,21 @@ pub(crate) type Pieces = Chain<Cursor<Vec<u8>>, Take<Box<dyn Read>>>;
 
 /// Why a text can't be read.
 #[derive(Debug)]
-pub(crate) enum Unread {
+pub(crate) enum ReadError {
     Io(io::Error),
-    Mistake(Mistake),
+    WrongContent(WrongContent),
 }
 
-impl Text {
+impl Decoder {
     /// Reads the start of an input. If that can't be the start of JSON, the text ends there, and
     /// the rest is not read. `size` is the size of the file, or 0 if it is unknown.
-    pub(crate) fn open(input: Box<dyn Read>, size: u64, kind: Kind) -> Result<Self, Unread> {
+    pub(crate) fn open(input: Box<dyn Read>, size: u64, kind: Kind) -> Result<Self, ReadError> {
         let limit = kind.megabytes * 1_000_000;
         let mut text = Self { kind, start: Vec::new(), rest: input.take(limit + 1) };
         let start = text.rest.by_ref().take(START as u64).read_to_end(&mut text.start);
-        start.map_err(Unread::Io)?;
+        start.map_err(ReadError::Io)?;
         if let Some(mistake) = no_text(&text.start) {
-            return Err(Unread::Mistake(mistake));
+            return Err(ReadError::WrongContent(mistake));
         }
         let unit = utf16(&text.start);
         if unit.is_none() && !is_start_of_json(&text.start) {
@@ -143,7 +143,8 @@ impl Text {
         }
         if let Some(unit) = unit {
             text.read_rest()?;
-            text.start = decode_utf16(&text.start, unit).map_err(Unread::Mistake)?.into_bytes();
+            text.start =
+                decode_utf16(&text.start, unit).map_err(ReadError::WrongContent)?.into_bytes();
         }
         if text.start.starts_with(BYTE_ORDER_MARK.as_bytes()) {
             text.start.drain(..BYTE_ORDER_MARK.len());
@@ -152,11 +153,11 @@ impl Text {
     }
 
     /// Reads the whole text.
-    pub(crate) fn whole(mut self) -> Result<String, Unread> {
+    pub(crate) fn read_all(mut self) -> Result<String, ReadError> {
         self.read_rest()?;
         String::from_utf8(self.start).map_err(|error| {
             let place = error.utf8_error().valid_up_to();
-            Unread::Mistake(not_utf8(&error.into_bytes(), place))
+            ReadError::WrongContent(not_utf8(&error.into_bytes(), place))
         })
     }
 
@@ -165,15 +166,15 @@ impl Text {
         Cursor::new(self.start).chain(self.rest)
     }
 
-    fn read_rest(&mut self) -> Result<(), Unread> {
-        self.rest.read_to_end(&mut self.start).map_err(Unread::Io)?;
+    fn read_rest(&mut self) -> Result<(), ReadError> {
+        self.rest.read_to_end(&mut self.start).map_err(ReadError::Io)?;
         if self.rest.limit() == 0 { Err(self.too_long()) } else { Ok(()) }
     }
 
-    fn too_long(&self) -> Unread {
+    fn too_long(&self) -> ReadError {
         let what = format!("is larger than the limit of {} MB", self.kind.megabytes);
         let start = &self.start[..self.start.len().min(1000)];
-        Unread::Mistake(Mistake::new(what, &String::from_utf8_lossy(start)))
+        ReadError::WrongContent(WrongContent::new(what, &String::from_utf8_lossy(start)))
     }
 }
 
@@ -187,7 +188,7 @@ fn is_start_of_json(start: &[u8]) -> bool {
     };
     let text = text.trim_start_matches(BYTE_ORDER_MARK).trim_ascii_start();
     (text.is_empty() || text.starts_with(['{', '[']))
-        && matches!(Extent::of(text), Extent::Whole | Extent::Truncated)
+        && matches!(JsonState::new(text), JsonState::Complete | JsonState::Truncated)
 }
 
 const BYTE_ORDER_MARK: &str = "\u{FEFF}";
@@ -207,9 +208,10 @@ fn utf16(start: &[u8]) -> Option<Unit> {
 }
 
 /// Recognizes files that are not text in UTF-8 or UTF-16.
-fn no_text(start: &[u8]) -> Option<Mistake> {
-    let compressed =
-        |name, advice| Some(Mistake::new(format!("is compressed with {name}"), "").advice(advice));
+fn no_text(start: &[u8]) -> Option<WrongContent> {
+    let compressed = |name, advice| {
+        Some(WrongContent::new(format!("is compressed with {name}"), "").advice(advice))
+    };
     match start {
         [0x1F, 0x8B, ..] => compressed("gzip", "`gzip -dc` prints its content"),
         [0x28, 0xB5, 0x2F, 0xFD, ..] => compressed("zstd", "`zstd -dc` prints its content"),
@@ -218,30 +220,30 @@ fn no_text(start: &[u8]) -> Option<Mistake> {
             compressed("bzip2", "`bzip2 -dc` prints its content")
         }
         [0x04, 0x22, 0x4D, 0x18, ..] => compressed("lz4", "`lz4 -dc` prints its content"),
-        [b'P', b'K', 3, 4, ..] => Some(Mistake::new("is a ZIP archive or a spreadsheet", "")),
+        [b'P', b'K', 3, 4, ..] => Some(WrongContent::new("is a ZIP archive or a spreadsheet", "")),
         [0xFF, 0xFE, 0, 0, ..]
         | [0, 0, 0xFE, 0xFF, ..]
         | [b'\t'..=b'~', 0, 0, 0, ..]
         | [0, 0, 0, b'\t'..=b'~', ..] => {
-            Some(Mistake::new("is text in UTF-32", "").advice("save it in UTF-8"))
+            Some(WrongContent::new("is text in UTF-32", "").advice("save it in UTF-8"))
         }
         _ => None,
     }
 }
 
-fn decode_utf16(bytes: &[u8], unit: Unit) -> Result<String, Mistake> {
+fn decode_utf16(bytes: &[u8], unit: Unit) -> Result<String, WrongContent> {
     let (pairs, odd) = bytes.as_chunks();
     let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
     let text = text.ok().filter(|_| odd.is_empty());
-    text.ok_or_else(|| Mistake::new("is damaged UTF-16 text", ""))
+    text.ok_or_else(|| WrongContent::new("is damaged UTF-16 text", ""))
 }
 
-fn not_utf8(bytes: &[u8], place: usize) -> Mistake {
+fn not_utf8(bytes: &[u8], place: usize) -> WrongContent {
     if bytes.contains(&0) {
-        return Mistake::new("is binary, not text", "");
+        return WrongContent::new("is binary, not text", "");
     }
     let what = format!("is not UTF-8 at byte {place}: it may be Windows-1252 or Latin-1");
-    Mistake::new(what, &String::from_utf8_lossy(bytes)).advice("save it in UTF-8")
+    WrongContent::new(what, &String::from_utf8_lossy(bytes)).advice("save it in UTF-8")
 }
 
 #[cfg(test)]
@@ -267,9 +269,9 @@ mod tests {
     fn endless(text: &'static [u8], size: u64) -> (Option<String>, usize) {
         let count = Rc::new(Cell::new(0));
         let input = Box::new(Endless(text, Rc::clone(&count)));
-        let read = Text::open(input, size, Kind::RULES).and_then(Text::whole);
+        let read = Decoder::open(input, size, Kind::RULES).and_then(Decoder::read_all);
         let mistake = match read {
-            Err(Unread::Mistake(mistake)) => Some(mistake.what),
+            Err(ReadError::WrongContent(mistake)) => Some(mistake.what),
             _ => None,
         };
         (mistake, count.get())
@@ -309,8 +311,8 @@ mod tests {
             (b"[\"caf\xE9\"]", "byte 5"),
             (b"\x7FELF\0\xFF", "binary"),
         ] {
-            let read = Text::open(Box::new(bytes), 0, Kind::RULES).and_then(Text::whole);
-            let Err(Unread::Mistake(found)) = read else { panic!("{wanted}") };
+            let read = Decoder::open(Box::new(bytes), 0, Kind::RULES).and_then(Decoder::read_all);
+            let Err(ReadError::WrongContent(found)) = read else { panic!("{wanted}") };
             assert!(found.what.contains(wanted), "{}", found.what);
         }
     }

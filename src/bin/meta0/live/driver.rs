@@ -56,19 +56,19 @@ impl Driver {
     pub(crate) fn carry_out(&mut self, limit: Option<Duration>) -> Result<RunReport, RunError> {
         terminal::end_progress();
         watch_interrupts();
-        let (mut meter, mut is_stopping) = (Meter::new("change"), false);
+        let (mut bar, mut is_stopping) = (ProgressBar::new("change"), false);
         loop {
             let event = self.until_event(|run| {
                 let progress = run.progress();
                 // Each run makes some progress, and the last one also checks the earlier changes.
-                let is_late = limit.is_some_and(|limit| meter.elapsed() >= limit)
+                let is_late = limit.is_some_and(|limit| bar.elapsed() >= limit)
                     && (1..progress.changes).contains(&progress.begun);
                 if !is_stopping && (is_late || interrupt().is_some()) {
                     is_stopping = true;
                     run.stop();
-                    meter.say_stopping(is_late);
+                    bar.say_stopping(is_late);
                 }
-                meter.show(progress);
+                bar.show(progress);
             });
             if let Event::End(result) = event {
                 return result;
@@ -102,7 +102,7 @@ const BAR: usize = 20;
 /// Erases the line of a terminal.
 const ERASE: &str = "\r\x1B[K";
 
-pub(crate) struct Meter {
+pub(crate) struct ProgressBar {
     start: Instant,
     shown: Instant,
     is_terminal: bool,
@@ -111,7 +111,7 @@ pub(crate) struct Meter {
     unit: &'static str,
 }
 
-impl Meter {
+impl ProgressBar {
     pub(crate) fn new(unit: &'static str) -> Self {
         let start = Instant::now();
         Self {
@@ -160,7 +160,7 @@ impl Meter {
     }
 }
 
-impl Drop for Meter {
+impl Drop for ProgressBar {
     fn drop(&mut self) {
         self.write("");
     }
@@ -193,7 +193,7 @@ const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 
                          most 60), or lower --jobs";
 
 /// A note for each reason why bases are stuck.
-pub(crate) fn of_stuck(report: &RunReport) -> Vec<Note> {
+pub(crate) fn stuck_notes(report: &RunReport) -> Vec<Note> {
     let mut notes = Vec::new();
     let mut by_reason = BTreeMap::<_, Vec<_>>::new();
     for stuck in &report.stuck {
@@ -239,7 +239,7 @@ fn advice(reason: &Hindrance) -> &'static str {
 }
 
 /// Notes about what is left over, although the bases are as planned.
-pub(crate) fn remarks(report: &RunReport) -> Vec<Note> {
+pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let mut by_reason = BTreeMap::<_, (Vec<_>, usize)>::new();
     for OldCopies { service, reason, bases, .. } in &report.old_copies {
         let (services, count) = by_reason.entry(reason).or_default();

@@ -12,7 +12,9 @@ use clap::builder::NonEmptyStringValueParser;
 use configparser::ini::Ini;
 use meta0::{Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Request, RunOptions};
 
-pub(crate) use self::driver::{Driver, Event, Meter, confirm, of_stuck, remarks, rounded};
+pub(crate) use self::driver::{
+    Driver, Event, ProgressBar, confirm, leftover_notes, rounded, stuck_notes,
+};
 pub(crate) use self::proxies::{Proxy, TIMEOUT};
 use crate::failure::Failure;
 use crate::input::Input;
@@ -59,9 +61,9 @@ impl NamespaceArgs {
             );
         };
         if self.proxy.is_empty() {
-            return Namespace::of_conf(&name);
+            return Namespace::from_conf(&name);
         }
-        Ok(Namespace { name, proxies: self.proxy.clone(), is_of_conf: false })
+        Ok(Namespace { name, proxies: self.proxy.clone(), is_from_conf: false })
     }
 }
 
@@ -71,13 +73,13 @@ pub(crate) struct Namespace {
     /// At least one.
     pub(crate) proxies: Vec<Proxy>,
     /// Whether the proxy is that of `sds.conf`.
-    pub(crate) is_of_conf: bool,
+    pub(crate) is_from_conf: bool,
 }
 
 impl Namespace {
     /// The namespace with the proxy that OpenIO's own tools use. A later file overrides an earlier
     /// one.
-    pub(crate) fn of_conf(name: &str) -> Result<Self, Failure> {
+    pub(crate) fn from_conf(name: &str) -> Result<Self, Failure> {
         let folder = fs::read_dir("/etc/oio/sds.conf.d").into_iter().flatten().flatten();
         let mut files: Vec<_> = folder.map(|entry| entry.path()).collect();
         files.sort();
@@ -94,7 +96,11 @@ impl Namespace {
             conf.read(text).map_err(|error| invalid(&error))?;
             if let Some(proxy) = conf.get(name, "proxy") {
                 let proxy = proxy.parse().map_err(|it| invalid(&format!("proxy={proxy}: {it}")))?;
-                return Ok(Self { name: name.to_owned(), proxies: vec![proxy], is_of_conf: true });
+                return Ok(Self {
+                    name: name.to_owned(),
+                    proxies: vec![proxy],
+                    is_from_conf: true,
+                });
             }
         }
         Err(Failure::new(format!(
@@ -129,7 +135,7 @@ impl Namespace {
     /// The text of an answer, in place of a file.
     fn input(&self, what: &str, request: &Request) -> Result<Input, Failure> {
         let text = String::from_utf8_lossy(&self.read(what, request)?).into_owned();
-        Ok(Input::Part { name: format!("the {what} of {}", escaped(&self.name)), text })
+        Ok(Input::Text { name: format!("the {what} of {}", escaped(&self.name)), text })
     }
 
     pub(crate) fn digits(&self) -> Result<Digits, Failure> {
@@ -154,11 +160,11 @@ impl Namespace {
     pub(crate) fn mapping(&self) -> Result<Option<Input>, Failure> {
         let input = self.input("mapping", &Request::List { digits: Digits::MAX })?;
         let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
-        Ok(Some(input).filter(|it| !matches!(it, Input::Part { text, .. } if is_empty(text))))
+        Ok(Some(input).filter(|it| !matches!(it, Input::Text { text, .. } if is_empty(text))))
     }
 
     /// Fails if the namespace has a mapping.
-    pub(crate) fn refuse_mapping(&self) -> Result<(), Failure> {
+    pub(crate) fn reject_mapping(&self) -> Result<(), Failure> {
         match self.mapping()? {
             None => Ok(()),
             Some(_) => Err(Failure::new(format!(
@@ -171,7 +177,7 @@ impl Namespace {
 
     /// Gives the namespace its first mapping, and reads it back.
     pub(crate) fn upload(&self, mapping: &PrefixMapping) -> Result<(), Failure> {
-        self.refuse_mapping()?;
+        self.reject_mapping()?;
         let (link, mut reason) = (Request::Link { rows: mapping.clone() }, String::new());
         for proxy in self.proxies.iter().cycle().take(UPLOADS) {
             let answer = proxy.ask(&link, &self.name);

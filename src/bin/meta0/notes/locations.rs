@@ -17,7 +17,7 @@ const MANY_HOSTS: usize = 3;
 const LONG_NAME: usize = 3;
 
 /// All likely mistakes in the locations.
-pub(crate) fn in_locations(cluster: &Topology) -> Vec<String> {
+pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<String> {
     [machine_in_several_hosts, shared_location, missing_volume, missing_level, misspelled_site]
         .iter()
         .filter_map(|find| find(cluster))
@@ -25,7 +25,7 @@ pub(crate) fn in_locations(cluster: &Topology) -> Vec<String> {
 }
 
 /// An address without a port, or with something else in it. `OpenIO` reaches no service by it.
-pub(crate) fn in_addresses(cluster: &Topology) -> Option<String> {
+pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
     let is_wrong = |address: &&str| {
         address.parse::<IpAddr>().is_ok() || address.contains([',', ';', '/', ' '])
     };
@@ -36,7 +36,7 @@ pub(crate) fn in_addresses(cluster: &Topology) -> Option<String> {
 }
 
 /// The machines that share a location, if the cluster could satisfy the rules otherwise.
-pub(crate) fn behind_refusal(cluster: &Topology, rules: Rules) -> Option<String> {
+pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<String> {
     let shared = shared_location(cluster)?;
     let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
     apart.remedies(rules).is_empty().then_some(shared)
@@ -49,7 +49,7 @@ pub(crate) const UNLOCK: &str =
     "`openio cluster unlockall` unlocks all services, `openio cluster unlock meta1 ADDR` one";
 
 /// The hint if services lack room, and put-locked ones have some.
-pub(crate) fn unlock_for_room() -> String {
+pub(crate) fn unlock_hint() -> String {
     format!("put-locked services get no replicas: {UNLOCK}")
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn are_all_locked(cluster: &Topology) -> bool {
 
 /// An IP address in several hosts: replicas on different hosts can be on one machine.
 fn machine_in_several_hosts(cluster: &Topology) -> Option<String> {
-    let hosts = grouped(machines(cluster, Level::Host).map(|(host, machine)| (machine, host)));
+    let hosts = group_by_key(machines(cluster, Level::Host).map(|(host, machine)| (machine, host)));
     let mut split = hosts.iter().filter(|(_, hosts)| hosts.len() > 1);
     let (machine, hosts) = split.next()?;
     let names: Vec<_> =
@@ -85,7 +85,7 @@ fn machine_in_several_hosts(cluster: &Topology) -> Option<String> {
 
 /// Several machines with the same location: together they can hold only one replica of a base.
 fn shared_location(cluster: &Topology) -> Option<String> {
-    let places = grouped(machines(cluster, Level::Volume));
+    let places = group_by_key(machines(cluster, Level::Volume));
     let (&place, machines) = places.iter().rev().max_by_key(|(_, machines)| machines.len())?;
     (machines.len() > 1).then(|| {
         format!(
@@ -105,13 +105,13 @@ fn missing_volume(cluster: &Topology) -> Option<String> {
     if cluster.services().iter().any(is_full) {
         return None;
     }
-    let places = grouped(machines(cluster, Level::Volume));
+    let places = group_by_key(machines(cluster, Level::Volume));
     let pairs: usize = places.values().map(BTreeSet::len).sum();
     let all: BTreeSet<_> = places.values().flatten().collect();
     if pairs != places.len() || pairs != all.len() {
         return None;
     }
-    let hosts = grouped(machines(cluster, Level::Host));
+    let hosts = group_by_key(machines(cluster, Level::Host));
     let (&host, machines) = hosts.iter().rev().max_by_key(|(_, machines)| machines.len())?;
     let host = &cluster.domains(Level::Host)[host];
     let example = cluster.service(*cluster.members(host).first()?)?.location();
@@ -180,7 +180,7 @@ fn machines(cluster: &Topology, level: Level) -> impl Iterator<Item = (usize, Ip
     })
 }
 
-fn grouped<K: Ord, V: Ord>(pairs: impl Iterator<Item = (K, V)>) -> BTreeMap<K, BTreeSet<V>> {
+fn group_by_key<K: Ord, V: Ord>(pairs: impl Iterator<Item = (K, V)>) -> BTreeMap<K, BTreeSet<V>> {
     let mut groups = BTreeMap::<K, BTreeSet<V>>::new();
     for (key, value) in pairs {
         groups.entry(key).or_default().insert(value);
@@ -207,7 +207,7 @@ mod tests {
 
     use meta0::{MissingLocation, Rules, Service, Topology, read_services};
 
-    use super::{are_all_locked, behind_refusal, in_locations};
+    use super::{are_all_locked, location_mistakes, shared_location_as_cause};
 
     /// One service at each address, `ADDRESS=LOCATION`.
     fn cluster(services: &str) -> Topology {
@@ -224,7 +224,7 @@ mod tests {
         let cluster = cluster(services);
         let found = find(&cluster).unwrap();
         assert!(found.starts_with(wanted), "{found}");
-        assert_eq!(in_locations(&cluster), [found]);
+        assert_eq!(location_mistakes(&cluster), [found]);
     }
 
     #[test]
@@ -253,7 +253,7 @@ mod tests {
     #[test]
     fn a_shared_location_is_behind_a_refusal_that_it_causes() {
         let cluster = cluster("1:1=ubuntu.0 2:1=ubuntu.0 3:1=ubuntu.0");
-        let found = |replicas| behind_refusal(&cluster, Rules::new(replicas).unwrap());
+        let found = |replicas| shared_location_as_cause(&cluster, Rules::new(replicas).unwrap());
         assert_eq!(found(3), shared_location(&cluster));
         assert_eq!(found(4), None);
     }
@@ -287,13 +287,13 @@ mod tests {
         }
         for site in ["lille2", "lyon", "l"] {
             assert_eq!(
-                in_locations(&cluster(&format!("{large} 4:1={site}.r.h4.0"))),
+                location_mistakes(&cluster(&format!("{large} 4:1={site}.r.h4.0"))),
                 [""; 0],
                 "{site}"
             );
         }
         let numbered = large.replace("lille", "dc1");
-        assert_eq!(in_locations(&cluster(&format!("{numbered} 4:1=dc2.r.h4.0"))), [""; 0]);
+        assert_eq!(location_mistakes(&cluster(&format!("{numbered} 4:1=dc2.r.h4.0"))), [""; 0]);
     }
 
     #[test]
@@ -315,7 +315,7 @@ mod tests {
         for path in files.filter(is_list) {
             let list = read_services(fs::read(&path).unwrap(), MissingLocation::Refuse).unwrap();
             let cluster = Topology::new(list).unwrap();
-            assert_eq!(in_locations(&cluster), [""; 0], "{}", path.display());
+            assert_eq!(location_mistakes(&cluster), [""; 0], "{}", path.display());
             assert!(!are_all_locked(&cluster), "{}", path.display());
             read += 1;
         }

@@ -44,7 +44,7 @@ impl Note {
     }
 
     /// The notes of the JSON for lines about a plan and its files.
-    pub(crate) fn of_plan(lines: &[String]) -> Vec<Self> {
+    pub(crate) fn from_lines(lines: &[String]) -> Vec<Self> {
         lines.iter().map(|line| Self::new("plan", line)).collect()
     }
 

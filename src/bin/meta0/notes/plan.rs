@@ -12,41 +12,41 @@ use crate::args::RuleArgs;
 use crate::failure::Failure;
 use crate::input::Placement;
 use crate::notes::{LAST_COPIES, Note, REMOVALS};
-use crate::safety::Planning;
+use crate::safety::Transition;
 use crate::words::{agree, first_bases, plural, quoted_option};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;
 
 /// The notes about a plan. `checks` are those of the cluster before and after it.
-pub(crate) fn plan_notes(planning: &Planning<'_>, checks: [&CheckReport; 2]) -> Vec<Note> {
+pub(crate) fn plan_notes(transition: &Transition<'_>, checks: [&CheckReport; 2]) -> Vec<Note> {
     let notes = [
-        of_empty_starts(planning.plan),
-        of_last_copies(planning),
-        of_waves(planning, checks),
-        of_loads(planning, checks),
+        empty_starts_note(transition.plan),
+        last_copies_note(transition),
+        waves_note(transition, checks),
+        load_rise_note(transition, checks),
     ];
     notes.into_iter().flatten().collect()
 }
 
 /// A note if a plan removes replicas. `was` is the check before it. Without `--replicas`, the default
 /// may undo a rise of the replicas that is not finished.
-pub(crate) fn of_removals(
-    planning: &Planning<'_>,
+pub(crate) fn removals_note(
+    transition: &Transition<'_>,
     was: &CheckReport,
-    asked: &RuleArgs,
+    rule_args: &RuleArgs,
 ) -> Option<Note> {
-    let removals = Some(planning.plan.removals()).filter(|&removals| removals > 0)?;
+    let removals = Some(transition.plan.removals()).filter(|&removals| removals > 0)?;
     let text = format!("this plan removes {}", plural(removals, "replica"));
-    let (wanted, excess) = (planning.rules.replicas(), was.count(BreachKind::Excess));
+    let (wanted, excess) = (transition.rules.replicas(), was.count(BreachKind::Excess));
     if excess == 0 {
         return Some(Note::new(REMOVALS, text));
     }
     let text = format!("{text}: {} more than {wanted}", agree(excess, "base has", "bases have"));
-    if asked.replicas.is_some() {
+    if rule_args.replicas.is_some() {
         return Some(Note::new(REMOVALS, text));
     }
-    let most = planning.before.0.iter().map(|(_, services)| services.len()).max()?;
+    let most = transition.before.0.iter().map(|(_, services)| services.len()).max()?;
     Some(Note::with_hint(
         REMOVALS,
         text + ", and --replicas is not given",
@@ -56,11 +56,11 @@ pub(crate) fn of_removals(
 
 /// The bases without a quorum that are copied from their last replicas. These may have been down
 /// while clients wrote to the others.
-fn of_last_copies(planning: &Planning<'_>) -> Option<Note> {
-    let (mapping, cluster) = planning.before;
+fn last_copies_note(transition: &Transition<'_>) -> Option<Note> {
+    let (mapping, cluster) = transition.before;
     let mut bases = mapping.bases_to_revive(cluster);
     if !bases.is_empty() {
-        let changed: BTreeSet<_> = planning.plan.changed_bases().collect();
+        let changed: BTreeSet<_> = transition.plan.changed_bases().collect();
         bases.retain(|base| changed.contains(base));
     }
     (!bases.is_empty()).then(|| {
@@ -75,7 +75,7 @@ fn of_last_copies(planning: &Planning<'_>) -> Option<Note> {
 }
 
 /// The dead bases that start empty.
-fn of_empty_starts(plan: &Plan) -> Option<Note> {
+fn empty_starts_note(plan: &Plan) -> Option<Note> {
     let bases: Vec<_> = plan.starting_empty().collect();
     let start = agree(bases.len(), "base starts", "bases start");
     let copies = if bases.len() == 1 { "Its" } else { "Their" };
@@ -88,20 +88,20 @@ fn of_empty_starts(plan: &Plan) -> Option<Note> {
 }
 
 /// The bases that stay as they are because `OpenIO` can't change them: those that no plan can change,
-/// and those of `fixed`, which this plan left out.
-pub(crate) fn of_fixed(
-    fixed: &[Base],
+/// and those of `immovable`, which this plan left out.
+pub(crate) fn immovable_note(
+    immovable: &[Base],
     (mapping, cluster): Placement<'_>,
     rules: Rules,
 ) -> Option<Note> {
     let stuck = mapping.stuck_bases(cluster);
-    let bases: BTreeSet<_> = fixed.iter().chain(&stuck).copied().collect();
+    let bases: BTreeSet<_> = immovable.iter().chain(&stuck).copied().collect();
     let bases: Vec<_> = bases.into_iter().collect();
     // A base with more replicas than wanted has to get a new one before the others can leave it.
     let replicas = |base: Base| mapping.services_of(base).len();
     let excessive = mapping.bases_to_revive(cluster).into_iter().filter(|base| {
         replicas(*base) > usize::from(rules.replicas())
-            && fixed.contains(base)
+            && immovable.contains(base)
             && !stuck.contains(base)
     });
     let can_keep = |replicas: &usize| {
@@ -122,8 +122,8 @@ pub(crate) fn of_fixed(
 
 /// A loss that the cluster survives before and after the plan, but not between two waves. This
 /// happens while bases get more replicas: one with 4 replicas survives no more than one with 3.
-fn of_waves(planning: &Planning<'_>, checks: [&CheckReport; 2]) -> Option<Note> {
-    let Planning { rules, plan, before: (mapping, cluster), .. } = *planning;
+fn waves_note(transition: &Transition<'_>, checks: [&CheckReport; 2]) -> Option<Note> {
+    let Transition { rules, plan, before: (mapping, cluster), .. } = *transition;
     if !plan.changes().any(|change| change.from.is_none()) {
         return None;
     }
@@ -145,7 +145,7 @@ fn of_waves(planning: &Planning<'_>, checks: [&CheckReport; 2]) -> Option<Note> 
 
 /// A note about bases that are still missing after a plan that changes others. If the namespace lacks
 /// them too, and not only the file, it rejects the plan.
-pub(crate) fn of_missing(plan: &Plan, after: &PrefixMapping) -> Option<Note> {
+pub(crate) fn missing_note(plan: &Plan, after: &PrefixMapping) -> Option<Note> {
     let missing: Vec<_> = after.missing_bases().collect();
     if missing.is_empty() || plan.is_empty() {
         return None;
@@ -162,7 +162,7 @@ pub(crate) fn of_missing(plan: &Plan, after: &PrefixMapping) -> Option<Note> {
 /// A note if there is work to do, but the limits on moves allow none of it. Then some moves have to be
 /// made together, so that no load gets worse or a dead base gets all its services. `replan` makes the
 /// same plan with other options.
-pub(crate) fn of_limit(
+pub(crate) fn limit_note(
     plan: &Plan,
     options: &RebalanceOptions,
     replan: impl Fn(RebalanceOptions) -> Result<Plan, ReplaceError>,
@@ -195,7 +195,7 @@ pub(crate) fn of_limit(
 
 /// A note if the next rebalance would fill emptied services again: those that are available and not
 /// in `--drain`.
-pub(crate) fn of_refill(
+pub(crate) fn refill_note(
     emptied: &[String],
     rules: &RuleArgs,
     naming: Naming<'_>,
@@ -224,7 +224,7 @@ pub(crate) fn of_refill(
 
 /// A note if a new service took over the weight of the one that it replaces. Later commands don't know
 /// that.
-pub(crate) fn of_weight(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<Note>, Failure> {
+pub(crate) fn weight_note(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<Note>, Failure> {
     let Some([_, new]) = &rules.replaced else { return Ok(None) };
     if rules.get().map(|it| it.get_level() == Level::Volume && !it.is_cluster_level())? {
         // Weights have no effect.
@@ -254,8 +254,8 @@ pub(crate) fn of_weight(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<N
 
 /// A note about services whose load rises by more than half, and to more than 1.5 times the mean
 /// load before the plan. It gives the reason. A rise of all loads by more replicas doesn't count.
-fn of_loads(planning: &Planning<'_>, [was, is]: [&CheckReport; 2]) -> Option<Note> {
-    let held = |state: &CheckReport, name: &str| {
+fn load_rise_note(transition: &Transition<'_>, [was, is]: [&CheckReport; 2]) -> Option<Note> {
+    let load_of = |state: &CheckReport, name: &str| {
         let loads = state.loads();
         loads.binary_search_by(|load| load.name().cmp(name)).map_or(0, |at| loads[at].load())
     };
@@ -268,19 +268,19 @@ fn of_loads(planning: &Planning<'_>, [was, is]: [&CheckReport; 2]) -> Option<Not
         before > 0 && 2 * after * all > 3 * before * new
     };
     let high = is.loads().iter().filter(|load| is_high(load.load()));
-    let risen = high.filter(|load| is_raised(held(was, load.name()), load.load()));
+    let risen = high.filter(|load| is_raised(load_of(was, load.name()), load.load()));
     let risen: Vec<_> = risen.collect();
     let most = risen.iter().rev().max_by_key(|load| load.load())?;
     let count = match risen.len() {
         1 => String::new(),
         count => format!("the load of {count} services rises by more than half: "),
     };
-    let (name, before, after) = (most.name(), held(was, most.name()), most.load());
-    let available = planning.after.1.available() as u64;
+    let (name, before, after) = (most.name(), load_of(was, most.name()), most.load());
+    let available = transition.after.1.available() as u64;
     // A load far above the new mean has another reason.
     let is_usual = u128::from(2 * most.load()) * u128::from(available) < u128::from(3 * new);
     let fewer = || format!("{holders} services had bases before, {available} can after");
-    let (why, hint) = match crowd(planning, most) {
+    let (why, hint) = match high_load_cause(transition, most) {
         Some((why, hint)) => (Some(why), hint),
         None => ((is_usual && available < holders).then(fewer), None),
     };
@@ -292,8 +292,11 @@ fn of_loads(planning: &Planning<'_>, [was, is]: [&CheckReport; 2]) -> Option<Not
 
 /// The reason for a high load, and a hint: the service has a large weight, or it is one of few in a
 /// domain, and domains get equal loads.
-fn crowd(planning: &Planning<'_>, load: &ServiceLoad) -> Option<(String, Option<String>)> {
-    let Planning { rules, plan, after: (_, target), .. } = *planning;
+fn high_load_cause(
+    transition: &Transition<'_>,
+    load: &ServiceLoad,
+) -> Option<(String, Option<String>)> {
+    let Transition { rules, plan, after: (_, target), .. } = *transition;
     if let Some(weight) = load.weight().filter(|&weight| weight > target.usual_weight()) {
         return Some((format!("its weight is {weight}"), None));
     }

@@ -8,7 +8,7 @@ use meta0::{CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Sha
 use crate::input::Cluster;
 use crate::notes::Note;
 use crate::notes::locations::{
-    ALL_LOCKED, UNLOCK, UNLOCK_SOME, are_all_locked, in_addresses, in_locations,
+    ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, location_mistakes,
 };
 use crate::report::named_levels;
 use crate::words::{agree, first_names, plural, sorted_names};
@@ -28,9 +28,9 @@ pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     if are_all_locked(&cluster.topology) {
         notes.push(Note::with_hint("score", ALL_LOCKED, UNLOCK));
     }
-    let address = in_addresses(&cluster.topology);
+    let address = address_mistake(&cluster.topology);
     notes.extend(address.map(|text| Note::new("address", text)));
-    let mistakes = in_locations(&cluster.topology).into_iter();
+    let mistakes = location_mistakes(&cluster.topology).into_iter();
     let mistakes = mistakes.chain(single_domain(&cluster.topology, rules));
     notes.extend(mistakes.map(|text| Note::new("location", text)));
     notes.extend(unequal_loads(&cluster.topology, rules));
@@ -120,7 +120,7 @@ struct Extremes {
 }
 
 impl Extremes {
-    fn of(cluster: &Topology, shares: &Shares) -> Option<Self> {
+    fn new(cluster: &Topology, shares: &Shares) -> Option<Self> {
         let height = |&index: &ServiceIndex| {
             let service = cluster.service(index).filter(|it| it.is_available())?;
             let (part, whole) = shares.services()[index.index()].parts();
@@ -148,13 +148,13 @@ impl Extremes {
 /// with `--level cluster` show which, since only the caps affect them.
 fn unequal_loads(cluster: &Topology, rules: Rules) -> Option<Note> {
     let shares = Shares::new(cluster, Digits::MAX, rules).ok()?;
-    let (now, has_weights) = (Extremes::of(cluster, &shares)?, cluster.has_weights());
+    let (now, has_weights) = (Extremes::new(cluster, &shares)?, cluster.has_weights());
     if now.percent < NOTABLE[usize::from(has_weights)] {
         return None;
     }
     let (other, option) = by_weight(rules, has_weights)?;
     let best_shares = Shares::new(cluster, Digits::MAX, other).ok()?;
-    let best = Extremes::of(cluster, &best_shares)?;
+    let best = Extremes::new(cluster, &best_shares)?;
     let (cause, hint) = if 10 * best.percent < 9 * now.percent {
         let result = match best.percent {
             ..105 if has_weights => "gives each service a load by its weight".to_owned(),

@@ -8,7 +8,7 @@ use askama::Template;
 use meta0::{CheckReport, Curve, CurvePoint, Plan};
 
 use crate::page::cluster::{clipped, colour};
-use crate::page::layout::{Block, PANEL, Scale, What, blocks};
+use crate::page::layout::{Block, Content, PANEL, Scale, blocks};
 use crate::report::Moved;
 use crate::words::plural;
 
@@ -64,7 +64,7 @@ type Side<'a> = BTreeMap<(bool, &'a str), Node>;
 
 impl Flow {
     /// Draws the moves between pairs of domains.
-    pub(crate) fn of(pairs: &[Moved<'_>]) -> Self {
+    pub(crate) fn new(pairs: &[Moved<'_>]) -> Self {
         let (from, to) = (node_names(pairs, |(from, _)| from), node_names(pairs, |(_, to)| to));
         let mut merged = BTreeMap::new();
         for &(ends, replicas) in pairs {
@@ -162,7 +162,7 @@ pub(crate) struct Chart {
 
 impl Chart {
     /// Draws a value of each point of a curve.
-    pub(crate) fn of(
+    pub(crate) fn new(
         curve: &Curve,
         title: &'static str,
         value: impl Fn(&CurvePoint) -> usize,
@@ -192,7 +192,7 @@ struct Wave {
 }
 
 impl Waves {
-    pub(crate) fn of(plan: &Plan) -> Self {
+    pub(crate) fn new(plan: &Plan) -> Self {
         let all = plan.changes().len().max(1);
         let place = |changes: usize| changes * PANEL as usize / all;
         let mut done = 0;
@@ -217,8 +217,8 @@ pub(crate) struct Miniature {
 }
 
 impl Miniature {
-    pub(crate) fn of(state: &CheckReport) -> Self {
-        let mut cluster = Block::new(What::Cluster, blocks(state));
+    pub(crate) fn new(state: &CheckReport) -> Self {
+        let mut cluster = Block::new(Content::Cluster, blocks(state));
         cluster.place(Scale::miniature(state.loads().len()), 0, PANEL);
         let mut outlines = BTreeMap::new();
         outline(&cluster, [0, 0], &mut outlines);
@@ -229,9 +229,9 @@ impl Miniature {
 /// Adds the cells of a block to the paths of their colours. `origin` is the position of the block
 /// around it.
 fn outline(block: &Block<'_>, origin: [u32; 2], outlines: &mut BTreeMap<&'static str, String>) {
-    let Block { what, width, height, .. } = *block;
+    let Block { content, width, height, .. } = *block;
     let [x, y] = [origin[0] + block.x, origin[1] + block.y];
-    if let What::Service(load) = what {
+    if let Content::Service(load) = content {
         let cell = format!("M{x} {y}h{width}v{height}h-{width}z");
         *outlines.entry(colour(load)).or_default() += &cell;
     }

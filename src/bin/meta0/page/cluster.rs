@@ -7,7 +7,7 @@ use askama::Template;
 use meta0::{Band, CheckReport, Harm, Level, ServiceLoad, WorstOptions};
 
 use crate::input::Placement;
-use crate::page::layout::{Block, Cells, Scale, What, blocks, place};
+use crate::page::layout::{Block, Cells, Content, Scale, blocks, place};
 use crate::words::{agree, escaped, plural};
 
 /// The classes of the colours, and their meanings.
@@ -48,50 +48,56 @@ struct Line {
 
 impl Shape {
     /// The outermost blocks of a cluster, in the order of its locations.
-    pub(crate) fn all(state: &CheckReport, harms: &Harms) -> Vec<Self> {
-        let (mut blocks, scale) = (blocks(state), Scale::of(state.loads().len()));
+    pub(crate) fn all(state: &CheckReport, harms: &LossEffects) -> Vec<Self> {
+        let (mut blocks, scale) = (blocks(state), Scale::new(state.loads().len()));
         place(&mut blocks, scale);
-        blocks.iter().map(|block| Self::of(block, harms, scale, 0, [0, 0])).collect()
+        blocks.iter().map(|block| Self::new(block, harms, scale, 0, [0, 0])).collect()
     }
 
     /// `depth` is the number of blocks around this one, and `origin` the position of the next.
-    fn of(block: &Block<'_>, harms: &Harms, scale: Scale, depth: usize, origin: [u32; 2]) -> Self {
-        let Block { what, width, height, .. } = *block;
+    fn new(
+        block: &Block<'_>,
+        harms: &LossEffects,
+        scale: Scale,
+        depth: usize,
+        origin: [u32; 2],
+    ) -> Self {
+        let Block { content, width, height, .. } = *block;
         let [x, y] = [origin[0] + block.x, origin[1] + block.y];
-        let stops = |block: &Block<'_>| hurt(block.what, harms).without_quorum > 0;
+        let stops = |block: &Block<'_>| hurt(block.content, harms).without_quorum > 0;
         // If the loss of a part stops bases, that of the whole block does too. Only the part is
         // marked.
         let is_marked = stops(block) && !block.parts.iter().any(stops);
-        let colour = match what {
-            What::Service(load) => colour(load).to_owned(),
+        let colour = match content {
+            Content::Service(load) => colour(load).to_owned(),
             _ => format!("d{depth}"),
         };
         let class = if is_marked { colour + " stops" } else { colour };
-        let lines = lines(what, scale, depth, width).into_iter();
+        let lines = lines(content, scale, depth, width).into_iter();
         let lines = lines.map(|line| Line { x: x + line.x, y: y + line.y, ..line }).collect();
-        let parts = block.parts.iter().map(|part| Self::of(part, harms, scale, depth + 1, [x, y]));
+        let parts = block.parts.iter().map(|part| Self::new(part, harms, scale, depth + 1, [x, y]));
         let parts = parts.collect();
-        Self { class, title: title(what, harms), x, y, width, height, lines, parts }
+        Self { class, title: title(content, harms), x, y, width, height, lines, parts }
     }
 }
 
 /// The text of a block, with positions from its upper left corner.
-fn lines(what: What<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
+fn lines(content: Content<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
     let left = |y, text| Line { class: "", x: 6, y, text };
     let right = |y, text| Line { class: "end", x: width - 6, y, text };
-    match (what, scale.cells) {
-        (What::Service(load), Cells::Names) => {
+    match (content, scale.cells) {
+        (Content::Service(load), Cells::Names) => {
             let state = match load.location() {
                 None => format!("unknown, {}", load.load()),
                 _ if !load.is_up() => format!("down, {}", load.load()),
-                _ => held(load.load(), load.band()),
+                _ => load_label(load.load(), load.band()),
             };
             vec![left(14, clipped(load.name(), 21)), left(27, state)]
         }
-        (What::Service(load), Cells::Loads) => vec![right(13, load.load().to_string())],
-        (What::Service(_), Cells::Colours) => Vec::new(),
+        (Content::Service(load), Cells::Loads) => vec![right(13, load.load().to_string())],
+        (Content::Service(_), Cells::Colours) => Vec::new(),
         _ if scale.line(depth) == 0 => Vec::new(),
-        (What::Domain(domain), _) => {
+        (Content::Domain(domain), _) => {
             let name = domain.name();
             let (class, name) = match depth {
                 0 => ("name", name),
@@ -103,20 +109,20 @@ fn lines(what: What<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
             if width > 100 {
                 lines.push(Line {
                     class: "soft end",
-                    ..right(y, held(domain.load(), domain.band()))
+                    ..right(y, load_label(domain.load(), domain.band()))
                 });
             }
             lines
         }
-        (What::Cluster, _) => vec![Line { class: "name", ..left(19, "services".to_owned()) }],
-        (What::Unknown, _) => {
+        (Content::Cluster, _) => vec![Line { class: "name", ..left(19, "services".to_owned()) }],
+        (Content::Unknown, _) => {
             vec![Line { class: "name", ..left(19, "not in the list".to_owned()) }]
         }
     }
 }
 
 /// A load with its distance from the band: `12 +2`.
-fn held(load: u64, band: Option<Band>) -> String {
+fn load_label(load: u64, band: Option<Band>) -> String {
     match band {
         Some(band) if load < band.floor => format!("{load} -{}", band.floor - load),
         Some(band) if load > band.ceil => format!("{load} +{}", load - band.ceil),
@@ -142,9 +148,9 @@ pub(crate) fn colour(load: &ServiceLoad) -> &'static str {
     }
 }
 
-pub(crate) fn title(what: What<'_>, harms: &Harms) -> String {
-    let title = match what {
-        What::Domain(domain) => {
+pub(crate) fn title(content: Content<'_>, harms: &LossEffects) -> String {
+    let title = match content {
+        Content::Domain(domain) => {
             let name = format!("{} {}", domain.level(), domain.name());
             let held = holds(domain.load(), "replica", domain.band());
             match domain.unavailable() {
@@ -152,7 +158,7 @@ pub(crate) fn title(what: What<'_>, harms: &Harms) -> String {
                 beside => format!("{name}{held}; {beside} more on unavailable services"),
             }
         }
-        What::Service(load) => {
+        Content::Service(load) => {
             let held = holds(load.load(), "base", load.band());
             let down = if load.is_up() { "" } else { " is down and" };
             match load.location() {
@@ -160,24 +166,24 @@ pub(crate) fn title(what: What<'_>, harms: &Harms) -> String {
                 None => format!("{} is not in the list of services and{held}", load.name()),
             }
         }
-        What::Cluster => return "all services".to_owned(),
-        What::Unknown => return "services that are not in the list".to_owned(),
+        Content::Cluster => return "all services".to_owned(),
+        Content::Unknown => return "services that are not in the list".to_owned(),
     };
-    match hurt(what, harms) {
+    match hurt(content, harms) {
         // This is true for most services, so their titles don't say it.
-        Hurt { without_quorum: 0, .. } if matches!(what, What::Service(_)) => title,
+        LossEffect { without_quorum: 0, .. } if matches!(content, Content::Service(_)) => title,
         hurt => format!("{title}. {}", loss(hurt)),
     }
 }
 
 /// The effect of losing a block.
-pub(crate) fn hurt(what: What<'_>, harms: &Harms) -> Hurt {
-    match what {
-        What::Domain(domain) => harms.of_domain(domain.level(), domain.name()),
-        What::Service(load) => load.location().map_or_else(Hurt::default, |location| {
-            harms.of_domain(Level::Volume, &location.to_string())
+pub(crate) fn hurt(content: Content<'_>, harms: &LossEffects) -> LossEffect {
+    match content {
+        Content::Domain(domain) => harms.get(domain.level(), domain.name()),
+        Content::Service(load) => load.location().map_or_else(LossEffect::default, |location| {
+            harms.get(Level::Volume, &location.to_string())
         }),
-        What::Cluster | What::Unknown => Hurt::default(),
+        Content::Cluster | Content::Unknown => LossEffect::default(),
     }
 }
 
@@ -186,7 +192,7 @@ fn holds(load: u64, noun: &str, band: Option<Band>) -> String {
     format!(" holds {}{band}", plural(load, noun))
 }
 
-fn loss(hurt: Hurt) -> String {
+fn loss(hurt: LossEffect) -> String {
     let stopped = agree(hurt.without_quorum, "base loses its quorum", "bases lose their quorum");
     match (hurt.without_quorum, hurt.dead) {
         (0, _) => "If it fails, no base loses its quorum".to_owned(),
@@ -208,23 +214,23 @@ pub(crate) fn clipped(name: &str, most: usize) -> String {
 
 /// The number of bases that a loss hurts, without those that are hurt already.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Hurt {
+pub(crate) struct LossEffect {
     pub(crate) without_quorum: u32,
     pub(crate) dead: u32,
 }
 
 /// The effects of losing each domain, by level and name.
 #[derive(Debug)]
-pub(crate) struct Harms([BTreeMap<String, Hurt>; 4]);
+pub(crate) struct LossEffects([BTreeMap<String, LossEffect>; 4]);
 
-impl Harms {
-    pub(crate) fn of((mapping, topology): Placement<'_>) -> Self {
+impl LossEffects {
+    pub(crate) fn new((mapping, topology): Placement<'_>) -> Self {
         let lost = |level, harm| {
             let options = WorstOptions::new(level, 1).harm(harm).examples(usize::MAX);
             mapping.worst_losses(topology, &options)
         };
         Self(Level::ALL.map(|level| {
-            let mut hurt = BTreeMap::<_, Hurt>::new();
+            let mut hurt = BTreeMap::<_, LossEffect>::new();
             for loss in lost(level, Harm::WithoutQuorum).worst() {
                 hurt.entry(loss.domains().collect()).or_default().without_quorum = loss.hurt();
             }
@@ -236,7 +242,7 @@ impl Harms {
     }
 
     /// The effect of losing a domain.
-    pub(crate) fn of_domain(&self, level: Level, name: &str) -> Hurt {
+    pub(crate) fn get(&self, level: Level, name: &str) -> LossEffect {
         self.0[level.index()].get(name).copied().unwrap_or_default()
     }
 }

@@ -35,7 +35,7 @@ impl PageArgs {
         text: impl FnOnce() -> String,
     ) -> Result<Verdict, Failure> {
         let mut files = Staged::default();
-        self.stage(&mut files, || page().doubts(answer.doubts))?;
+        self.stage(&mut files, || page().warnings(answer.warnings))?;
         let written = files.describe("");
         let written = if written.is_empty() { written } else { format!("\n{written}\n") };
         let verdict = answer.print(format, files.use_stdout(), || text() + &written)?;

@@ -18,7 +18,7 @@ pub(crate) const PANEL: u32 = 344;
 /// A domain with its parts, or a service.
 #[derive(Debug, Clone)]
 pub(crate) struct Block<'a> {
-    pub(crate) what: What<'a>,
+    pub(crate) content: Content<'a>,
     pub(crate) parts: Vec<Block<'a>>,
     /// The position in the block around it.
     pub(crate) x: u32,
@@ -28,7 +28,7 @@ pub(crate) struct Block<'a> {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum What<'a> {
+pub(crate) enum Content<'a> {
     Domain(&'a DomainLoad),
     Service(&'a ServiceLoad),
     /// All services, if no level divides them into several domains.
@@ -49,10 +49,10 @@ pub(crate) fn blocks(state: &CheckReport) -> Vec<Block<'_>> {
         levels.map(|level| (level, state.domain_loads(level).iter())).collect();
     let mut blocks = nest(&mut levels, &known);
     if levels.is_empty() && !blocks.is_empty() {
-        blocks = vec![Block::new(What::Cluster, blocks)];
+        blocks = vec![Block::new(Content::Cluster, blocks)];
     }
     if !unknown.is_empty() {
-        blocks.push(Block::new(What::Unknown, services(&unknown)));
+        blocks.push(Block::new(Content::Unknown, services(&unknown)));
     }
     blocks
 }
@@ -69,22 +69,22 @@ fn nest<'a>(
         (Some(a), Some(b)) => a.shares(b, *level),
         _ => false,
     };
-    let block = |(members, domain)| Block::new(What::Domain(domain), nest(finer, members));
+    let block = |(members, domain)| Block::new(Content::Domain(domain), nest(finer, members));
     sorted(members.chunk_by(is_one_domain).zip(domains).map(block).collect())
 }
 
 fn services<'a>(services: &[&'a ServiceLoad]) -> Vec<Block<'a>> {
-    sorted(services.iter().map(|load| Block::new(What::Service(load), Vec::new())).collect())
+    sorted(services.iter().map(|load| Block::new(Content::Service(load), Vec::new())).collect())
 }
 
 /// The blocks in the order of the tables of a report.
 fn sorted(mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
-    blocks.sort_by_cached_key(|block| match block.what {
-        What::Domain(domain) => natural(domain.name()),
-        What::Service(load) => {
+    blocks.sort_by_cached_key(|block| match block.content {
+        Content::Domain(domain) => natural(domain.name()),
+        Content::Service(load) => {
             load.location().map_or_else(|| natural(load.name()), |it| natural(&it.to_string()))
         }
-        What::Cluster | What::Unknown => Vec::new(),
+        Content::Cluster | Content::Unknown => Vec::new(),
     });
     blocks
 }
@@ -117,7 +117,7 @@ impl Scale {
     const SMALL: Self =
         Self { cells: Cells::Colours, width: 10, height: 10, gap: 2, lines: [24, 18, 0, 0] };
 
-    pub(crate) const fn of(services: usize) -> Self {
+    pub(crate) const fn new(services: usize) -> Self {
         match services {
             0..=32 => Self::LARGE,
             33..=200 => Self::MEDIUM,
@@ -153,8 +153,8 @@ pub(crate) fn place(blocks: &mut [Block<'_>], scale: Scale) {
 }
 
 impl<'a> Block<'a> {
-    pub(crate) const fn new(what: What<'a>, parts: Vec<Self>) -> Self {
-        Self { what, parts, x: 0, y: 0, width: 0, height: 0 }
+    pub(crate) const fn new(content: Content<'a>, parts: Vec<Self>) -> Self {
+        Self { content, parts, x: 0, y: 0, width: 0, height: 0 }
     }
 
     /// Places the parts of a block. Its width is at most `most`, if no single part is wider.
@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     fn block(parts: Vec<Block<'static>>) -> Block<'static> {
-        Block::new(What::Cluster, parts)
+        Block::new(Content::Cluster, parts)
     }
 
     fn blocks() -> impl Strategy<Value = Block<'static>> {
@@ -252,7 +252,7 @@ mod tests {
             mut blocks in vec(blocks(), 1..5),
             services in 0_usize..1_000,
         ) {
-            place(&mut blocks, Scale::of(services));
+            place(&mut blocks, Scale::new(services));
             for placed in blocks {
                 prop_assert!(placed.width <= PANEL && has_room(&placed), "{placed:?}");
             }

@@ -20,7 +20,7 @@ use askama::filters::{Escaper, Html};
 use meta0::CheckReport;
 
 pub(crate) use self::charts::{Chart, Miniature};
-pub(crate) use self::cluster::Harms;
+pub(crate) use self::cluster::LossEffects;
 use self::cluster::Shape;
 pub(crate) use self::of_report::loads;
 use crate::notes::Note;
@@ -53,7 +53,7 @@ pub(crate) struct State {
 }
 
 impl State {
-    pub(crate) fn new(caption: &'static str, state: &CheckReport, harms: &Harms) -> Self {
+    pub(crate) fn new(caption: &'static str, state: &CheckReport, harms: &LossEffects) -> Self {
         Self { caption, panels: Shape::all(state, harms) }
     }
 }
@@ -115,9 +115,9 @@ impl Page {
     }
 
     /// Begins the facts with what looks like a mistake in the input.
-    pub(crate) fn doubts(mut self, doubts: &[Note]) -> Self {
+    pub(crate) fn warnings(mut self, warnings: &[Note]) -> Self {
         // Readers of a page can't run commands, so hints are left out.
-        self.facts.splice(..0, doubts.iter().map(|note| ("note".to_owned(), note.text.clone())));
+        self.facts.splice(..0, warnings.iter().map(|note| ("note".to_owned(), note.text.clone())));
         self
     }
 

@@ -39,12 +39,12 @@ struct Line {
 
 impl Page {
     pub(crate) fn write_svg(&self, mut out: &mut dyn Write) -> io::Result<()> {
-        Picture::of(self).write_into(&mut out)
+        Picture::new(self).write_into(&mut out)
     }
 }
 
 impl<'a> Picture<'a> {
-    fn of(page: &'a Page) -> Self {
+    fn new(page: &'a Page) -> Self {
         let states = || page.sections.iter().flat_map(|section| &section.states);
         let most = states().map(|state| state.panels.len()).max().unwrap_or_default();
         let columns = most.clamp(1, COLUMNS);

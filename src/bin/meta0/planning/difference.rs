@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::args::ReportArgs;
 use crate::failure::Failure;
 use crate::notes::Note;
-use crate::planning::files::{Files, NOTHING};
+use crate::planning::files::{NO_FILE_WRITTEN, PlanFiles};
 use crate::report::{Answer, Cell, PlanCounts, Table, Verdict, WIDE};
 use crate::terminal::{BAD, STRONG};
 use crate::words::{if_any, plural};
@@ -26,7 +26,7 @@ pub(crate) struct Difference<'a> {
     pub(crate) cluster: Option<&'a Topology>,
     pub(crate) plan: &'a Plan,
     /// What looks like a mistake in the input.
-    pub(crate) doubts: &'a [Note],
+    pub(crate) warnings: &'a [Note],
 }
 
 /// The loads of a service, and the replicas that it gains and loses.
@@ -49,7 +49,7 @@ impl Difference<'_> {
     /// the steps of the plan.
     pub(crate) fn deliver(
         &self,
-        files: Files<'_>,
+        files: PlanFiles<'_>,
         up: &Topology,
         args: &ReportArgs,
     ) -> Result<Verdict, Failure> {
@@ -62,14 +62,14 @@ impl Difference<'_> {
             plan: PlanCounts,
         }
         let digits = self.plan.digits();
-        let (bases, plan) = (digits.count(), PlanCounts::of(self.plan));
+        let (bases, plan) = (digits.count(), PlanCounts::new(self.plan));
         let found = Object { digits: digits.get(), bases, services: self.rows(), plan };
         let staged = files.stage(self.plan, (self.old, up), self.new)?;
-        let text = || self.text(&staged.describe(NOTHING), args.all);
-        let notes = &Note::of_plan(&staged.notes);
+        let text = || self.text(&staged.describe(NO_FILE_WRITTEN), args.all);
+        let notes = &Note::from_lines(&staged.notes);
         let answer = Answer { notes, ..Answer::new("diff", Verdict::DONE, &found) };
-        let answer = answer.doubts(self.doubts);
-        let verdict = answer.print(args.shape.format, staged.use_stdout(), text)?;
+        let answer = answer.warnings(self.warnings);
+        let verdict = answer.print(args.format, staged.use_stdout(), text)?;
         staged.commit()?;
         Ok(verdict)
     }

@@ -7,19 +7,19 @@ use std::path::Path;
 use meta0::{ApplyError, Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
 use serde::Serialize;
 
-use crate::args::{DEFAULT_NAMESPACE, GivenArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
+use crate::args::{DEFAULT_NAMESPACE, InputArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
-use crate::output::{Named, Output, Staged, distinct};
-use crate::planning::journal::of_replaced;
+use crate::output::{Named, Output, Staged, reject_overwrites};
+use crate::planning::journal::replaced_plan_note;
 use crate::words::{agree, first_bases, plural, quoted_path};
 
 /// The text if no output file is requested.
-pub(crate) const NOTHING: &str =
+pub(crate) const NO_FILE_WRITTEN: &str =
     "no file written: --plan FILE writes the plan, --output FILE the new mapping";
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Files<'a> {
+pub(crate) struct PlanFiles<'a> {
     /// The input file of the mapping.
     source: &'a Input,
     mapping: Option<&'a Output>,
@@ -32,13 +32,13 @@ pub(crate) struct Files<'a> {
     pub(crate) page: Option<&'a PageArgs>,
 }
 
-impl<'a> Files<'a> {
+impl<'a> PlanFiles<'a> {
     /// The files that the arguments name.
-    pub(crate) fn of_plan(args: &'a PlanArgs, given: &'a GivenArgs) -> Result<Self, Failure> {
+    pub(crate) fn from_args(args: &'a PlanArgs, input: &'a InputArgs) -> Result<Self, Failure> {
         let outputs = [("--output", args.output.as_ref()), ("--plan", args.waves.plan.as_ref())];
-        given.cluster.refuse_outputs(outputs)?;
-        let files = Self::new(given.mapping()?, args.output.as_ref(), args.partial, &args.waves);
-        Self { page: Some(&args.page), rules: Some(&given.rules), ..files }.beside(&given.inputs())
+        input.cluster.reject_outputs(outputs)?;
+        let files = Self::new(input.mapping()?, args.output.as_ref(), args.partial, &args.waves);
+        Self { page: Some(&args.page), rules: Some(&input.rules), ..files }.beside(&input.inputs())
     }
 
     pub(crate) const fn new(
@@ -58,9 +58,9 @@ impl<'a> Files<'a> {
     /// Fails if two outputs, or an output and an input, are the same file, or if the plan would
     /// replace one that was interrupted.
     pub(crate) fn beside(self, inputs: &[Named<'_, Input>]) -> Result<Self, Failure> {
-        distinct(inputs, &self.outputs())?;
-        if let Some(note) = self.waves.plan.as_ref().and_then(of_replaced) {
-            return Err(Failure::of_notes(vec![note]));
+        reject_overwrites(inputs, &self.outputs())?;
+        if let Some(note) = self.waves.plan.as_ref().and_then(replaced_plan_note) {
+            return Err(Failure::from_notes(vec![note]));
         }
         Ok(self)
     }
@@ -79,7 +79,7 @@ impl<'a> Files<'a> {
     ) -> Result<Staged<'a>, Failure> {
         let mut staged = Staged::default();
         if self.partial {
-            let object = plan.partial_json(before).map_err(|error| misfit(&error))?;
+            let object = plan.partial_json(before).map_err(|error| mismatch(&error))?;
             let object = object.as_deref().unwrap_or("{}");
             staged.add("mapping", self.mapping, |out| out.write_all(object.as_bytes()))?;
         } else {
@@ -95,7 +95,7 @@ impl<'a> Files<'a> {
             }
             let had_some = |base: &Base| before.services_of(*base).len() > 0;
             staged.unsaid = after.missing_bases().filter(had_some).collect();
-            staged.notes.extend(of_unsaid(&staged.unsaid));
+            staged.notes.extend(emptied_note(&staged.unsaid));
         }
         self.add_plan(&mut staged, plan, (before, cluster))?;
         Ok(staged)
@@ -110,12 +110,11 @@ impl<'a> Files<'a> {
         (before, cluster): Placement<'_>,
     ) -> Result<(), Failure> {
         let (args, output) = (self.waves, self.waves.plan.as_ref());
-        let namespace =
-            self.rules.and_then(|it| it.named.namespace.as_deref()).or(plan.namespace());
+        let namespace = self.rules.and_then(|it| it.live.namespace.as_deref()).or(plan.namespace());
         if args.steps {
             staged.notes.extend(without_steps(plan, (before, cluster))?);
             let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE));
-            let steps = steps.map_err(|error| misfit(&error))?;
+            let steps = steps.map_err(|error| mismatch(&error))?;
             staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
         } else {
             let named = namespace.map(|name| plan.clone().with_namespace(name));
@@ -144,7 +143,7 @@ fn next_command(plan: &Path, has_namespace: bool, rules: Option<&RuleArgs>) -> S
 
 /// An output file in a report.
 #[derive(Debug, Serialize)]
-pub(crate) struct Written {
+pub(crate) struct WrittenFile {
     /// `mapping`, `plan`, `wave` or `rollback`.
     pub(crate) kind: &'static str,
     pub(crate) path: String,
@@ -153,7 +152,7 @@ pub(crate) struct Written {
 }
 
 /// A line about the bases that lose their last replica, if there are any.
-pub(crate) fn of_unsaid(bases: &[Base]) -> Option<String> {
+pub(crate) fn emptied_note(bases: &[Base]) -> Option<String> {
     let some = first_bases(bases);
     match bases.len() {
         0 => None,
@@ -170,13 +169,13 @@ pub(crate) fn of_unsaid(bases: &[Base]) -> Option<String> {
 }
 
 /// The failure for a plan that doesn't fit its mapping.
-pub(crate) fn misfit(error: &ApplyError) -> Failure {
+pub(crate) fn mismatch(error: &ApplyError) -> Failure {
     Failure::because("the plan does not fit the mapping", error)
 }
 
 /// Notes about the bases without steps. Fails if a service that is to receive replicas is down.
 fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
-    let all = plan.bases_without_steps(before, cluster).map_err(|error| misfit(&error))?;
+    let all = plan.bases_without_steps(before, cluster).map_err(|error| mismatch(&error))?;
     let is_down = |(_, reason): &&(Base, WithoutSteps)| matches!(reason, WithoutSteps::Down { .. });
     let down: Vec<_> = all.iter().filter(is_down).collect();
     if let Some((base, reason)) = down.first() {
@@ -191,11 +190,11 @@ fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<St
     let renamed = (!plan.has_copies() && !all.is_empty()).then(|| {
         "if other servers have new addresses too, name all of them in one command".to_owned()
     });
-    Ok(of_unchanged(&all).chain(renamed).collect())
+    Ok(no_steps_notes(&all).chain(renamed).collect())
 }
 
 /// Notes about the bases that have no steps although their new services are up.
-pub(crate) fn of_unchanged(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = String> {
+pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = String> {
     [WithoutSteps::NoElection, WithoutSteps::LastReplica].into_iter().filter_map(|reason| {
         let bases: Vec<_> =
             all.iter().filter(|(_, other)| *other == reason).map(|(base, _)| *base).collect();

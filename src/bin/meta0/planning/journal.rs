@@ -23,7 +23,7 @@ use crate::words::quoted_path;
 const FORMAT: &str = "meta0-journal/2";
 
 /// The first word of a journal with a line for each event of each step in the plan file.
-const OF_STEPS: &str = "meta0-journal/1";
+const OLD_FORMAT: &str = "meta0-journal/1";
 
 const BEGUN: &str = "begun";
 const CLEAN: &str = "clean";
@@ -41,7 +41,7 @@ pub(crate) struct Journal {
 impl Journal {
     /// Locks the journal of a plan. Fails if it belongs to another plan that may be unfinished.
     pub(crate) fn open(plan: &Path) -> Result<Self, Failure> {
-        let path = beside(plan);
+        let path = journal_path(plan);
         let unwritable = |error| cant_write(&path, &error).hint("it has to be beside the plan");
         let digest = digest(plan).map_err(|error| {
             Failure::because(format_args!("can't read {}", plan.display()), &error)
@@ -99,7 +99,7 @@ fn cant_write(path: &Path, error: &io::Error) -> Failure {
     Failure::because(format_args!("can't write the journal {}", path.display()), error)
 }
 
-fn beside(plan: &Path) -> PathBuf {
+fn journal_path(plan: &Path) -> PathBuf {
     plan.with_added_extension("journal")
 }
 
@@ -116,29 +116,29 @@ fn digest(path: &Path) -> io::Result<String> {
 }
 
 /// A note if the plan of a file was interrupted, or is being carried out.
-pub(crate) fn of_interrupted(plan: &Input) -> Option<Note> {
+pub(crate) fn interrupted_note(plan: &Input) -> Option<Note> {
     let Input::File(path) = plan else { return None };
-    of_path(path, "")
+    journal_note(path, "")
 }
 
 /// The same for a file that would be replaced.
-pub(super) fn of_replaced(plan: &Output) -> Option<Note> {
+pub(super) fn replaced_plan_note(plan: &Output) -> Option<Note> {
     let Output::File(path) = plan else { return None };
-    of_path(path, "give --plan another file. Then ")
+    journal_note(path, "give --plan another file. Then ")
 }
 
 /// `first` is what to do before the bases are repaired.
-fn of_path(path: &Path, first: &str) -> Option<Note> {
-    let journal = beside(path);
+fn journal_note(path: &Path, first: &str) -> Option<Note> {
+    let journal = journal_path(path);
     let text = fs::read_to_string(&journal).ok()?;
     let mut lines = text.lines();
-    let (format, of_plan) = lines.next()?.split_once(' ')?;
-    if of_plan != digest(path).ok()? {
+    let (format, plan_digest) = lines.next()?.split_once(' ')?;
+    if plan_digest != digest(path).ok()? {
         return None;
     }
     let state = match format {
         FORMAT if lines.next()? == BEGUN => "is running or was interrupted".to_owned(),
-        OF_STEPS => format!(
+        OLD_FORMAT => format!(
             "was interrupted in wave {}",
             interrupted_wave(&fs::read(path).ok()?, lines)? + 1
         ),

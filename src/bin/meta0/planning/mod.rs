@@ -13,22 +13,23 @@ use meta0::{
 
 pub(crate) use self::difference::Difference;
 pub(crate) use self::files::{
-    Files, NOTHING, Written, cluster_of_names, misfit, of_unchanged, of_unsaid,
+    NO_FILE_WRITTEN, PlanFiles, WrittenFile, cluster_of_names, emptied_note, mismatch,
+    no_steps_notes,
 };
-pub(crate) use self::journal::{Journal, of_interrupted};
-use crate::args::{GivenArgs, PlanArgs, Unknown};
+pub(crate) use self::journal::{Journal, interrupted_note};
+use crate::args::{InputArgs, PlanArgs, Unknown};
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
 use crate::notes::Note;
 use crate::notes::plan::{
-    of_fixed, of_limit, of_missing, of_refill, of_removals, of_weight, plan_notes,
+    immovable_note, limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
 };
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::Output;
 use crate::page::Page;
 use crate::parallel::both;
-use crate::report::{Judged, Report, Running, Verdict};
-use crate::safety::{Crowding, Losses, Planning, Spreads};
+use crate::report::{Checks, ReducedBases, Report, Verdict};
+use crate::safety::{Crowding, Losses, Spreads, Transition};
 use crate::words::quoted_option;
 
 /// The number of examples that a report shows for each kind of breach.
@@ -36,10 +37,10 @@ pub(crate) const EXAMPLES: usize = 3;
 
 /// A cluster and its mapping, which were read and don't look like a mistake.
 #[derive(Debug)]
-pub(crate) struct Start<'a> {
-    pub(crate) given: &'a GivenArgs,
+pub(crate) struct PlanContext<'a> {
+    pub(crate) input: &'a InputArgs,
     pub(crate) args: &'a PlanArgs,
-    pub(crate) files: Files<'a>,
+    pub(crate) files: PlanFiles<'a>,
     /// The services to drain, besides those that the plan names as drained. They have the names
     /// that the library knows.
     pub(crate) leavers: Vec<String>,
@@ -49,22 +50,22 @@ pub(crate) struct Start<'a> {
     pub(crate) options: RebalanceOptions,
 }
 
-impl<'a> Start<'a> {
+impl<'a> PlanContext<'a> {
     /// Reads the input. Fails if it looks like a mistake.
     pub(crate) fn new(
-        given: &'a GivenArgs,
+        input: &'a InputArgs,
         args: &'a PlanArgs,
         leavers: &'a [String],
     ) -> Result<Self, Failure> {
-        let files = Files::of_plan(args, given)?;
-        let rules = given.rules.get()?;
-        let (cluster, mapping, doubts) = given.examine(leavers)?;
-        let dead = doubts.reject()?;
+        let files = PlanFiles::from_args(args, input)?;
+        let rules = input.rules.get()?;
+        let (cluster, mapping, warnings) = input.inspect(leavers)?;
+        let dead = warnings.reject()?;
         let topology = &cluster.topology;
         let rules = args.keep(rules, (&mapping, topology))?;
-        let options = given.rules.options(rules, (&mapping, topology), &dead)?;
+        let options = input.rules.options(rules, (&mapping, topology), &dead)?;
         let leavers = Naming { cluster: topology, mapping: Some(&mapping) }.all("", leavers)?;
-        Ok(Self { given, args, files, leavers, cluster, mapping, options })
+        Ok(Self { input, args, files, leavers, cluster, mapping, options })
     }
 
     /// Whether limits on moves, or services or bases that keep their replicas, can leave problems.
@@ -72,7 +73,7 @@ impl<'a> Start<'a> {
         self.options.get_max_moves().is_some()
             || self.options.get_max_moves_per_base().is_some()
             || !self.options.get_hold_bases().is_empty()
-            || !self.given.rules.hold.is_empty()
+            || !self.input.rules.hold.is_empty()
             || self.cluster.topology.put_locked().next().is_some()
     }
 
@@ -94,20 +95,22 @@ impl<'a> Start<'a> {
     ) -> Result<Verdict, Failure> {
         let refused = |error| self.args.refused(self.refused(error));
         let before = (&self.mapping, &self.cluster.topology);
-        let holding = |fixed: &[Base]| self.options.clone().hold_bases(fixed.iter().copied());
-        let replan = |fixed: &[Base]| plan(holding(fixed)).map_err(refused);
+        let holding =
+            |immovable: &[Base]| self.options.clone().hold_bases(immovable.iter().copied());
+        let replan = |immovable: &[Base]| plan(holding(immovable)).map_err(refused);
         let is_complete =
             self.options.get_max_moves().or(self.options.get_max_moves_per_base()).is_none();
-        let (made, fixed) = without_fixed(before, is_complete, |plan| Some(plan), replan)?;
-        let options = holding(&fixed);
+        let (made, immovable) =
+            plan_without_immovable(before, is_complete, |plan| Some(plan), replan)?;
+        let options = holding(&immovable);
         let notes = [
-            of_fixed(&fixed, before, options.get_rules()),
-            of_limit(&made, &options, &plan),
-            of_refill(&self.leavers, &self.given.rules, self.naming())?,
-            of_weight(&self.given.rules, self.naming())?,
+            immovable_note(&immovable, before, options.get_rules()),
+            limit_note(&made, &options, &plan),
+            refill_note(&self.leavers, &self.input.rules, self.naming())?,
+            weight_note(&self.input.rules, self.naming())?,
         ];
         let replan = |rules| plan(options.clone().rules(rules)).map_err(|error| error.to_string());
-        let is_restricted = self.is_restricted() || !fixed.is_empty();
+        let is_restricted = self.is_restricted() || !immovable.is_empty();
         self.deliver(
             command,
             (made, &options),
@@ -130,7 +133,7 @@ impl<'a> Start<'a> {
         known: Vec<Note>,
     ) -> Result<Verdict, Failure> {
         let (files, mapping, topology) = (self.files, &self.mapping, &self.cluster.topology);
-        let (rules, asked) = (options.get_rules(), &self.given.rules);
+        let (rules, rule_args) = (options.get_rules(), &self.input.rules);
         let before = (mapping, topology);
         let held_bases: BTreeSet<_> = options.get_hold_bases().iter().copied().collect();
         let held_bases: Vec<_> = held_bases.into_iter().collect();
@@ -141,32 +144,32 @@ impl<'a> Start<'a> {
         let drained = options.get_drain().iter().flat_map(|name| topology.select(name));
         let drained: Vec<_> = drained.chain(leavers.iter().copied()).collect();
         let target = plan.target(topology).drained(&drained);
-        let checked = CheckOptions::new(rules).tolerance(asked.tolerance()).examples(EXAMPLES);
+        let checked = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
         let (result, (was, mut notes)) = both(
             || mapping.apply(&plan).map(|after| (after.check(&target, &checked), after)),
             || (mapping.check(topology, &checked), service_notes(&self.cluster, rules)),
         );
-        let (is, after) = result.map_err(|error| misfit(&error))?;
+        let (is, after) = result.map_err(|error| mismatch(&error))?;
         let (after_it, checks) = ((&after, &target), [Some(&was), Some(&is)]);
-        let planning = Planning { rules, plan: &plan, before, after: after_it, checks, replan };
-        let is_sound = is.is_clean() || is_restricted;
-        let stage = || is_sound.then(|| files.stage(&plan, before, &after)).transpose();
+        let transition = Transition { rules, plan: &plan, before, after: after_it, checks, replan };
+        let is_acceptable = is.is_clean() || is_restricted;
+        let stage = || is_acceptable.then(|| files.stage(&plan, before, &after)).transpose();
         let compare = || {
             let before = Some(mapping.spread(topology, rules));
             let now = if plan.is_empty() && drained.is_empty() { before.clone() } else { None };
             let spreads =
                 Spreads { now: now.unwrap_or_else(|| after.spread(&target, rules)), before };
-            (Losses::of(&planning), Crowding::of(&planning, &spreads), spreads)
+            (Losses::new(&transition), Crowding::new(&transition, &spreads), spreads)
         };
         let ((losses, crowding, spreads), staged) = both(compare, stage);
         let mut staged = staged?.unwrap_or_default();
-        if self.given.answers.unknown == Unknown::Refuse {
+        if self.input.confirm.unknown == Unknown::Refuse {
             let expected = [&self.leavers[..], options.get_drain()].concat();
             notes.extend(unknown_services_note(&was, &expected));
         }
-        notes.extend(of_missing(&plan, &after).into_iter().chain(known));
-        notes.extend(of_removals(&planning, &was, asked));
-        notes.extend(plan_notes(&planning, [&was, &is]));
+        notes.extend(missing_note(&plan, &after).into_iter().chain(known));
+        notes.extend(removals_note(&transition, &was, rule_args));
+        notes.extend(plan_notes(&transition, [&was, &is]));
 
         let is_emptied = |service: &ServiceIndex| {
             let address = topology.services()[service.index()].address();
@@ -175,13 +178,13 @@ impl<'a> Start<'a> {
         let verdict = if is_restricted && !leavers.iter().all(is_emptied) {
             Verdict::PARTLY
         } else {
-            Verdict::of_plan(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted)
+            Verdict::for_plan(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted)
         };
         let verdict = if self.args.strict { verdict.strict() } else { verdict };
-        let judged = Judged { topology, before: Some(&was), state: &is };
+        let checks = Checks { topology, before: Some(&was), state: &is };
         let mut report = Report {
             held_bases: &held_bases,
-            running: Running::of((&after, topology), rules.replicas(), &is),
+            running: ReducedBases::new((&after, topology), rules.replicas(), &is),
             plan: Some(&plan),
             losses: losses.as_ref(),
             crowding: crowding.as_ref(),
@@ -190,20 +193,21 @@ impl<'a> Start<'a> {
                 && plan.shortfall().is_none()
                 && is_repairable(after_it, &is, (options, &checked)))
             .then(|| {
-                let drained = self.leavers.iter().chain(&asked.drain);
+                let drained = self.leavers.iter().chain(&rule_args.drain);
                 let drain = drained.map(|name| format!(" {}", quoted_option("--drain", name)));
                 format!("meta0 rebalance{}", drain.collect::<String>())
             }),
             notes,
-            ..Report::new(command, verdict, judged, asked, rules)
+            ..Report::new(command, verdict, checks, rule_args, rules)
         };
         if let Some(page) = files.page {
             page.stage(&mut staged, || Page::of_report(&report, Some(mapping), &after))?;
         }
-        if !is_sound && staged.files().next().is_some() {
+        if !is_acceptable && staged.files().next().is_some() {
             staged.notes.push("no other file written".to_owned());
         }
-        report.outcome = staged.describe(if is_sound { NOTHING } else { "no file written" });
+        report.outcome =
+            staged.describe(if is_acceptable { NO_FILE_WRITTEN } else { "no file written" });
         let mut outputs = files.outputs().into_iter();
         let to_stderr = outputs.any(|(_, output)| output == Some(&Output::Stdout));
         report.print(&self.args.report, to_stderr)?;
@@ -221,33 +225,33 @@ const TRIES: usize = 4;
 ///
 /// Such a base has no quorum, and gets none or only by a detour. If one is left out, others can move
 /// in its place. So all bases that a complete plan doesn't restore are left out at once.
-pub(crate) fn without_fixed<T, E>(
+pub(crate) fn plan_without_immovable<T, E>(
     (mapping, cluster): Placement<'_>,
     is_complete: bool,
     plan_of: impl Fn(&T) -> Option<&Plan>,
     mut replan: impl FnMut(&[Base]) -> Result<T, E>,
 ) -> Result<(T, Vec<Base>), E> {
     let mut stopped = mapping.bases_without_quorum(cluster);
-    let mut fixed = Vec::new();
+    let mut immovable = Vec::new();
     let mut tries = 0;
     loop {
-        let made = replan(&fixed)?;
+        let made = replan(&immovable)?;
         let Some(plan) = plan_of(&made).filter(|_| !stopped.is_empty()) else {
-            return Ok((made, fixed));
+            return Ok((made, immovable));
         };
         let mut idle = plan.bases_without_steps(mapping, cluster).unwrap_or_default();
         idle.retain(|(_, reason)| *reason == WithoutSteps::NoElection);
         let is_idle = |base: &Base| idle.binary_search_by_key(base, |(idle, _)| *idle).is_ok();
         if !stopped.iter().any(is_idle) {
-            return Ok((made, fixed));
+            return Ok((made, immovable));
         }
         tries += 1;
         let after = mapping.apply(plan).ok().filter(|_| is_complete);
         let still = after.map(|after| after.bases_without_quorum(cluster)).unwrap_or_default();
-        let is_fixed =
+        let is_immovable =
             |base: &mut Base| tries == TRIES || is_idle(base) || still.binary_search(base).is_ok();
-        fixed.extend(stopped.extract_if(.., is_fixed));
-        fixed.sort_unstable();
+        immovable.extend(stopped.extract_if(.., is_immovable));
+        immovable.sort_unstable();
     }
 }
 
@@ -258,9 +262,9 @@ fn is_repairable(
     state: &CheckReport,
     (options, checked): (&RebalanceOptions, &CheckOptions),
 ) -> bool {
-    let fixed = [mapping.dead_bases(topology), mapping.stuck_bases(topology)].concat();
+    let immovable = [mapping.dead_bases(topology), mapping.stuck_bases(topology)].concat();
     let problems = |state: &CheckReport| (state.breaches(), state.outside_band());
-    let plan = mapping.rebalance(topology, &options.clone().hold_bases(fixed));
+    let plan = mapping.rebalance(topology, &options.clone().hold_bases(immovable));
     let after = plan.ok().and_then(|plan| mapping.apply(&plan).ok());
     after.is_some_and(|after| problems(&after.check(topology, checked)) < problems(state))
 }

@@ -25,20 +25,20 @@ pub(crate) struct Answer<'a, T> {
     /// An object with the keys of the JSON.
     pub(crate) found: &'a T,
     /// What looks like a mistake in the input.
-    pub(crate) doubts: &'a [Note],
+    pub(crate) warnings: &'a [Note],
     /// Notes that the text has in another place.
     pub(crate) notes: &'a [Note],
 }
 
 impl<'a, T: Serialize> Answer<'a, T> {
     pub(crate) const fn new(command: &'a str, verdict: Verdict, found: &'a T) -> Self {
-        Self { command, verdict, found, doubts: &[], notes: &[] }
+        Self { command, verdict, found, warnings: &[], notes: &[] }
     }
 
     /// Adds what looks like a mistake in the input. The text begins with it. With `--quiet`, nothing
     /// else is printed.
-    pub(crate) const fn doubts(self, doubts: &'a [Note]) -> Self {
-        Self { doubts, ..self }
+    pub(crate) const fn warnings(self, warnings: &'a [Note]) -> Self {
+        Self { warnings, ..self }
     }
 
     /// Prints the answer. Returns its verdict, which sets the exit status.
@@ -49,13 +49,13 @@ impl<'a, T: Serialize> Answer<'a, T> {
         text: impl FnOnce() -> String,
     ) -> Result<Verdict, Failure> {
         if is_quiet() {
-            print_if_quiet(&to_text(self.doubts))?;
+            print_if_quiet(&to_text(self.warnings))?;
             return Ok(self.verdict);
         }
         let report = match format {
             Format::Text => {
                 let source = SOURCE.get().map(|source| format!("\ninput: {source}\n"));
-                wrap(to_text(self.doubts) + &text() + &source.unwrap_or_default(), to_stderr)
+                wrap(to_text(self.warnings) + &text() + &source.unwrap_or_default(), to_stderr)
             }
             Format::Json => self.to_json(),
         };
@@ -77,13 +77,13 @@ impl<'a, T: Serialize> Answer<'a, T> {
             #[serde(skip_serializing_if = "Vec::is_empty")]
             notes: Vec<Note>,
         }
-        let &Self { command, verdict, found, doubts, notes } = self;
+        let &Self { command, verdict, found, warnings, notes } = self;
         to_line(&Object {
             command,
             verdict,
             found,
             input: SOURCE.get(),
-            notes: [doubts, notes].concat(),
+            notes: [warnings, notes].concat(),
         })
     }
 }

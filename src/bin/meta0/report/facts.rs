@@ -6,7 +6,7 @@ use std::{fmt, iter};
 use meta0::{BreachKind, CheckReport, Level, Rules, Service, Spread, Tolerance, Topology};
 
 use crate::args::RuleArgs;
-use crate::report::{Judged, Report, named_levels};
+use crate::report::{Checks, Report, named_levels};
 use crate::terminal::{BAD, STRONG};
 use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
@@ -58,7 +58,7 @@ impl fmt::Display for Fact {
 
 impl Report<'_> {
     pub(crate) fn facts(&self) -> Vec<Fact> {
-        let (asked, Judged { topology, before, state }) = (self.asked, self.judged);
+        let (rule_args, Checks { topology, before, state }) = (self.rule_args, self.checks);
         let survived = |state| survived_losses(state, topology);
         let data = self.spreads.map(|it| kept_data(&it.now, state, topology));
         let data_before =
@@ -66,11 +66,11 @@ impl Report<'_> {
         let facts = [
             ("cluster", self.cluster()),
             ("mapping", self.mapping()),
-            ("rules", rules_text(self.rules, asked.tolerance())),
-            (RULES_FILE, asked.kept.as_ref().map(ToString::to_string).unwrap_or_default()),
-            ("drained", first_names(&asked.drain)),
+            ("rules", rules_text(self.rules, rule_args.tolerance())),
+            (RULES_FILE, rule_args.loaded.as_ref().map(ToString::to_string).unwrap_or_default()),
+            ("drained", first_names(&rule_args.drain)),
             ("held", self.held()),
-            ("weights", weights_text(topology, asked).unwrap_or_default()),
+            ("weights", weights_text(topology, rule_args).unwrap_or_default()),
             ("survives", survived(state)),
             ("  before", before.map(survived).unwrap_or_default()),
             ("data", data.clone().unwrap_or_default()),
@@ -91,7 +91,7 @@ impl Report<'_> {
     }
 
     fn cluster(&self) -> String {
-        let topology = self.judged.topology;
+        let topology = self.checks.topology;
         let services = topology.services().len();
         let count = plural(services, "service");
         match services - topology.available() {
@@ -101,20 +101,20 @@ impl Report<'_> {
     }
 
     fn mapping(&self) -> String {
-        let digits = self.asked.digits();
+        let digits = self.rule_args.digits();
         let bases = plural(digits.count(), "base");
         format!("{bases} ({})", plural(digits.get(), "digit"))
     }
 
     /// The number of crowded bases. `None` if there are no even caps.
     fn crowded(&self) -> Option<String> {
-        let spreads = self.spreads.filter(|_| self.judged.state.unsatisfiable().is_none())?;
+        let spreads = self.spreads.filter(|_| self.checks.state.unsatisfiable().is_none())?;
         let now = spreads.now.crowded().len();
         let mut text = match now {
             0 => "no base is crowded".to_owned(),
             bases => agree(bases, "base is crowded", "bases are crowded"),
         };
-        let has_caps = self.judged.before.is_some_and(|it| it.unsatisfiable().is_none());
+        let has_caps = self.checks.before.is_some_and(|it| it.unsatisfiable().is_none());
         let before = spreads.before.as_ref().filter(|_| has_caps).map(|it| it.crowded().len());
         text.extend(before.filter(|&it| it != now).map(|it| format!(", {} before", grouped(it))));
         if now > 0 && !self.rules.is_spread() {
@@ -128,50 +128,50 @@ impl Report<'_> {
         let bases = if_any(self.held_bases.len(), |count| {
             format!("{}: {}", plural(count, "base"), first_bases(self.held_bases))
         });
-        let mut held = vec![first_names(&self.asked.hold), bases];
+        let mut held = vec![first_names(&self.rule_args.hold), bases];
         held.retain(|names| !names.is_empty());
         held.join("; ")
     }
 }
 
 /// The rules in words.
-pub(crate) fn rules_text(given: Rules, tolerance: Tolerance) -> String {
-    let (apart, level) = (given.get_min_dist().level(), given.get_level());
-    let replicas = match given.replicas() {
+pub(crate) fn rules_text(rules: Rules, tolerance: Tolerance) -> String {
+    let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
+    let replicas = match rules.replicas() {
         1 => "1 replica".to_owned(),
         replicas => format!("{replicas} replicas on different {apart}s"),
     };
-    let loads = if given.is_cluster_level() {
+    let loads = if rules.is_cluster_level() {
         "loads by weight in the whole cluster".to_owned()
     } else {
         format!("equal loads on all {level}s")
     };
-    let mut rules = vec![replicas, loads];
-    match given.get_degradation() {
+    let mut phrases = vec![replicas, loads];
+    match rules.get_degradation() {
         0 => {}
         lost => {
             let lost = plural(lost, level);
-            rules.push(format!("every base survives the loss of {lost}"));
+            phrases.push(format!("every base survives the loss of {lost}"));
         }
     }
     let caps = Level::ALL.into_iter();
-    let caps = caps.filter_map(|level| Some((level, given.get_at_most(level)?)));
-    rules.extend(caps.enumerate().map(|(place, (level, cap))| match place {
+    let caps = caps.filter_map(|level| Some((level, rules.get_at_most(level)?)));
+    phrases.extend(caps.enumerate().map(|(place, (level, cap))| match place {
         0 => format!("at most {} of a base in a {level}", plural(cap, "replica")),
         _ => format!("{cap} in a {level}"),
     }));
-    rules.extend(given.is_spread().then(|| "no crowded bases".to_owned()));
+    phrases.extend(rules.is_spread().then(|| "no crowded bases".to_owned()));
     if tolerance != Tolerance::ZERO {
-        rules.push(format!("loads up to {} outside the fair share", percentage(tolerance)));
+        phrases.push(format!("loads up to {} outside the fair share", percentage(tolerance)));
     }
-    rules.join(", ")
+    phrases.join(", ")
 }
 
 /// The smallest and the largest weight, if they differ.
-pub(crate) fn weights_text(topology: &Topology, asked: &RuleArgs) -> Option<String> {
+pub(crate) fn weights_text(topology: &Topology, rule_args: &RuleArgs) -> Option<String> {
     let weights = || topology.services().iter().map(Service::weight);
     let (least, largest) = (weights().min()?, weights().max()?);
-    let from = match &asked.weight_from {
+    let from = match &rule_args.weight_from {
         Some(tag) => format!(", from {}", escaped(tag)),
         None => String::new(),
     };

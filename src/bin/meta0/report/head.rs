@@ -15,7 +15,7 @@ impl Report<'_> {
     /// The first lines of the report.
     pub(crate) fn head(&self) -> Vec<String> {
         let Self { verdict, plan, .. } = *self;
-        let state = self.judged.state;
+        let state = self.checks.state;
         let mut lines = if state.is_clean() {
             vec!["every base is valid, every load is in its band".to_owned()]
         } else {
@@ -61,7 +61,7 @@ impl Report<'_> {
     /// Commands and options that would help. A web page doesn't show them.
     pub(crate) fn hints(&self) -> Vec<String> {
         let mut hints = Vec::from_iter(self.removals().and_then(|note| note.hint.clone()));
-        hints.extend(self.outage().map(|outage| outage.hint(self.judged.state, self.doubts)));
+        hints.extend(self.outage().map(|outage| outage.hint(self.checks.state, self.warnings)));
         hints.extend(self.losses.into_iter().flat_map(Losses::hints));
         hints.extend(self.crowding.map(|crowding| crowding.hint().to_owned()));
         hints.extend(self.repair.iter().map(|command| format!("`{command}` repairs more")));
@@ -71,7 +71,7 @@ impl Report<'_> {
     /// The problems of a mapping, at least one line: bases without a quorum or with too few
     /// replicas, other invalid bases, and loads.
     pub(crate) fn problems(&self) -> Vec<String> {
-        let state = self.judged.state;
+        let state = self.checks.state;
         let stopped = stopped(state);
         let has_quorum = stopped.is_empty();
         let running: Vec<_> = stopped.into_iter().chain(self.running.phrases()).collect();
@@ -97,7 +97,7 @@ impl Report<'_> {
 
     /// The services that a check finds down or unlisted. Other reports are about a new mapping.
     fn outage(&self) -> Option<Outage> {
-        (self.command == "check").then(|| Outage::of(self.judged)).flatten()
+        (self.command == "check").then(|| Outage::new(self.checks)).flatten()
     }
 
     /// The problems of bases that have enough replicas.
@@ -189,15 +189,15 @@ fn proof(plan: &Plan) -> Vec<String> {
 
 /// The bases with a quorum, but too few replicas on services that are up.
 #[derive(Debug, Default)]
-pub(crate) struct Running {
+pub(crate) struct ReducedBases {
     wanted: u16,
     /// The number of bases by their number of replicas that are up.
     reduced: BTreeMap<usize, u64>,
 }
 
-impl Running {
+impl ReducedBases {
     /// `check` is a check of the mapping with the rules that want this number of replicas.
-    pub(crate) fn of((mapping, cluster): Placement<'_>, wanted: u16, check: &CheckReport) -> Self {
+    pub(crate) fn new((mapping, cluster): Placement<'_>, wanted: u16, check: &CheckReport) -> Self {
         let mut reduced = BTreeMap::new();
         if check.breaches() == 0 {
             return Self { wanted, reduced };

@@ -9,7 +9,7 @@ use std::num::NonZeroU16;
 use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
 
 use crate::report::table::{Cell, Table, bar};
-use crate::report::{Judged, WIDE};
+use crate::report::{Checks, WIDE};
 use crate::terminal::{BAD, GOOD, PLAIN};
 use crate::words::{agree, grouped, natural, plural};
 
@@ -43,7 +43,7 @@ struct Row<'a> {
 
 impl<'a> Row<'a> {
     /// The row of a service, from its loads before and after a plan.
-    fn of_service(judged: Judged<'_>, loads: [Option<&'a ServiceLoad>; 2]) -> Option<Self> {
+    fn for_service(checks: Checks<'_>, loads: [Option<&'a ServiceLoad>; 2]) -> Option<Self> {
         let [before, after] = loads;
         // The service as it is, and as it is after the plan.
         let (now, then) = (before.or(after)?, after.or(before)?);
@@ -52,7 +52,7 @@ impl<'a> Row<'a> {
             name: now.name(),
             location: now.location(),
             weight: then.weight().zip(then.load_by_weight()),
-            before: judged.before.map(|_| load(before)),
+            before: checks.before.map(|_| load(before)),
             load: load(after),
             band: then.band(),
             unavailable: 0,
@@ -119,15 +119,15 @@ impl<'a> Row<'a> {
         };
         vec![
             Cell::new(self.name),
-            Cell::of(self.location),
-            Cell::of(self.weight.map(|(weight, _)| weight)),
-            Cell::of(self.before),
+            Cell::optional(self.location),
+            Cell::optional(self.weight.map(|(weight, _)| weight)),
+            Cell::optional(self.before),
             Cell::new(self.load),
-            Cell::of(self.weight.map(|(_, load)| match load.to_f64() {
+            Cell::optional(self.weight.map(|(_, load)| match load.to_f64() {
                 load if load < 1.0 => format!("{load:.4}"),
                 load => format!("{load:.2}"),
             })),
-            Cell::of(self.band),
+            Cell::optional(self.band),
             self.difference(),
             unavailable(self.unavailable_before),
             unavailable(self.unavailable),
@@ -145,7 +145,7 @@ impl<'a> Row<'a> {
 /// The loads of all domains of a level, or of all services.
 #[derive(Debug)]
 pub(crate) struct Loads<'a> {
-    judged: Judged<'a>,
+    checks: Checks<'a>,
     /// `service`, or the level.
     noun: String,
     rows: Vec<Row<'a>>,
@@ -153,9 +153,9 @@ pub(crate) struct Loads<'a> {
 
 impl<'a> Loads<'a> {
     /// The domains of a level, in the order of their locations.
-    pub(crate) fn of_domains(judged: Judged<'a>, level: Level) -> Self {
-        let before = judged.before.map_or(&[][..], |before| before.domain_loads(level));
-        let rows = judged.state.domain_loads(level).iter().enumerate().map(|(place, domain)| Row {
+    pub(crate) fn for_domains(checks: Checks<'a>, level: Level) -> Self {
+        let before = checks.before.map_or(&[][..], |before| before.domain_loads(level));
+        let rows = checks.state.domain_loads(level).iter().enumerate().map(|(place, domain)| Row {
             name: domain.name(),
             location: None,
             weight: None,
@@ -168,26 +168,26 @@ impl<'a> Loads<'a> {
         });
         let mut rows: Vec<_> = rows.collect();
         rows.sort_by_cached_key(|row| natural(row.name));
-        Self { judged, noun: level.to_string(), rows }
+        Self { checks, noun: level.to_string(), rows }
     }
 
     /// All services in the order of their locations, then the unknown ones.
-    pub(crate) fn of_services(judged: Judged<'a>) -> Self {
-        let mut rank = vec![usize::MAX; judged.topology.services().len()];
-        for (place, service) in judged.topology.by_location().iter().enumerate() {
+    pub(crate) fn for_services(checks: Checks<'a>) -> Self {
+        let mut rank = vec![usize::MAX; checks.topology.services().len()];
+        for (place, service) in checks.topology.by_location().iter().enumerate() {
             rank[service.index()] = place;
         }
         let mut pairs = BTreeMap::<_, [Option<&ServiceLoad>; 2]>::new();
-        for (side, state) in [judged.before, Some(judged.state)].into_iter().enumerate() {
+        for (side, state) in [checks.before, Some(checks.state)].into_iter().enumerate() {
             for load in state.map_or(&[][..], CheckReport::loads) {
                 let rank = load.service().map_or(usize::MAX, |service| rank[service.index()]);
                 pairs.entry((rank, load.name())).or_default()[side] = Some(load);
             }
         }
         let mut rows = Vec::with_capacity(pairs.len());
-        rows.extend(pairs.into_values().filter_map(|loads| Row::of_service(judged, loads)));
+        rows.extend(pairs.into_values().filter_map(|loads| Row::for_service(checks, loads)));
         rows.sort_by_cached_key(|row| (row.location.is_none(), natural(&row.place())));
-        Self { judged, noun: "service".to_owned(), rows }
+        Self { checks, noun: "service".to_owned(), rows }
     }
 
     /// The location of each row.
@@ -201,7 +201,7 @@ impl<'a> Loads<'a> {
     }
 
     fn table_of(&self, rows: impl Iterator<Item = Vec<Cell>>) -> Table {
-        let load = if self.judged.before.is_some() { ">after" } else { ">load" };
+        let load = if self.checks.before.is_some() { ">after" } else { ">load" };
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
         let judgements = [">band", ">off", ">unavailable before", ">unavailable"];
         let mut table = Table::new(names.into_iter().chain(judgements));
@@ -219,7 +219,7 @@ impl<'a> Loads<'a> {
         if !all && are_settled && self.rows.len() >= EQUAL {
             return self.summary(0);
         }
-        let most = match self.judged.topology.services().len() {
+        let most = match self.checks.topology.services().len() {
             _ if all => usize::MAX,
             services if services > WIDE => SHORT,
             _ => WIDE,

@@ -17,7 +17,7 @@ use meta0::{Base, BreachKind, CheckReport, Level, Plan, Rules, Topology};
 
 pub(crate) use self::answer::{Answer, Format, to_line};
 pub(crate) use self::facts::{Fact, RULES_FILE, rules_text, survived_losses, weights_text};
-pub(crate) use self::head::{Running, counted, minimum};
+pub(crate) use self::head::{ReducedBases, counted, minimum};
 pub(crate) use self::loads::Loads;
 pub(crate) use self::moves::{Moved, PlanCounts};
 pub(crate) use self::risk::Risk;
@@ -36,15 +36,15 @@ pub(crate) const WIDE: usize = 32;
 pub(crate) struct Report<'a> {
     pub(crate) command: &'static str,
     pub(crate) verdict: Verdict,
-    pub(crate) judged: Judged<'a>,
+    pub(crate) checks: Checks<'a>,
     /// The rules as the user gave them.
-    pub(crate) asked: &'a RuleArgs,
+    pub(crate) rule_args: &'a RuleArgs,
     /// The rules of the result, which --keep-tolerance can make stricter.
     pub(crate) rules: Rules,
     /// The held bases, in ascending order.
     pub(crate) held_bases: &'a [Base],
     /// The bases with too few replicas after the plan, or now without a plan.
-    pub(crate) running: Running,
+    pub(crate) running: ReducedBases,
     /// The plan from the current mapping to the new one.
     pub(crate) plan: Option<&'a Plan>,
     /// The losses that the cluster survives before the plan, but not after it.
@@ -55,7 +55,7 @@ pub(crate) struct Report<'a> {
     /// The command that repairs some of the problems that the plan leaves.
     pub(crate) repair: Option<String>,
     /// What looks like a mistake in the input.
-    pub(crate) doubts: &'a [Note],
+    pub(crate) warnings: &'a [Note],
     pub(crate) notes: Vec<Note>,
     /// The lines about written files, or an empty text.
     pub(crate) outcome: String,
@@ -63,13 +63,13 @@ pub(crate) struct Report<'a> {
 
 /// A check of a cluster. After a change, also the check before it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Judged<'a> {
+pub(crate) struct Checks<'a> {
     pub(crate) topology: &'a Topology,
     pub(crate) before: Option<&'a CheckReport>,
     pub(crate) state: &'a CheckReport,
 }
 
-impl<'a> Judged<'a> {
+impl<'a> Checks<'a> {
     /// The kinds of breaches, and the check with their examples. Some are only before the change.
     pub(crate) fn breaches(self) -> impl Iterator<Item = (BreachKind, &'a CheckReport)> {
         BreachKind::ALL.into_iter().filter_map(move |kind| {
@@ -84,24 +84,24 @@ impl<'a> Report<'a> {
     pub(crate) fn new(
         command: &'static str,
         verdict: Verdict,
-        judged: Judged<'a>,
-        asked: &'a RuleArgs,
+        checks: Checks<'a>,
+        rule_args: &'a RuleArgs,
         rules: Rules,
     ) -> Self {
         Self {
             command,
             verdict,
-            judged,
-            asked,
+            checks,
+            rule_args,
             rules,
             held_bases: &[],
-            running: Running::default(),
+            running: ReducedBases::default(),
             plan: None,
             losses: None,
             crowding: None,
             spreads: None,
             repair: None,
-            doubts: &[],
+            warnings: &[],
             notes: Vec::new(),
             outcome: String::new(),
         }
@@ -109,7 +109,7 @@ impl<'a> Report<'a> {
 
     /// The levels that have a table of loads.
     pub(crate) fn levels(&self) -> impl Iterator<Item = Level> {
-        distinct_levels(self.judged.state).filter(|&level| level <= self.rules.get_level())
+        distinct_levels(self.checks.state).filter(|&level| level <= self.rules.get_level())
     }
 }
 

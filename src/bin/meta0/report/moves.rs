@@ -69,7 +69,7 @@ pub(crate) struct PlanCounts {
 }
 
 impl PlanCounts {
-    pub(crate) fn of(plan: &Plan) -> Self {
+    pub(crate) fn new(plan: &Plan) -> Self {
         Self {
             moves: plan.moves(),
             removals: plan.removals(),

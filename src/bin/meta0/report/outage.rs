@@ -8,9 +8,9 @@ use std::{env, fmt};
 use clap::{Arg, Args, Command};
 use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad, Topology};
 
-use crate::args::GivenArgs;
+use crate::args::InputArgs;
 use crate::notes::Note;
-use crate::report::Judged;
+use crate::report::Checks;
 use crate::words::{first_names, natural, quoted, sorted_names};
 
 /// Prints as `host par1.r01.h07 is down`.
@@ -24,7 +24,7 @@ pub(super) struct Outage {
 
 impl Outage {
     /// `None` if no service that is down or missing from the list holds a replica.
-    pub(super) fn of(Judged { topology, state, .. }: Judged<'_>) -> Option<Self> {
+    pub(super) fn new(Checks { topology, state, .. }: Checks<'_>) -> Option<Self> {
         let down = state.loads().iter().filter(|load| !load.is_up() && load.load() > 0);
         let mut left: BTreeSet<_> = down.filter_map(ServiceLoad::service).collect();
         let unlisted = unlisted(topology, state);
@@ -59,8 +59,8 @@ impl Outage {
         Some(Self { names, unlisted })
     }
 
-    /// What repairs the mapping. A rebalance rejects an input with `doubts`.
-    pub(super) fn hint(&self, state: &CheckReport, doubts: &[Note]) -> String {
+    /// What repairs the mapping. A rebalance rejects an input with `warnings`.
+    pub(super) fn hint(&self, state: &CheckReport, warnings: &[Note]) -> String {
         let is_one = self.names.len() + self.unlisted.len() == 1;
         let (them, they_stay) = if is_one { ("it", "it stays") } else { ("them", "they stay") };
         let down = if self.unlisted.is_empty() { "down" } else { "away" };
@@ -70,10 +70,10 @@ impl Outage {
         let mut input = input_options();
         let is_unknown = |note: &Note| note.about == "unknown";
         // The option can't be given twice.
-        let confirms =
-            doubts.iter().any(is_unknown) && !input.iter().any(|word| is_option(word, "--unknown"));
+        let confirms = warnings.iter().any(is_unknown)
+            && !input.iter().any(|word| is_option(word, "--unknown"));
         input.extend(confirms.then(|| "--unknown evacuate".to_owned()));
-        let is_settled = doubts.iter().all(|note| confirms && is_unknown(note));
+        let is_settled = warnings.iter().all(|note| confirms && is_unknown(note));
         // Planned services have no addresses for a plan file.
         let is_planned = input.iter().any(|word| is_option(word, "--add"));
         let plan = if is_planned { "" } else { " --plan repair.json" };
@@ -120,7 +120,7 @@ fn is_option(word: &str, option: &str) -> bool {
 /// The words of the command line that give the cluster, the mapping and the rules, quoted for a
 /// shell.
 fn input_options() -> Vec<String> {
-    let given = GivenArgs::augment_args(Command::new("given"));
+    let input = InputArgs::augment_args(Command::new("given"));
     let (mut arguments, mut words) = (env::args_os(), Vec::new());
     while let Some(argument) = arguments.next() {
         let text = argument.to_string_lossy();
@@ -130,7 +130,7 @@ fn input_options() -> Vec<String> {
             option.get_long() == Some(name)
                 || option.get_all_aliases().is_some_and(|aliases| aliases.contains(&name))
         };
-        let Some(option) = given.get_arguments().find(has_name) else { continue };
+        let Some(option) = input.get_arguments().find(has_name) else { continue };
         words.push(quoted(&argument));
         if name == long && option.get_action().takes_values() && !option.is_require_equals_set() {
             words.extend(arguments.next().map(quoted));

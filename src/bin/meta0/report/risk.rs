@@ -25,7 +25,7 @@ pub(crate) struct Risk {
 }
 
 impl Risk {
-    pub(crate) fn of((mapping, cluster): Placement<'_>, level: Level, losses: u16) -> Self {
+    pub(crate) fn new((mapping, cluster): Placement<'_>, level: Level, losses: u16) -> Self {
         let steps = WorstOptions::default().get_max_steps();
         let worst = worst_loss((mapping, cluster), level, losses.into(), steps);
         Self {

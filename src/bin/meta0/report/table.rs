@@ -28,7 +28,7 @@ impl Cell {
     }
 
     /// An empty cell for `None`.
-    pub(crate) fn of(text: Option<impl fmt::Display>) -> Self {
+    pub(crate) fn optional(text: Option<impl fmt::Display>) -> Self {
         text.map_or_else(Self::default, Self::new)
     }
 

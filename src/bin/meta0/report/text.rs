@@ -3,7 +3,7 @@
 use meta0::{Base, BreachKind, CheckReport, Digits, Level, Rules, Spread, Tolerance};
 use serde::Serialize;
 
-use crate::args::{Kept, ReportArgs};
+use crate::args::{ReportArgs, RulesSource};
 use crate::failure::Failure;
 use crate::notes::to_text;
 use crate::output::print_if_quiet;
@@ -13,7 +13,7 @@ use crate::report::head::counted;
 use crate::report::loads::Loads;
 use crate::report::moves::{self, PlanCounts};
 use crate::report::verdict::Verdict;
-use crate::report::{Judged, Report};
+use crate::report::{Checks, Report};
 use crate::safety::{Crowding, Losses};
 use crate::terminal::{BAD, STRONG};
 use crate::words::grouped;
@@ -24,10 +24,10 @@ impl Report<'_> {
         for line in self.drawbacks() {
             print_if_quiet(&format!("{BAD}note:{BAD:#} {line}\n"))?;
         }
-        let found = Object::of(self);
-        let answer = Answer::new(self.command, self.verdict, &found).doubts(self.doubts);
+        let found = Object::new(self);
+        let answer = Answer::new(self.command, self.verdict, &found).warnings(self.warnings);
         let answer = Answer { notes: &self.notes, ..answer };
-        answer.print(args.shape.format, to_stderr, || self.text(args.all))
+        answer.print(args.format, to_stderr, || self.text(args.all))
     }
 
     /// The report as text. `all` shows all rows of the tables.
@@ -37,13 +37,13 @@ impl Report<'_> {
         lines.extend(hints.map(|hint| format!("{STRONG}hint:{STRONG:#} {hint}")));
         lines.extend(Some(self.outcome.clone()).filter(|outcome| !outcome.is_empty()));
         let mut parts = vec![lines.join("\n") + "\n", Fact::lines(self.facts())];
-        parts.extend(breaches(self.judged));
+        parts.extend(breaches(self.checks));
         if let Some(plan) = self.plan.filter(|plan| !plan.is_empty()) {
             let level = self.levels().next().unwrap_or(Level::Volume);
-            parts.push(moves::text(&moves::pairs(plan, self.judged.topology, level), level, all));
+            parts.push(moves::text(&moves::pairs(plan, self.checks.topology, level), level, all));
         }
-        let domains = self.levels().map(|level| Loads::of_domains(self.judged, level));
-        let loads = domains.chain([Loads::of_services(self.judged)]);
+        let domains = self.levels().map(|level| Loads::for_domains(self.checks, level));
+        let loads = domains.chain([Loads::for_services(self.checks)]);
         parts.extend(loads.map(|loads| loads.text(all)));
         if parts.iter().any(|part| part.contains(['░', '▓'])) {
             parts.push("█ in the band  ░ missing  ▓ too many\n".to_owned());
@@ -53,14 +53,14 @@ impl Report<'_> {
 }
 
 /// For each kind of breach, the numbers before and after a plan, and a few examples.
-fn breaches(judged: Judged<'_>) -> impl Iterator<Item = String> {
-    judged.breaches().map(move |(kind, source)| {
-        let title = match judged.before.filter(|before| before.count(kind) > 0) {
+fn breaches(checks: Checks<'_>) -> impl Iterator<Item = String> {
+    checks.breaches().map(move |(kind, source)| {
+        let title = match checks.before.filter(|before| before.count(kind) > 0) {
             Some(before) => {
-                let (was, is) = (counted(before, kind), grouped(judged.state.count(kind)));
+                let (was, is) = (counted(before, kind), grouped(checks.state.count(kind)));
                 format!("{STRONG}{kind}{STRONG:#}: {was} before, {is} after")
             }
-            None => format!("{BAD}{kind}{BAD:#}: {}", counted(judged.state, kind)),
+            None => format!("{BAD}{kind}{BAD:#}: {}", counted(checks.state, kind)),
         };
         format!("{title}\n{}", examples(source, kind))
     })
@@ -85,7 +85,7 @@ pub(crate) struct Object<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     tolerance: Option<Tolerance>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    kept: Option<&'a Kept>,
+    kept: Option<&'a RulesSource>,
     /// The drained services, as the user named them.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     drained: &'a [String],
@@ -111,26 +111,27 @@ pub(crate) struct Object<'a> {
 }
 
 impl<'a> Object<'a> {
-    pub(crate) fn of(report: &'a Report<'_>) -> Self {
-        let (asked, Judged { before, state, .. }) = (report.asked, report.judged);
+    pub(crate) fn new(report: &'a Report<'_>) -> Self {
+        let (rule_args, Checks { before, state, .. }) = (report.rule_args, report.checks);
         // `check` alone reports on the current mapping.
         let is_new = report.command != "check";
         Self {
-            digits: asked.digits(),
+            digits: rule_args.digits(),
             rules: report.rules,
-            tolerance: Some(asked.tolerance()).filter(|&tolerance| tolerance != Tolerance::ZERO),
-            kept: asked.kept.as_ref(),
-            drained: &asked.drain,
-            held: &asked.hold,
+            tolerance: Some(rule_args.tolerance())
+                .filter(|&tolerance| tolerance != Tolerance::ZERO),
+            kept: rule_args.loaded.as_ref(),
+            drained: &rule_args.drain,
+            held: &rule_args.hold,
             held_bases: report.held_bases,
-            bases: asked.digits().count(),
+            bases: rule_args.digits().count(),
             before: if is_new { before } else { Some(state) },
             after: is_new.then_some(state),
             spread_before: report
                 .spreads
                 .and_then(|it| if is_new { it.before.as_ref() } else { Some(&it.now) }),
             spread_after: report.spreads.filter(|_| is_new).map(|it| &it.now),
-            plan: report.plan.map(PlanCounts::of),
+            plan: report.plan.map(PlanCounts::new),
             losses: report.losses,
             crowding: report.crowding,
         }

@@ -68,7 +68,7 @@ impl Verdict {
 
     /// The verdict on a plan. `after` is the check of the new mapping, and `has_losses` says
     /// whether the cluster then survives less than before. A restricted plan can leave problems.
-    pub(crate) fn of_plan(
+    pub(crate) fn for_plan(
         plan: &Plan,
         after: &CheckReport,
         has_losses: bool,
@@ -83,7 +83,7 @@ impl Verdict {
         }
     }
 
-    pub(crate) const fn of_progress(progress: &Progress) -> Self {
+    pub(crate) const fn for_progress(progress: &Progress) -> Self {
         match () {
             () if progress.is_done() => Self::DONE,
             () if !progress.is_on_the_way() => Self::FOREIGN,

@@ -13,16 +13,16 @@ use meta0::{
 };
 
 use self::report::{Lost, worst_text};
-use crate::args::{Dead, GivenArgs, PageArgs, ReportArgs, at_least, name, order, refuse_unnamed};
+use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};
 use crate::failure::Failure;
 use crate::input::Placement;
 use crate::notes::Note;
-use crate::notes::plan::of_fixed;
-use crate::output::distinct;
+use crate::notes::plan::immovable_note;
+use crate::output::reject_overwrites;
 use crate::page::Page;
-use crate::planning::without_fixed;
-use crate::report::{Answer, Judged, Report, Verdict};
-use crate::safety::{Losses, Planning, with_up};
+use crate::planning::plan_without_immovable;
+use crate::report::{Answer, Checks, Report, Verdict};
+use crate::safety::{Losses, Transition, with_up};
 use crate::words::plural;
 
 /// The help of `--level`, which has another meaning here besides that of the rule.
@@ -69,7 +69,7 @@ pub(crate) struct LoseArgs {
     temporary: bool,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     /// List every base that loses replicas
     #[arg(long, help_heading = "Output", conflicts_with = "any")]
@@ -91,17 +91,17 @@ fn harm() -> impl TypedValueParser<Value = Harm> {
 }
 
 pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    distinct(&args.given.inputs(), &args.page.outputs())?;
-    let asked = &args.given.rules;
-    let (cluster, mapping, doubts) = args.given.examine(&[])?;
-    let doubts = &doubts.notes;
-    let topology = &asked.restrict(&cluster.topology, Some(&mapping))?;
-    let held = asked.held_bases(mapping.digits())?;
+    args.input.open()?;
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    let rule_args = &args.input.rules;
+    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
+    let warnings = &warnings.notes;
+    let topology = &rule_args.restrict(&cluster.topology, Some(&mapping))?;
+    let held = rule_args.held_bases(mapping.digits())?;
     match args.any {
-        Some(count) => args.lose_any((&mapping, topology), doubts, count),
-        None if args.temporary => args.restart((&mapping, topology), doubts),
-        None => args.lose((&mapping, topology), doubts, &held),
+        Some(count) => args.lose_any((&mapping, topology), warnings, count),
+        None if args.temporary => args.restart((&mapping, topology), warnings),
+        None => args.lose((&mapping, topology), warnings, &held),
     }
 }
 
@@ -109,11 +109,11 @@ impl LoseArgs {
     fn lose_any(
         &self,
         on: Placement<'_>,
-        doubts: &[Note],
+        warnings: &[Note],
         count: usize,
     ) -> Result<Verdict, Failure> {
-        let level = self.given.rules.typed_level.unwrap_or(Level::Host);
-        refuse_unnamed(on.1, level)?;
+        let level = self.input.rules.typed_level.unwrap_or(Level::Host);
+        require_level(on.1, level)?;
         let domains = on.1.domains(level).len();
         if count > domains {
             return Err(Failure::new(format!(
@@ -121,13 +121,13 @@ impl LoseArgs {
                 plural(domains, level)
             )));
         }
-        let rules = self.given.rules.get()?;
+        let rules = self.input.rules.get()?;
         let options = WorstOptions::new(level, count).harm(self.harm);
         let losses = on.0.worst_losses(on.1, &options);
         let verdict = Verdict::ok_if(losses.at_most() == 0);
         self.page.report(
-            &Answer::new("lose", verdict, &losses).doubts(doubts),
-            self.report.shape.format,
+            &Answer::new("lose", verdict, &losses).warnings(warnings),
+            self.report.format,
             || Page::of_worst(verdict, &losses, on, rules),
             || worst_text(verdict, &losses),
         )
@@ -136,29 +136,30 @@ impl LoseArgs {
     fn lose(
         &self,
         on: Placement<'_>,
-        doubts: &[Note],
+        warnings: &[Note],
         held_bases: &[Base],
     ) -> Result<Verdict, Failure> {
         let (mapping, topology) = on;
-        let rules = self.given.rules.get()?;
+        let rules = self.input.rules.get()?;
         let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
         // The effects of a loss that has already happened are those on the cluster before.
         let is_down = |it: &&ServiceIndex| !topology.services()[it.index()].is_up();
         let already_down = services.iter().filter(is_down).count();
         let topology = &with_up(topology, &services);
         let rest = topology.with_down(&services);
-        let dead = match self.given.answers.dead {
+        let dead = match self.input.confirm.dead {
             Dead::Leave => mapping.dead_bases(&rest),
             Dead::Refuse | Dead::Recreate => Vec::new(),
         };
         let mut held_bases: BTreeSet<_> = held_bases.iter().chain(&dead).copied().collect();
-        let find_loss = |fixed: &[Base]| {
-            let held_bases = held_bases.iter().chain(fixed).copied();
+        let find_loss = |immovable: &[Base]| {
+            let held_bases = held_bases.iter().chain(immovable).copied();
             let options = LossOptions::new(rules).hold_bases(held_bases);
             self.loss((mapping, topology), &services, options)
         };
-        let (loss, fixed) = without_fixed((mapping, &rest), true, Loss::plan, find_loss)?;
-        held_bases.extend(&fixed);
+        let (loss, immovable) =
+            plan_without_immovable((mapping, &rest), true, Loss::plan, find_loss)?;
+        held_bases.extend(&immovable);
         let held_bases = &held_bases.into_iter().collect::<Vec<_>>()[..];
         let hurt = [Harm::WithoutQuorum, Harm::Dead].map(|harm| loss.hurt(harm));
         let verdict = match hurt {
@@ -168,43 +169,50 @@ impl LoseArgs {
         let is_restricted = !held_bases.is_empty() || topology.put_locked().next().is_some();
         let replan = |rules| {
             let options = RebalanceOptions::new(rules)
-                .tolerance(self.given.rules.tolerance())
+                .tolerance(self.input.rules.tolerance())
                 .hold_bases(held_bases.iter().copied());
             mapping.rebalance(&rest, &options).map_err(|error| error.to_string())
         };
         let losses = loss.plan().and_then(|plan| {
             let (after, target) = (mapping.apply(plan).ok()?, plan.target(&rest));
             let (before, after) = ((mapping, &rest), (&after, &target));
-            Losses::of(&Planning { rules, plan, before, after, checks: [None; 2], replan: &replan })
+            Losses::new(&Transition {
+                rules,
+                plan,
+                before,
+                after,
+                checks: [None; 2],
+                replan: &replan,
+            })
         });
         let repair = loss.plan().zip(loss.after()).map(|(plan, after)| {
-            let verdict = Verdict::of_plan(plan, after, losses.is_some(), is_restricted);
-            let judged = Judged { topology, before: Some(loss.before()), state: after };
+            let verdict = Verdict::for_plan(plan, after, losses.is_some(), is_restricted);
+            let checks = Checks { topology, before: Some(loss.before()), state: after };
             Report {
                 held_bases,
                 plan: Some(plan),
                 losses: losses.as_ref(),
-                notes: of_fixed(&fixed, (mapping, &rest), rules).into_iter().collect(),
-                ..Report::new("lose", verdict, judged, &self.given.rules, rules)
+                notes: immovable_note(&immovable, (mapping, &rest), rules).into_iter().collect(),
+                ..Report::new("lose", verdict, checks, &self.input.rules, rules)
             }
         });
         let (loss, list) = (Some(&loss), self.list);
         let found = Lost { verdict, topology, loss, already_down, repair, restart: None, list };
-        self.report(&found, mapping, doubts)
+        self.report(&found, mapping, warnings)
     }
 
     fn restart(
         &self,
         (mapping, topology): Placement<'_>,
-        doubts: &[Note],
+        warnings: &[Note],
     ) -> Result<Verdict, Failure> {
-        let level = self.given.rules.typed_level.unwrap_or(Level::Host);
-        refuse_unnamed(topology, level)?;
+        let level = self.input.rules.typed_level.unwrap_or(Level::Host);
+        require_level(topology, level)?;
         let (services, loss) = if self.what.is_empty() {
             (topology.by_location().to_vec(), None)
         } else {
             let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
-            let options = LossOptions::new(self.given.rules.get()?).temporary();
+            let options = LossOptions::new(self.input.rules.get()?).temporary();
             let loss = self.loss((mapping, topology), &services, options)?;
             (services, Some(loss))
         };
@@ -212,21 +220,21 @@ impl LoseArgs {
         let verdict = Verdict::ok_if(restart.never().is_empty());
         let (loss, restart, list) = (loss.as_ref(), Some(&restart), self.list);
         let found = Lost { verdict, topology, loss, already_down: 0, repair: None, restart, list };
-        self.report(&found, mapping, doubts)
+        self.report(&found, mapping, warnings)
     }
 
     fn report(
         &self,
         lost: &Lost<'_>,
         mapping: &PrefixMapping,
-        doubts: &[Note],
+        warnings: &[Note],
     ) -> Result<Verdict, Failure> {
         let found = lost.found();
         let notes = lost.repair.as_ref().map_or(&[][..], |repair| &repair.notes);
         let answer = Answer { notes, ..Answer::new("lose", lost.verdict, &found) };
-        let answer = answer.doubts(doubts);
+        let answer = answer.warnings(warnings);
         let (page, text) = (|| Page::of_lost(lost, mapping), || lost.text(self.report.all));
-        self.page.report(&answer, self.report.shape.format, page, text)
+        self.page.report(&answer, self.report.format, page, text)
     }
 
     fn loss(
@@ -236,7 +244,7 @@ impl LoseArgs {
         options: LossOptions,
     ) -> Result<Loss, Failure> {
         mapping
-            .lose(topology, services, &options.tolerance(self.given.rules.tolerance()))
+            .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
             .map_err(|error| Failure::unmet("no repair is possible", &error))
     }
 }

@@ -6,8 +6,8 @@ use crate::commands::lose::report::{
     Lost, emptied, restart_table, table_of, worst_head, worst_tables,
 };
 use crate::input::Placement;
-use crate::page::{Harms, Page, Rows, Section, State, loads};
-use crate::report::{Fact, Judged, Verdict};
+use crate::page::{LossEffects, Page, Rows, Section, State, loads};
+use crate::report::{Checks, Fact, Verdict};
 
 impl Page {
     pub(crate) fn of_lost(lost: &Lost<'_>, mapping: &PrefixMapping) -> Self {
@@ -25,22 +25,22 @@ impl Page {
     fn add_loss(&mut self, report: &Lost<'_>, loss: &Loss, mapping: &PrefixMapping) {
         let topology = report.topology;
         let services: Vec<_> = loss.services().filter_map(|name| topology.find(name)).collect();
-        let now = Harms::of((mapping, topology));
-        let meanwhile = Harms::of((mapping, &topology.with_down(&services)));
+        let now = LossEffects::new((mapping, topology));
+        let meanwhile = LossEffects::new((mapping, &topology.with_down(&services)));
         let mut states = vec![
             State::new("before", loss.before(), &now),
             State::new("after the loss", loss.meanwhile(), &meanwhile),
         ];
         let after = loss.plan().and_then(|plan| mapping.apply(plan).ok());
         if let (Some(repair), Some(mapping), Some(after)) = (&report.repair, after, loss.after()) {
-            let then = Harms::of((&mapping, topology));
+            let then = LossEffects::new((&mapping, topology));
             states.push(State::new("after the repair", after, &then));
             self.add_states(states);
             self.add_sections(repair, &[("before", now), ("after", then)]);
         } else {
             self.add_states(states);
-            let judged = Judged { topology, before: Some(loss.before()), state: loss.meanwhile() };
-            self.sections.push(loads(judged, &[("before", now), ("after", meanwhile)]));
+            let checks = Checks { topology, before: Some(loss.before()), state: loss.meanwhile() };
+            self.sections.push(loads(checks, &[("before", now), ("after", meanwhile)]));
         }
     }
 

@@ -44,7 +44,7 @@ impl Lost<'_> {
             #[serde(skip_serializing_if = "Option::is_none")]
             restart: Option<&'a RollingRestart>,
         }
-        let plan = self.loss.and_then(Loss::plan).map(PlanCounts::of);
+        let plan = self.loss.and_then(Loss::plan).map(PlanCounts::new);
         let losses = self.repair.as_ref().and_then(|repair| repair.losses);
         Object { loss: self.loss, plan, losses, restart: self.restart }
     }

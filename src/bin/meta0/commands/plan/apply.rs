@@ -6,7 +6,7 @@ use crate::args::{FormatArgs, Hidden, ListArgs, WaveArgs, at_least};
 use crate::commands::plan::{PlanFileArgs, finish};
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::planning::{Files, cluster_of_names, misfit};
+use crate::planning::{PlanFiles, cluster_of_names, mismatch};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -38,13 +38,13 @@ pub(crate) struct ApplyArgs {
     partial: bool,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
     let no_plan = WaveArgs::default();
-    let files = Files::new(args.file.mapping()?, Some(&args.output), args.partial, &no_plan);
+    let files = PlanFiles::new(args.file.mapping()?, Some(&args.output), args.partial, &no_plan);
     let files = files.beside(&args.file.inputs())?;
     let (plan, before) = args.file.read_to_apply()?;
     let all = plan.waves().len();
@@ -52,10 +52,10 @@ pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     if waves > all {
         return Err(Failure::new(format!("--waves {waves}: the plan has only {all}")));
     }
-    let (first, _) = plan.split_at(&before, waves).map_err(|error| misfit(&error))?;
-    let after = before.apply(&first).map_err(|error| misfit(&error))?;
+    let (first, _) = plan.split_at(&before, waves).map_err(|error| mismatch(&error))?;
+    let after = before.apply(&first).map_err(|error| mismatch(&error))?;
     let up = cluster_of_names(&before, &after)?;
     let staged = files.stage(&first, (&before, &up), &after)?;
     let title = &format!("{waves} of {all} wave{}", if all == 1 { "" } else { "s" });
-    finish("plan apply", title, &first, &[], staged, args.shape.format)
+    finish("plan apply", title, &first, &[], staged, args.report.format)
 }

@@ -15,12 +15,12 @@ use clap::{Arg, Args, Subcommand, ValueHint};
 use meta0::{Base, Change, Location, Plan, PrefixMapping, Service, Topology};
 use serde::Serialize;
 
-use crate::args::{Hidden, RuleArgs, not_given};
+use crate::args::{Hidden, RuleArgs, missing_input};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::notes::Note;
-use crate::output::{Named, Staged, one_stdin};
-use crate::planning::{NOTHING, Written};
+use crate::output::{Named, Staged, reject_shared_stdin};
+use crate::planning::{NO_FILE_WRITTEN, WrittenFile};
 use crate::report::{Answer, Format, PlanCounts, Verdict};
 use crate::words::{agree, first_bases, quoted_path};
 
@@ -116,14 +116,14 @@ impl PlanFileArgs {
     }
 
     pub(super) fn mapping(&self) -> Result<&Input, Failure> {
-        self.mapping.as_ref().ok_or_else(|| not_given("--mapping"))
+        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping"))
     }
 
     pub(super) fn read(&self) -> Result<(Plan, PrefixMapping), Failure> {
-        one_stdin(&self.inputs())?;
+        reject_shared_stdin(&self.inputs())?;
         let plan = self.plan.read_plan()?;
         let now = self.mapping()?.read_mapping(plan.digits(), known_services(&plan).as_ref())?;
-        refuse_other_mapping(&plan, self.mapping()?, &now)?;
+        reject_other_mapping(&plan, self.mapping()?, &now)?;
         Ok((plan, now))
     }
 
@@ -151,12 +151,12 @@ pub(super) fn known_services(plan: &Plan) -> Option<Topology> {
 }
 
 /// Fails if a mapping has none of the services of a plan, or lacks bases whose replicas it moves.
-pub(super) fn refuse_other_mapping(
+pub(super) fn reject_other_mapping(
     plan: &Plan,
     file: &Input,
     mapping: &PrefixMapping,
 ) -> Result<(), Failure> {
-    refuse_other_cluster(plan, file, mapping.names())?;
+    reject_other_cluster(plan, file, mapping.names())?;
     let is_missing = |change: &Change<'_>| {
         change.from.is_some() && change.to.is_some() && mapping.services_of(change.base).len() == 0
     };
@@ -174,7 +174,7 @@ pub(super) fn refuse_other_mapping(
 }
 
 /// Fails if a file has none of the services of a plan. `names` are the services of the file.
-pub(super) fn refuse_other_cluster<'a>(
+pub(super) fn reject_other_cluster<'a>(
     plan: &Plan,
     file: &Input,
     names: impl Iterator<Item = &'a str>,
@@ -207,10 +207,10 @@ pub(super) fn diff_hint(plan: &Plan, now: &Input) -> String {
 
 /// What the commands that write files report.
 #[derive(Debug, Serialize)]
-pub(super) struct Found<'a> {
+pub(super) struct Json<'a> {
     #[serde(flatten)]
     pub(super) plan: PlanCounts,
-    pub(super) files: &'a [Written],
+    pub(super) files: &'a [WrittenFile],
     /// The bases that somebody else changed.
     #[serde(skip_serializing_if = "<[Base]>::is_empty")]
     pub(super) foreign: &'a [Base],
@@ -228,12 +228,12 @@ pub(super) fn finish(
 ) -> Result<Verdict, Failure> {
     let files = staged.files().map(|(kind, output)| {
         let unsaid = if kind == "mapping" { staged.unsaid.clone() } else { Vec::new() };
-        Written { kind, path: output.to_string(), unsaid }
+        WrittenFile { kind, path: output.to_string(), unsaid }
     });
     let files: Vec<_> = files.collect();
-    let found = Found { plan: PlanCounts::of(plan), files: &files, foreign };
-    let text = || format!("{title}: {plan}\n{}\n", staged.describe(NOTHING));
-    let notes = &Note::of_plan(&staged.notes);
+    let found = Json { plan: PlanCounts::new(plan), files: &files, foreign };
+    let text = || format!("{title}: {plan}\n{}\n", staged.describe(NO_FILE_WRITTEN));
+    let notes = &Note::from_lines(&staged.notes);
     let answer = Answer { notes, ..Answer::new(command, Verdict::DONE, &found) };
     let verdict = answer.print(format, staged.use_stdout(), text)?;
     staged.commit()?;

@@ -7,12 +7,12 @@ use meta0::{Base, BreachKind, CheckOptions, Plan, PrefixMapping, Rules, Topology
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, WaveArgs, order};
 use crate::commands::plan::{
-    PlanFileArgs, diff_hint, finish, known_services, refuse_other_mapping,
+    PlanFileArgs, diff_hint, finish, known_services, reject_other_mapping,
 };
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
-use crate::output::{Output, one_stdin};
-use crate::planning::{Files, cluster_of_names, misfit, of_interrupted, of_unchanged};
+use crate::output::{Output, reject_shared_stdin};
+use crate::planning::{PlanFiles, cluster_of_names, interrupted_note, mismatch, no_steps_notes};
 use crate::report::Verdict;
 use crate::words::{agree, first_bases, first_names};
 
@@ -57,28 +57,29 @@ pub(crate) struct RestUndoArgs {
     waves: WaveArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Failure> {
     args.file.fetch(Some(&mut args.services))?;
     let [plan, mapping] = args.file.inputs();
     let inputs = [plan, mapping, ("--services", args.services.as_ref())];
-    let files = Files::new(args.file.mapping()?, args.output.as_ref(), args.partial, &args.waves);
+    let files =
+        PlanFiles::new(args.file.mapping()?, args.output.as_ref(), args.partial, &args.waves);
     let files = files.named_by(args.file.rules.0.as_ref()).beside(&inputs)?;
-    one_stdin(&inputs)?;
-    args.refuse_steps_without_services()?;
+    reject_shared_stdin(&inputs)?;
+    args.reject_steps_without_services()?;
     let old = args.file.plan.read_plan()?;
     let cluster = args.services.as_ref().map(Input::read_topology).transpose()?;
     let known = cluster.clone().or_else(|| known_services(&old));
     let now = args.file.mapping()?.read_mapping(old.digits(), known.as_ref())?;
-    refuse_other_mapping(&old, args.file.mapping()?, &now)?;
+    reject_other_mapping(&old, args.file.mapping()?, &now)?;
     let made = if is_undo { old.undo_around(&now) } else { old.rest_around(&now) };
     let (whole, left_out) = made.map_err(|error| Failure::unmet("no plan", &error))?;
     let progress = old.progress(&now);
     let foreign = progress.foreign();
-    let mut notes: Vec<_> = args.of_unused().into_iter().collect();
-    let interrupted = of_interrupted(&args.file.plan);
+    let mut notes: Vec<_> = args.unused_options_note().into_iter().collect();
+    let interrupted = interrupted_note(&args.file.plan);
     notes.extend(interrupted.map(|note| [note.text, note.hint.unwrap_or_default()].join(": ")));
     if progress.is_elsewhere_changed() != Some(false) {
         notes.push(changed_by_others(foreign, &diff_hint(&old, args.file.mapping()?)));
@@ -90,20 +91,20 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
     }
     let started_empty: Vec<_> =
         left_out.into_iter().filter(|base| foreign.binary_search(base).is_err()).collect();
-    notes.extend(of_left_out(
+    notes.extend(left_out_note(
         &started_empty,
         "the way back would overwrite old copies that have data",
     ));
     let plan = match &cluster {
         Some(cluster) => {
-            notes.extend(of_impossible(&whole, (&now, cluster))?);
+            notes.extend(blocked_notes(&whole, (&now, cluster))?);
             let possible =
                 if is_undo { old.undo_on(&now, cluster) } else { old.rest_on(&now, cluster) };
             possible.map_err(|error| Failure::unmet("no plan", &error))?.0
         }
         None => whole,
     };
-    let after = now.apply(&plan).map_err(|error| misfit(&error))?;
+    let after = now.apply(&plan).map_err(|error| mismatch(&error))?;
     let up = cluster.clone().map_or_else(|| cluster_of_names(&now, &after), Ok)?;
     let harmed = match (progress.is_elsewhere_changed(), old.goal()) {
         (Some(false), _) | (_, None) => Vec::new(),
@@ -112,13 +113,13 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
         (_, Some(goal)) => harmed_bases(goal.rules(), [&now, &after], &old.target(&up)),
     };
     let plan = if is_undo {
-        notes.extend(of_harmed(&harmed));
+        notes.extend(harmed_note(&harmed));
         plan
     } else {
-        notes.extend(of_left_out(&harmed, "the rest of the plan would break a rule there"));
-        plan.without_bases(&now, &harmed).map_err(|error| misfit(&error))?
+        notes.extend(left_out_note(&harmed, "the rest of the plan would break a rule there"));
+        plan.without_bases(&now, &harmed).map_err(|error| mismatch(&error))?
     };
-    let after = now.apply(&plan).map_err(|error| misfit(&error))?;
+    let after = now.apply(&plan).map_err(|error| mismatch(&error))?;
     let plan = plan.with_namespace(old.namespace().unwrap_or_default());
     let plan = files.waves.arrange(plan, (&now, &up));
     let mut staged = files.stage(&plan, (&now, &up), &after)?;
@@ -130,7 +131,7 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
     });
     let (command, title) =
         if is_undo { ("plan undo", "way back") } else { ("plan rest", "remaining") };
-    finish(command, title, &plan, foreign, staged, args.shape.format)
+    finish(command, title, &plan, foreign, staged, args.report.format)
 }
 
 /// The bases that keep some rule in the first mapping, and break it in the second one.
@@ -149,7 +150,7 @@ fn harmed_bases(rules: Rules, mappings: [&PrefixMapping; 2], cluster: &Topology)
 
 /// A note about bases that an undo takes back to a state that breaks a rule. This can be the state
 /// before the plan, or the result of changes by others.
-fn of_harmed(bases: &[Base]) -> Option<String> {
+fn harmed_note(bases: &[Base]) -> Option<String> {
     let keep = agree(
         bases.len(),
         "base keeps a rule now, but breaks it after the way back",
@@ -159,7 +160,7 @@ fn of_harmed(bases: &[Base]) -> Option<String> {
 }
 
 impl RestUndoArgs {
-    fn refuse_steps_without_services(&self) -> Result<(), Failure> {
+    fn reject_steps_without_services(&self) -> Result<(), Failure> {
         if !self.waves.steps || self.services.is_some() {
             return Ok(());
         }
@@ -168,7 +169,7 @@ impl RestUndoArgs {
     }
 
     /// A note about options that have no effect here.
-    fn of_unused(&self) -> Option<String> {
+    fn unused_options_note(&self) -> Option<String> {
         let rules = self.file.rules.0.as_ref()?;
         (!rules.drain.is_empty() || !rules.hold.is_empty()).then(|| {
             "--drain and --hold have no effect on a plan that is already made: make a new one with \
@@ -179,14 +180,14 @@ impl RestUndoArgs {
 }
 
 /// A note about bases that the new plan leaves out.
-fn of_left_out(bases: &[Base], reason: &str) -> Option<String> {
+fn left_out_note(bases: &[Base], reason: &str) -> Option<String> {
     let stay = agree(bases.len(), "base stays as it is", "bases stay as they are");
     (!bases.is_empty()).then(|| format!("{stay}, since {reason} ({})", first_bases(bases)))
 }
 
 /// Notes about the bases that the current services don't allow to change.
-fn of_impossible(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
-    let all = plan.bases_without_steps(now, cluster).map_err(|error| misfit(&error))?;
+fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
+    let all = plan.bases_without_steps(now, cluster).map_err(|error| mismatch(&error))?;
     let intended: Vec<_> = plan.starting_empty().collect();
     let today = plan.clone().starting_on(now, cluster);
     let dead = today.starting_empty().filter(|base| intended.binary_search(base).is_err());
@@ -203,15 +204,15 @@ fn of_impossible(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<Strin
     let bases: Vec<_> = down.keys().copied().collect();
     let down = first_names(&down.into_values().collect::<BTreeSet<_>>());
     let notes = [
-        of_left_out(&dead, "none of its services is up, so there is nothing to copy"),
-        of_left_out(&bases, &format!("a service in the plan is down: {down}")),
+        left_out_note(&dead, "none of its services is up, so there is nothing to copy"),
+        left_out_note(&bases, &format!("a service in the plan is down: {down}")),
     ];
-    Ok(notes.into_iter().flatten().chain(of_unchanged(&all)).collect())
+    Ok(notes.into_iter().flatten().chain(no_steps_notes(&all)).collect())
 }
 
 /// A note about changes by somebody else since the plan was made.
 fn changed_by_others(foreign: &[Base], diff_hint: &str) -> String {
-    let left = of_left_out(foreign, "somebody else made changes there")
+    let left = left_out_note(foreign, "somebody else made changes there")
         .unwrap_or_else(|| "somebody else changed replicas outside the plan".to_owned());
     format!("{left}. Check the resulting mapping. {diff_hint}")
 }
@@ -237,8 +238,8 @@ fn empty_targets(plan: &Plan, now: &PrefixMapping) -> Option<String> {
 }
 
 /// The number of replicas that go to some services, as `2 replicas go`, and the names of these.
-fn targets(plan: &Plan, is_meant: impl Fn(&str) -> bool) -> Option<(String, String)> {
-    let targets = plan.changes().filter_map(|change| change.to).filter(|name| is_meant(name));
+fn targets(plan: &Plan, counts: impl Fn(&str) -> bool) -> Option<(String, String)> {
+    let targets = plan.changes().filter_map(|change| change.to).filter(|name| counts(name));
     let targets: Vec<_> = targets.collect();
     let names = first_names(&targets.iter().copied().collect::<BTreeSet<_>>());
     (!targets.is_empty()).then(|| (agree(targets.len(), "replica goes", "replicas go"), names))

@@ -12,7 +12,9 @@ use serde::{Deserialize, Serialize};
 use crate::args::{DEFAULT_NAMESPACE, FormatArgs, RuleArgs, at_least, file};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::live::{Driver, Event, Namespace, NamespaceArgs, confirm, of_stuck, remarks, rounded};
+use crate::live::{
+    Driver, Event, Namespace, NamespaceArgs, confirm, leftover_notes, rounded, stuck_notes,
+};
 use crate::notes::{LAST_COPIES, Note, to_text};
 use crate::output::{interrupt, is_quiet, print_if_quiet, print_text, print_with};
 use crate::planning::Journal;
@@ -53,7 +55,7 @@ pub(crate) struct RunArgs {
     plan: PathBuf,
 
     #[command(flatten)]
-    named: NamespaceArgs,
+    live: NamespaceArgs,
 
     /// Rules file that names the namespace and its proxies [default: `$META0_RULES`]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
@@ -112,7 +114,7 @@ pub(crate) struct RunArgs {
     timeout: Duration,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 /// Parses a time with units, or a number of seconds.
@@ -129,17 +131,17 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     let file = Input::File(args.plan.clone());
     let plan = file.read_large_plan()?;
     let mut rules = RuleArgs { file: args.rules.clone(), ..RuleArgs::default() };
-    rules.named = args.named.clone();
+    rules.live = args.live.clone();
     // With a proxy on the command line, only a rules file that is named there too counts.
-    if args.rules.is_some() || args.named.proxy.is_empty() {
+    if args.rules.is_some() || args.live.proxy.is_empty() {
         rules.read_file()?;
     }
-    let named = rules.named;
+    let live = rules.live;
     // The name in a plan file is no reason to contact a namespace.
-    named.require("plan run")?;
-    let name = Some(namespace_of(&file, &plan, named.namespace.as_ref())?);
-    let namespace = NamespaceArgs { namespace: name, ..named }.find("plan run")?;
-    let subject = Subject { args, namespace: &namespace, waves: plan.waves().len() };
+    live.require("plan run")?;
+    let name = Some(namespace_of(&file, &plan, live.namespace.as_ref())?);
+    let namespace = NamespaceArgs { namespace: name, ..live }.find("plan run")?;
+    let subject = Reporter { args, namespace: &namespace, waves: plan.waves().len() };
     let run = Run::new(&plan, &args.options(&namespace));
     let mut driver = Driver::new(run, &namespace.proxies, args.jobs, args.timeout);
     drop(plan);
@@ -163,7 +165,7 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     }
     let verdict = subject.print(&preview, &report, driver.start.elapsed())?;
     interrupt().filter(|_| !verdict.is_ok()).map_or(Ok(verdict), |signal| {
-        Err(Failure::of_signal(signal, "interrupted: the same command continues"))
+        Err(Failure::interrupted(signal, "interrupted: the same command continues"))
     })
 }
 
@@ -185,12 +187,12 @@ impl RunArgs {
 /// The namespace that is given, or that of the plan or of its steps. They have to agree.
 fn namespace_of(file: &Input, plan: &Plan, given: Option<&String>) -> Result<String, Failure> {
     // Steps have a default, which the user may never have seen.
-    let is_meant = |name: &String| name != DEFAULT_NAMESPACE || given.is_none();
-    let of_file = match plan.namespace() {
+    let counts = |name: &String| name != DEFAULT_NAMESPACE || given.is_none();
+    let in_file = match plan.namespace() {
         Some(name) => Some(name.to_owned()),
-        None => file.read_plan_as::<Steps>()?.and_then(Steps::namespace).filter(is_meant),
+        None => file.read_plan_as::<Steps>()?.and_then(Steps::namespace).filter(counts),
     };
-    match (of_file, given) {
+    match (in_file, given) {
         (Some(own), Some(given)) if own != *given => Err(Failure::new(format!(
             "{file} is for the namespace {}, not {}",
             escaped(&own),
@@ -244,7 +246,7 @@ fn first_step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<StepR
 const COMMAND: &str = "plan run";
 
 /// The run that a report is about.
-struct Subject<'a> {
+struct Reporter<'a> {
     args: &'a RunArgs,
     namespace: &'a Namespace,
     /// The number of waves of the plan.
@@ -252,7 +254,7 @@ struct Subject<'a> {
 }
 
 #[derive(Serialize)]
-struct Found<'a> {
+struct Json<'a> {
     namespace: &'a str,
     back: bool,
     dry_run: bool,
@@ -265,10 +267,10 @@ struct Found<'a> {
     requests: Option<usize>,
 }
 
-impl Subject<'_> {
-    fn found<'a>(&'a self, preview: &'a Preview, report: Option<&'a RunReport>) -> Found<'a> {
+impl Reporter<'_> {
+    fn found<'a>(&'a self, preview: &'a Preview, report: Option<&'a RunReport>) -> Json<'a> {
         let RunArgs { back, dry_run, .. } = *self.args;
-        Found { namespace: &self.namespace.name, back, dry_run, preview, report, requests: None }
+        Json { namespace: &self.namespace.name, back, dry_run, preview, report, requests: None }
     }
 
     /// The failure for a run that did not begin.
@@ -320,7 +322,7 @@ impl Subject<'_> {
     }
 
     fn risks(&self, preview: &Preview) -> Vec<Note> {
-        let of_bases = |about, bases: &[Base], [one, several]: [&str; 2], more: &str| {
+        let bases_note = |about, bases: &[Base], [one, several]: [&str; 2], more: &str| {
             let text =
                 format!("{} ({}){more}", agree(bases.len(), one, several), first_bases(bases));
             (!bases.is_empty()).then(|| Note::new(about, text))
@@ -330,38 +332,38 @@ impl Subject<'_> {
         let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
         let notes = [
             (!preview.down.is_empty()).then(|| Note::new("down", down)),
-            of_bases(
+            bases_note(
                 LAST_COPIES,
                 &preview.restored,
                 ["base has no quorum", "bases have no quorum"],
                 ". Each is restored from a replica that may lack the latest writes",
             ),
-            of_bases(
+            bases_note(
                 LAST_COPIES,
                 &preview.starting_empty,
                 ["dead base starts empty", "dead bases start empty"],
                 "",
             ),
-            of_bases(
+            bases_note(
                 LAST_COPIES,
                 &preview.returning,
                 ["base returns to its old copies", "bases return to their old copies"],
                 ". Clients will not see what was written since the empty start. Stop them first, or \
                  save the old files: a request during the link can overwrite these",
             ),
-            of_bases(
+            bases_note(
                 "blocked",
                 &preview.blocked,
                 ["base can't change", "bases can't change"],
                 " with the services that are up",
             ),
-            of_bases(
+            bases_note(
                 "foreign",
                 &preview.foreign,
                 ["base is left out", "bases are left out"],
                 ", since somebody else made changes there",
             ),
-            self.namespace.is_of_conf.then(|| {
+            self.namespace.is_from_conf.then(|| {
                 let text =
                     "only the proxy of sds.conf is flushed: clients of others can get errors";
                 Note::with_hint("proxies", text, "name every proxy with --proxy")
@@ -391,10 +393,10 @@ impl Subject<'_> {
             &self.namespace.proxies
                 [..if step.kind() == StepKind::Flush { self.namespace.proxies.len() } else { 1 }]
         };
-        if self.args.shape.format == Format::Json || is_quiet() {
+        if self.args.report.format == Format::Json || is_quiet() {
             let requests = Some(steps.map(|step| proxies(&step).len()).sum());
             let (found, notes) =
-                (Found { requests, ..self.found(preview, None) }, self.risks(preview));
+                (Json { requests, ..self.found(preview, None) }, self.risks(preview));
             let answer = Answer { notes: &notes, ..Answer::new(COMMAND, Verdict::OK, &found) };
             return answer.print(Format::Json, false, String::new);
         }
@@ -425,7 +427,7 @@ impl Subject<'_> {
             () if report.is_complete() => Verdict::DONE,
             () => Verdict::OPEN,
         };
-        let (problems, remarks) = (self.problems(report), remarks(report));
+        let (problems, leftover_notes) = (self.problems(report), leftover_notes(report));
         print_if_quiet(&to_text(&problems))?;
         let text = || {
             let made = if self.args.back { "taken back" } else { "made" };
@@ -443,15 +445,15 @@ impl Subject<'_> {
             format!(
                 "{verdict}: {done} in {}{stuck}{next}\n{problems}{}",
                 rounded(time),
-                to_text(&remarks)
+                to_text(&leftover_notes)
             )
         };
         let (found, notes) = (
             self.found(preview, Some(report)),
-            [self.risks(preview), problems.clone(), remarks.clone()].concat(),
+            [self.risks(preview), problems.clone(), leftover_notes.clone()].concat(),
         );
         Answer { notes: &notes, ..Answer::new(COMMAND, verdict, &found) }.print(
-            self.args.shape.format,
+            self.args.report.format,
             false,
             text,
         )
@@ -464,7 +466,7 @@ impl Subject<'_> {
             .iter()
             .map(|it| Note::with_hint("failure", format!("the run gave up: {it}"), again))
             .collect();
-        notes.extend(of_stuck(report));
+        notes.extend(stuck_notes(report));
         let half: Vec<_> =
             report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
         if !half.is_empty() {

@@ -11,7 +11,7 @@ use crate::args::{FormatArgs, Hidden, ListArgs, RuleArgs};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::report::{Answer, Verdict, minimum};
-use crate::words::{agree, first_of, if_any, plural};
+use crate::words::{agree, first_n, if_any, plural};
 
 const HELP: &str = "\
 Example:
@@ -34,7 +34,7 @@ pub(crate) struct ShowArgs {
     _rules: Hidden<RuleArgs>,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 
     /// Show all services, bases and waves
     #[arg(long, help_heading = "Output")]
@@ -55,7 +55,7 @@ pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
     let found = Object { plan: plan.summary() };
     let answer = Answer::new("plan show", Verdict::DONE, &found);
     let most = if args.all { usize::MAX } else { SHOWN };
-    answer.print(args.shape.format, false, || text(&plan, most))
+    answer.print(args.report.format, false, || text(&plan, most))
 }
 
 fn text(plan: &Plan, most: usize) -> String {
@@ -73,12 +73,12 @@ fn text(plan: &Plan, most: usize) -> String {
     let summary = serde_json::to_value(plan.summary()).unwrap_or_default();
     let word = |key: &str| summary[key].as_str().unwrap_or_default();
     match plan.goal() {
-        Some(goal) => lines.extend(of_goal(goal, most)),
+        Some(goal) => lines.extend(goal_lines(goal, most)),
         None => lines.push(("made by", origin(word("command")).to_owned())),
     }
     lines.push(("strategy", word("strategy").to_owned()));
     lines.extend(weights(plan, most).into_iter().map(|text| ("weight", text)));
-    lines.extend(of_changes(plan, most));
+    lines.extend(change_lines(plan, most));
     let lines = lines.into_iter().map(|(name, value)| (name.to_owned(), value));
     let waves = plan.waves().enumerate().take(most);
     let waves =
@@ -91,7 +91,7 @@ fn text(plan: &Plan, most: usize) -> String {
 }
 
 /// The names and values of a goal. A value can be empty.
-fn of_goal(goal: &Goal, most: usize) -> Vec<(&'static str, String)> {
+fn goal_lines(goal: &Goal, most: usize) -> Vec<(&'static str, String)> {
     let moves =
         |limit: Option<usize>, of| limit.map(|it| plural(it, "move") + of).unwrap_or_default();
     let bases = |bases: &[Base]| names(bases.iter().map(|base| base.first_prefix()), most);
@@ -148,7 +148,7 @@ fn weights(plan: &Plan, most: usize) -> Vec<String> {
 }
 
 /// What is special about the changes of a plan. A value can be empty.
-fn of_changes(plan: &Plan, most: usize) -> [(&'static str, String); 3] {
+fn change_lines(plan: &Plan, most: usize) -> [(&'static str, String); 3] {
     let renamed = plan.replaced_names().map(|(name, address)| format!("{name} is {address}"));
     let copies = if plan.has_copies() { "" } else { "none: services only get new addresses" };
     let empty = plan.starting_empty();
@@ -169,5 +169,5 @@ fn names(
 ) -> String {
     let names = names.into_iter();
     let more = if names.len() > most { MORE } else { "" };
-    first_of(most, names) + more
+    first_n(most, names) + more
 }

@@ -5,7 +5,7 @@ use clap::Args;
 use crate::args::{FormatArgs, Hidden, ListArgs};
 use crate::commands::plan::{PlanFileArgs, diff_hint};
 use crate::failure::Failure;
-use crate::planning::of_interrupted;
+use crate::planning::interrupted_note;
 use crate::report::{Answer, Verdict};
 
 const HELP: &str = "\
@@ -30,20 +30,20 @@ pub(crate) struct StatusArgs {
     _services: Hidden<ListArgs>,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(super) fn run(mut args: StatusArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
     let (plan, now) = args.file.read()?;
     let progress = plan.progress(&now);
-    let verdict = Verdict::of_progress(&progress);
+    let verdict = Verdict::for_progress(&progress);
     let hint = diff_hint(&plan, args.file.mapping()?) + "\n";
     let text = || {
         let hint = if progress.is_on_the_way() { String::new() } else { hint };
         format!("{verdict}: {progress}\n{hint}")
     };
-    let doubts: Vec<_> = of_interrupted(&args.file.plan).into_iter().collect();
-    let answer = Answer::new("plan status", verdict, &progress).doubts(&doubts);
-    answer.print(args.shape.format, false, text)
+    let warnings: Vec<_> = interrupted_note(&args.file.plan).into_iter().collect();
+    let answer = Answer::new("plan status", verdict, &progress).warnings(&warnings);
+    answer.print(args.report.format, false, text)
 }

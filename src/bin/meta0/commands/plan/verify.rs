@@ -5,12 +5,12 @@ use meta0::{Goal, Verified, VerifyError};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};
-use crate::commands::plan::{PlanFileArgs, refuse_other_cluster};
+use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
-use crate::output::{one_stdin, print_if_quiet};
-use crate::planning::misfit;
+use crate::output::{print_if_quiet, reject_shared_stdin};
+use crate::planning::mismatch;
 use crate::report::{Answer, Verdict};
-use crate::safety::{Loss, lost};
+use crate::safety::{Loss, new_losses};
 use crate::words::grouped;
 
 const HELP: &str = "\
@@ -25,7 +25,7 @@ The exit status is 0 only if every claim of the plan is true.";
 /// the plan's certificate. Use the services and the mapping that the plan was made for.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_arg("add", |add| add.hide(true).value_parser(refuse_added)))]
+#[command(mut_arg("add", |add| add.hide(true).value_parser(reject_added)))]
 #[command(mut_args(show_weights))]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
@@ -35,7 +35,7 @@ pub(crate) struct VerifyArgs {
     cluster: ClusterArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 /// Shows the only rules that have an effect here: a plan file has all others.
@@ -47,7 +47,7 @@ fn show_weights(option: Arg) -> Arg {
     }
 }
 
-fn refuse_added(_: &str) -> Result<Locations, &'static str> {
+fn reject_added(_: &str) -> Result<Locations, &'static str> {
     Err("a plan is verified with real services only")
 }
 
@@ -61,14 +61,14 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let mut rules = args.file.rules.0.clone().unwrap_or_default();
     let [plan, mapping] = args.file.inputs();
     let services = args.cluster.input();
-    one_stdin(&[plan, services, mapping, rules.input()])?;
+    reject_shared_stdin(&[plan, services, mapping, rules.input()])?;
     rules.read_file()?;
     let (plan, text) = args.file.plan.read_plan_and_text()?;
     let (cluster, mapping) = args.cluster.read_with(args.file.mapping()?, plan.digits())?;
     let cluster = &rules.weigh(&cluster, Some(&mapping))?;
     let names = cluster.services().iter().flat_map(|it| it.id().into_iter().chain([it.address()]));
     if let (_, Some(file)) = services {
-        refuse_other_cluster(&plan, file, names)?;
+        reject_other_cluster(&plan, file, names)?;
     }
     let verified = plan.verify(&mapping, cluster).map_err(|error| {
         let failure = Failure::unmet("not verified", &error);
@@ -93,9 +93,9 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
             failure.hint("somebody edited them, or other services are up now. `meta0 plan rest` writes new ones")
         })?),
     };
-    let after = mapping.apply(&plan).map_err(|error| misfit(&error))?;
+    let after = mapping.apply(&plan).map_err(|error| mismatch(&error))?;
     let rules = plan.goal().map(Goal::rules).unwrap_or_default();
-    let losses = lost(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
+    let losses = new_losses(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
     let lost = losses.iter().map(|loss| format!("losses: {loss}\n"));
     let lost = lost.collect::<String>();
     print_if_quiet(&lost)?;
@@ -108,17 +108,17 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
         format!("{verified}\n{steps}{lost}")
     };
     let verdict = if losses.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
-    let found = Found {
+    let found = Json {
         verified: &verified,
         steps: steps.unwrap_or_default(),
         outdated_steps: steps.is_none(),
         losses: &losses,
     };
-    Answer::new("plan verify", verdict, &found).print(args.shape.format, false, text)
+    Answer::new("plan verify", verdict, &found).print(args.report.format, false, text)
 }
 
 #[derive(Debug, Serialize)]
-struct Found<'a> {
+struct Json<'a> {
     #[serde(flatten)]
     verified: &'a Verified,
     /// The number of steps in the file.

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 
 use crate::args::{FormatArgs, Hidden, ListArgs};
-use crate::commands::plan::{Found, PlanFileArgs};
+use crate::commands::plan::{Json, PlanFileArgs};
 use crate::failure::Failure;
-use crate::output::write_new;
-use crate::planning::{Written, misfit, of_unsaid};
+use crate::output::write_folder;
+use crate::planning::{WrittenFile, emptied_note, mismatch};
 use crate::report::{Answer, PlanCounts, Verdict};
 use crate::words::escaped;
 
@@ -34,7 +34,7 @@ pub(crate) struct WavesArgs {
     dir: PathBuf,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
@@ -42,23 +42,24 @@ pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
     let (plan, before) = args.file.read_to_apply()?;
     let dir = escaped(&args.dir.to_string_lossy());
     let (mut files, mut texts) = (Vec::new(), Vec::new());
-    let waves = plan.wave_partials(&before).map_err(|error| misfit(&error))?;
+    let waves = plan.wave_partials(&before).map_err(|error| mismatch(&error))?;
     for (number, wave) in waves.enumerate() {
         let name = format!("wave-{:04}", number + 1);
         for (kind, path, partial) in [
             ("wave", format!("{name}.json"), wave.forward),
             ("rollback", format!("{name}.rollback.json"), wave.rollback),
         ] {
-            files.push(Written { kind, path: path.clone(), unsaid: partial.unsaid().to_vec() });
+            files.push(WrittenFile { kind, path: path.clone(), unsaid: partial.unsaid().to_vec() });
             texts.push((path, partial.into_json().unwrap_or_else(|| "{}".to_owned())));
         }
     }
-    write_new("--dir", &args.dir, &texts)?;
+    write_folder("--dir", &args.dir, &texts)?;
     let text = || {
-        let note = |file: &Written| Some(format!("{}: {}\n", file.path, of_unsaid(&file.unsaid)?));
+        let note =
+            |file: &WrittenFile| Some(format!("{}: {}\n", file.path, emptied_note(&file.unsaid)?));
         let lines: String = files.iter().filter_map(note).collect();
         format!("{plan}\n{lines}{} files written to {dir}\n", files.len())
     };
-    let found = Found { plan: PlanCounts::of(&plan), files: &files, foreign: &[] };
-    Answer::new("plan waves", Verdict::DONE, &found).print(args.shape.format, false, text)
+    let found = Json { plan: PlanCounts::new(&plan), files: &files, foreign: &[] };
+    Answer::new("plan waves", Verdict::DONE, &found).print(args.report.format, false, text)
 }
