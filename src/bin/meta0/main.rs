@@ -21,6 +21,7 @@ mod planning;
 mod report;
 mod rounds;
 mod safety;
+mod stopped;
 mod terminal;
 mod words;
 

@@ -12,6 +12,7 @@ use crate::args::rules::RuleArgs;
 use crate::failure::{Failure, missing_level_hint};
 use crate::notes::Note;
 use crate::report::named_levels;
+use crate::stopped::StoppedBases;
 use crate::words::{agree, first_bases, first_names, grouped, plural, sorted_names};
 
 /// Where users find the digits of a namespace.
@@ -90,18 +91,24 @@ pub(crate) struct Inspector<'a> {
     pub(crate) named: &'a [String],
 }
 
-/// What looks like a mistake and is not confirmed.
+/// The result of the checks.
 #[derive(Debug, Default)]
 pub(crate) struct Inspection {
-    pub(crate) notes: Vec<Note>,
-    /// Bases that keep their services, since they are dead or can't be moved.
+    /// What looks like a mistake and is not confirmed.
+    pub(crate) warnings: Vec<Note>,
+    /// The bases that keep their services, since they are dead or stuck.
     pub(crate) kept: Vec<Base>,
+    pub(crate) stopped: StoppedBases,
 }
 
 impl Inspection {
-    /// Fails if there is a doubt. Returns the bases that keep their services.
-    pub(crate) fn reject(self) -> Result<Vec<Base>, Failure> {
-        if self.notes.is_empty() { Ok(self.kept) } else { Err(Failure::from_notes(self.notes)) }
+    /// Fails if there is a warning.
+    pub(crate) fn reject_warnings(&self) -> Result<(), Failure> {
+        if self.warnings.is_empty() {
+            Ok(())
+        } else {
+            Err(Failure::from_notes(self.warnings.clone()))
+        }
     }
 }
 
@@ -125,56 +132,51 @@ pub(crate) fn inspect(
 impl Inspector<'_> {
     /// Checks the mapping. `can_change` says which bases the command may change.
     pub(crate) fn inspect(&self, can_change: impl Fn(Base) -> bool) -> Inspection {
-        let missing: Vec<_> = self.mapping.missing_bases().collect();
-        let notes = [
-            self.check_missing(self.mapping, &missing, "the mapping"),
+        let warnings = [
+            self.check_missing(self.mapping, "the mapping"),
             self.check_digits(self.mapping.coarser_digits()),
             self.check_replicas(),
         ];
-        let mut warnings = self.check_services(notes, &can_change);
-        let stuck = self.mapping.stuck_bases(self.cluster).into_iter();
-        warnings.kept.extend(stuck.filter(|&base| can_change(base)));
-        warnings.kept.sort_unstable();
-        warnings
+        let mut inspection = self.check_services(warnings, &can_change);
+        let stuck = inspection.stopped.stuck.iter().copied();
+        inspection.kept.extend(stuck.filter(|&base| can_change(base)));
+        inspection.kept.sort_unstable();
+        inspection
     }
 
-    /// Checks two mappings of which the first is to become `new`. If both lack bases, both are
-    /// parts of a mapping on purpose. If only one does, it looks truncated.
+    /// Checks the mapping and a `new` one. If only one of them lacks bases, it looks truncated. If
+    /// both do, they are taken as partial mappings.
     pub(crate) fn inspect_pair(
         &self,
         new: &PrefixMapping,
         can_change: impl Fn(Base) -> bool,
     ) -> Inspection {
-        let missing = [self.mapping, new].map(|it| it.missing_bases().collect::<Vec<_>>());
-        let are_partial = missing.iter().all(|missing| !missing.is_empty());
-        let [old_missing, new_missing] =
-            if are_partial { [&[][..]; 2] } else { missing.each_ref().map(Vec::as_slice) };
+        let are_partial = [self.mapping, new].iter().all(|it| it.missing_bases().next().is_some());
         let coarser = self.mapping.coarser_digits().zip(new.coarser_digits());
-        let notes = [
-            self.check_missing(self.mapping, old_missing, "OLD"),
-            self.check_missing(new, new_missing, "NEW"),
+        let warnings = [
+            self.check_missing(self.mapping, "OLD").filter(|_| !are_partial),
+            self.check_missing(new, "NEW").filter(|_| !are_partial),
             self.check_digits(coarser.map(|(old, new)| old.max(new))),
         ];
-        self.check_services(notes, can_change)
+        self.check_services(warnings, can_change)
     }
 
-    /// Adds the checks for unknown services and dead bases.
+    /// Adds the warnings about unknown services and dead bases to the `earlier` ones.
     fn check_services(
         &self,
-        notes: [Option<Note>; 3],
+        earlier: [Option<Note>; 3],
         can_change: impl Fn(Base) -> bool,
     ) -> Inspection {
-        let mut dead = self.mapping.dead_bases(self.cluster);
-        dead.retain(|&base| can_change(base));
-        let notes = notes.into_iter().chain([self.check_unknown(), self.check_dead(&dead)]);
-        let notes = notes.flatten().collect();
-        Inspection {
-            notes,
-            kept: if self.confirm.dead == Dead::Recreate { Vec::new() } else { dead },
-        }
+        let stopped = StoppedBases::new((self.mapping, self.cluster));
+        let dead: Vec<_> = stopped.dead.iter().copied().filter(|&base| can_change(base)).collect();
+        let warnings = earlier.into_iter().chain([self.check_unknown(), self.check_dead(&dead)]);
+        let kept = if self.confirm.dead == Dead::Recreate { Vec::new() } else { dead };
+        Inspection { warnings: warnings.flatten().collect(), kept, stopped }
     }
 
-    fn check_missing(&self, mapping: &PrefixMapping, missing: &[Base], name: &str) -> Option<Note> {
+    /// Checks whether a mapping lacks bases. `name` stands for it in the warning.
+    fn check_missing(&self, mapping: &PrefixMapping, name: &str) -> Option<Note> {
+        let missing: Vec<_> = mapping.missing_bases().collect();
         if missing.is_empty() || self.confirm.missing == Missing::Place {
             return None;
         }
@@ -182,7 +184,7 @@ impl Inspector<'_> {
             "{} of {} bases are missing from {name} ({}): is it a truncated dump?",
             grouped(missing.len()),
             grouped(mapping.num_bases()),
-            first_bases(missing),
+            first_bases(&missing),
         );
         let hint = "dump the mapping again. If the bases never had services, confirm with --missing \
                     place";

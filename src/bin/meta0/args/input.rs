@@ -66,8 +66,8 @@ impl InputArgs {
         leavers: &[String],
     ) -> Result<(Cluster, PrefixMapping, Inspection), Failure> {
         let (cluster, mapping) = self.read()?;
-        let warnings = inspect(self.confirm, &self.rules, &cluster.topology, &mapping, leavers)?;
-        Ok((cluster, mapping, warnings))
+        let inspection = inspect(self.confirm, &self.rules, &cluster.topology, &mapping, leavers)?;
+        Ok((cluster, mapping, inspection))
     }
 }
 

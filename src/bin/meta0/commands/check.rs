@@ -165,7 +165,7 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     (args.input.rules.hold, args.input.rules.hold_base) = (Vec::new(), Vec::new());
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let rule_args = &args.input.rules;
-    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
+    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let topology = &rule_args.restrict(&cluster.topology, Some(&mapping))?;
     let rules = rule_args.get()?;
     let options = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
@@ -176,14 +176,14 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     };
     let checks = Checks { topology, before: None, state: &state };
     let is_asked = args.input.confirm.unknown == Unknown::Evacuate
-        || warnings.notes.iter().any(|note| note.about == "unknown");
+        || inspection.warnings.iter().any(|note| note.about == "unknown");
     let naming = Naming { cluster: topology, mapping: Some(&mapping) };
     let unknown = unknown_services_note(&state, &rule_args.drained(naming)?).filter(|_| !is_asked);
     let spreads = Spreads::new(&mapping, topology, rules);
     let mut report = Report {
         spreads: Some(&spreads),
         running: ReducedBases::new((&mapping, topology), rules.replicas(), &state),
-        warnings: &warnings.notes,
+        warnings: &inspection.warnings,
         notes: service_notes(&cluster, rules).into_iter().chain(unknown).collect(),
         ..Report::new("check", verdict, checks, rule_args, rules)
     };

@@ -75,11 +75,11 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     // The cluster is read without the new weights, which the old rules must not get.
     let to = args.input.rules.clone();
     (args.input.rules.weight, args.input.rules.weight_from) = (Vec::new(), None);
-    let (cluster, mapping, mut warnings) = args.input.inspect(&from.drain)?;
+    let (cluster, mapping, mut inspection) = args.input.inspect(&from.drain)?;
     let (old_cluster, new_cluster) =
         (&from.weigh(&cluster, Some(&mapping))?, &to.weigh(&cluster, Some(&mapping))?);
-    let old = from.options(rules[0], (&mapping, old_cluster), &warnings.kept)?;
-    let new = to.options(rules[1], (&mapping, new_cluster), &warnings.kept)?;
+    let old = from.options(rules[0], (&mapping, old_cluster), &inspection.kept)?;
+    let new = to.options(rules[1], (&mapping, new_cluster), &inspection.kept)?;
     let comparison = &mapping
         .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
         .map_err(|error| Failure::refused("no answer", error, new_cluster, new.get_drain()))?;
@@ -90,10 +90,10 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         from: Side { rule_args: &from, rules: rules[0], cluster: old_cluster },
         to: Side { rule_args: &to, rules: rules[1], cluster: new_cluster },
     };
-    warnings.notes.extend(restrictions_note(&args.from_rules, &from, &to));
+    inspection.warnings.extend(restrictions_note(&args.from_rules, &from, &to));
     let notes = &Vec::from_iter(compared.omissions_note(&args.from_rules));
     let answer = Answer::new("compare", compared.verdict().as_finding(), &compared)
-        .warnings(&warnings.notes);
+        .warnings(&inspection.warnings);
     let (page, text) = (|| compared.page(&after, notes), || compared.text(notes));
     args.page.report(&Answer { notes, ..answer }, args.report.format, page, text)
 }

@@ -9,12 +9,14 @@ use meta0::{
     Strategy, Topology,
 };
 
-use crate::args::{InputArgs, Inspector, PlanArgs, name, order, reject_held_and_drained};
+use crate::args::{
+    InputArgs, Inspection, Inspector, PlanArgs, name, order, reject_held_and_drained,
+};
 use crate::failure::Failure;
 use crate::input::{Placement, bases};
 use crate::notes::locations::unlock_hint;
-use crate::notes::plan::{immovable_note, refill_note};
-use crate::planning::{PlanContext, PlanFiles, plan_without_immovable};
+use crate::notes::plan::refill_note;
+use crate::planning::{PlanContext, PlanFiles};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -86,7 +88,8 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let emptied = naming.services("", &[&leavers[..], &drained].concat())?;
     reject_held_and_drained(topology, &emptied, &naming.services("", &held)?)?;
     let named = [&leavers[..], &drained, &held].concat();
-    let (mut leaving, mut left) = bases_to_move(&args, (&before, topology), &leavers, &named)?;
+    let (mut leaving, Inspection { kept: mut left, stopped, .. }) =
+        bases_to_move(&args, (&before, topology), &leavers, &named)?;
     let rules = args.plan.keep(rules, (&before, topology))?;
     let plan = |(mapping, cluster): Placement<'_>, rules, bases: &Option<Vec<Base>>| {
         let options = DecommissionOptions::new(rules)
@@ -123,9 +126,9 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         Ok::<_, Failure>(made)
     };
     let (made, immovable) =
-        plan_without_immovable((&before, topology), false, |plan| Some(plan), replan)?;
+        stopped.plan_around((&before, topology), false, |plan| Some(plan), replan)?;
     let refill = refill_note(&args.leavers, rule_args, naming)?;
-    let mut stay = immovable_note(&immovable, (&before, topology), rules);
+    let mut stay = stopped.note(&immovable, (&before, topology), rules);
     if let (false, Some(note)) = (immovable.is_empty(), &mut stay) {
         note.hint = Some("`meta0 rebalance --drain` restores the quorum first".to_owned());
     }
@@ -139,6 +142,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         leavers: leavers.iter().filter(|_| args.base.is_none()).cloned().collect(),
         cluster,
         mapping: before,
+        stopped,
         options: RebalanceOptions::new(rules)
             .tolerance(rule_args.tolerance())
             .drain(&drained)
@@ -188,7 +192,7 @@ fn bases_to_move(
     (before, cluster): Placement<'_>,
     leavers: &[String],
     named_services: &[String],
-) -> Result<(Option<Vec<Base>>, Vec<Base>), Failure> {
+) -> Result<(Option<Vec<Base>>, Inspection), Failure> {
     let named = args.base.as_ref().map(|names| bases("--base", names, before.digits()));
     let mut named = named.transpose()?;
     let known = leavers.iter().flat_map(|name| cluster.select(name));
@@ -203,10 +207,12 @@ fn bases_to_move(
         mapping: before,
         named: named_services,
     };
-    let dead = inspector.inspect(|base| is_named(base) && is_leaving(base)).reject()?;
+    let inspection = inspector.inspect(|base| is_named(base) && is_leaving(base));
+    inspection.reject_warnings()?;
+    let dead = &inspection.kept;
     if !dead.is_empty() {
         let all = || before.digits().bases().filter(|base| is_leaving(*base)).collect();
         named.get_or_insert_with(all).retain(|base| dead.binary_search(base).is_err());
     }
-    Ok((named, dead))
+    Ok((named, inspection))
 }

@@ -116,23 +116,20 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     let (confirm, rules) = (args.confirm, &args.rules);
     let inspector = Inspector { confirm, rules, cluster: &up, mapping: &old, named: &[] };
     let changed: Vec<_> = plan.changed_bases().collect();
-    let mut warnings = inspector.inspect_pair(&new, |base| changed.binary_search(&base).is_ok());
+    let mut inspection = inspector.inspect_pair(&new, |base| changed.binary_search(&base).is_ok());
     if cluster.is_none() {
-        warnings.notes.extend(ids_note(&old, &new));
+        inspection.warnings.extend(ids_note(&old, &new));
     }
-    // Only with --plan they are errors, and dead bases can keep their services: the mapping of
-    // --output is the same for any number of digits.
-    let (kept, warnings) = if args.waves.plan.is_some() {
-        (warnings.reject()?, Vec::new())
-    } else {
-        (Vec::new(), warnings.notes)
-    };
-    if !kept.is_empty() {
-        plan = plan.without_bases(&old, &kept).map_err(|error| mismatch(&error))?;
+    // The warnings matter only for a plan: the mapping of --output is the same for any digits.
+    if args.waves.plan.is_some() {
+        inspection.reject_warnings()?;
+    }
+    if args.waves.plan.is_some() && !inspection.kept.is_empty() {
+        plan = plan.without_bases(&old, &inspection.kept).map_err(|error| mismatch(&error))?;
         new = old.apply(&plan).map_err(|error| mismatch(&error))?;
     }
     let plan = files.waves.arrange(plan.starting_on(&old, &up), (&old, &up));
-    let (cluster, warnings) = (cluster.as_ref(), &warnings);
+    let (cluster, warnings) = (cluster.as_ref(), &inspection.warnings);
     let report = Difference { old: &old, new: &new, cluster, plan: &plan, warnings };
     report.deliver(files, &up, &args.report)
 }

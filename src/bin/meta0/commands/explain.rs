@@ -70,9 +70,9 @@ const ID_DIGITS: usize = 64;
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     let rule_args = &args.input.rules;
-    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
+    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let topology = &cluster.topology;
-    let options = rule_args.options(rule_args.get()?, (&mapping, topology), &warnings.kept)?;
+    let options = rule_args.options(rule_args.get()?, (&mapping, topology), &inspection.kept)?;
     let refused = |error| Failure::refused("no answer", error, topology, options.get_drain());
     let (format, all) = (args.report.format, args.report.all);
     let container = args.container.as_deref();
@@ -100,7 +100,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
         let explained = mapping.explain_base(topology, base, &options).map_err(refused)?;
         let is_held = options.get_hold_bases().contains(&base);
         let found = FoundBase { container, explained: &explained, is_held };
-        let answer = Answer::new("explain", Verdict::DONE, &found).warnings(&warnings.notes);
+        let answer = Answer::new("explain", Verdict::DONE, &found).warnings(&inspection.warnings);
         answer.print(format, false, || base_text(&found, topology, all))
     } else {
         let what = &Naming { cluster: topology, mapping: Some(&mapping) }.one(what)?;
@@ -109,7 +109,8 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
             RebalanceError::UnknownService { service } if service == *what => not_found(what),
             error => refused(error),
         })?;
-        let answer = Answer::new("explain", Verdict::DONE, &explained).warnings(&warnings.notes);
+        let answer =
+            Answer::new("explain", Verdict::DONE, &explained).warnings(&inspection.warnings);
         answer.print(format, false, || load_text(&explained, topology, all))
     }
 }

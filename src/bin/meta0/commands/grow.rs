@@ -45,12 +45,12 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     args.input.cluster.add(&args.steps);
     let InputArgs { rules, confirm, .. } = &args.input;
     let (cluster, mapping) = args.input.cluster.read_with(args.input.mapping()?, rules.digits())?;
-    let warnings =
+    let inspection =
         inspect(*confirm, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
     // These errors name options, and those of the library name keys.
     rules.get()?;
     rules.held_and_drained(&cluster.topology, Some(&mapping))?;
-    let mut warnings = warnings.notes;
+    let mut warnings = inspection.warnings;
     let mistakes = location_mistakes(&cluster.topology).into_iter();
     warnings.extend(mistakes.map(|text| Note::new("location", text)));
     let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));

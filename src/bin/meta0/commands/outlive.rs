@@ -49,10 +49,10 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
     let rules = rule_args.get()?;
-    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
+    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let cluster = &cluster.topology;
     require_level(cluster, level)?;
-    let options = rule_args.options(rules, (&mapping, cluster), &warnings.kept)?;
+    let options = rule_args.options(rules, (&mapping, cluster), &inspection.kept)?;
     let ways = mapping
         .ways_to_outlive(cluster, level, losses, &options)
         .map_err(|error| Failure::because("no answer", &error))?;
@@ -65,7 +65,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
         page
     };
     let answer =
-        Answer::new("outlive", found.verdict().as_finding(), &found).warnings(&warnings.notes);
+        Answer::new("outlive", found.verdict().as_finding(), &found).warnings(&inspection.warnings);
     args.page.report(&answer, args.report.format, page, || found.text(rules))
 }
 

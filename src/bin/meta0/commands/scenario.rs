@@ -73,13 +73,11 @@ pub(crate) struct ScenarioArgs {
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let (mut scenario, rounds, warnings) = read(args)?;
-    let mut warnings = if args.plans.is_some() {
-        warnings.reject()?;
-        Vec::new()
-    } else {
-        warnings.notes
-    };
+    let (mut scenario, rounds, inspection) = read(args)?;
+    if args.plans.is_some() {
+        inspection.reject_warnings()?;
+    }
+    let mut warnings = inspection.warnings;
     warnings.extend(args.unused_options_note());
     let played = play(&mut scenario, rounds)?;
     if let Some(dir) = &args.plans {
@@ -147,6 +145,6 @@ fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Inspection), 
         prepare(&rules.to_file(), &file.rounds, &cluster, mapping.transpose()?, dead)
             .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
     let inspect = || inspect(args.confirm, &rules, scenario.topology(), scenario.mapping(), &[]);
-    let warnings = has_mapping.then(inspect).transpose()?.unwrap_or_default();
-    Ok((scenario, rounds, warnings))
+    let inspection = has_mapping.then(inspect).transpose()?.unwrap_or_default();
+    Ok((scenario, rounds, inspection))
 }

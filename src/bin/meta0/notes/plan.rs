@@ -4,25 +4,29 @@ use std::collections::BTreeSet;
 use std::{iter, slice};
 
 use meta0::{
-    Base, BreachKind, CheckOptions, CheckReport, Level, Naming, Plan, PrefixMapping,
-    RebalanceOptions, ReplaceError, Rules, Service, ServiceIndex, ServiceLoad, Shares,
+    BreachKind, CheckOptions, CheckReport, Level, Naming, Plan, PrefixMapping, RebalanceOptions,
+    ReplaceError, Service, ServiceIndex, ServiceLoad, Shares,
 };
 
 use crate::args::RuleArgs;
 use crate::failure::Failure;
-use crate::input::Placement;
 use crate::notes::{LAST_COPIES, Note, REMOVALS};
 use crate::safety::Transition;
-use crate::words::{agree, first_bases, plural, quoted_option};
+use crate::stopped::StoppedBases;
+use crate::words::{agree, first_bases, plural, quoted_option, some_bases};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;
 
 /// The notes about a plan. `checks` are those of the cluster before and after it.
-pub(crate) fn plan_notes(transition: &Transition<'_>, checks: [&CheckReport; 2]) -> Vec<Note> {
+pub(crate) fn plan_notes(
+    transition: &Transition<'_>,
+    stopped: &StoppedBases,
+    checks: [&CheckReport; 2],
+) -> Vec<Note> {
     let notes = [
         empty_starts_note(transition.plan),
-        last_copies_note(transition),
+        last_copies_note(transition.plan, stopped),
         waves_note(transition, checks),
         load_rise_note(transition, checks),
     ];
@@ -54,24 +58,18 @@ pub(crate) fn removals_note(
     ))
 }
 
-/// The bases without a quorum that are copied from their last replicas. These may have been down
-/// while clients wrote to the others.
-fn last_copies_note(transition: &Transition<'_>) -> Option<Note> {
-    let (mapping, cluster) = transition.before;
-    let mut bases = mapping.bases_to_revive(cluster);
+/// A note about bases without a quorum that the plan copies from their last replicas. These replicas
+/// may lack the latest writes.
+fn last_copies_note(plan: &Plan, stopped: &StoppedBases) -> Option<Note> {
+    let mut bases: Vec<_> = stopped.with_replica().collect();
     if !bases.is_empty() {
-        let changed: BTreeSet<_> = transition.plan.changed_bases().collect();
+        let changed: BTreeSet<_> = plan.changed_bases().collect();
         bases.retain(|base| changed.contains(base));
     }
-    (!bases.is_empty()).then(|| {
-        let are = agree(bases.len(), "base is", "bases are");
-        let text = format!(
-            "{are} copied from the last replicas that are up, which can be older than those on \
-             services that are down ({})",
-            first_bases(&bases)
-        );
-        Note::with_hint(LAST_COPIES, text, "if these services can return soon, wait for them")
-    })
+    let copied = "copied from the last replicas that are up, which can be older than those on \
+                  services that are down";
+    let text = some_bases(&bases, &format!("base is {copied}"), &format!("bases are {copied}"))?;
+    Some(Note::with_hint(LAST_COPIES, text, "if these services can return soon, wait for them"))
 }
 
 /// The dead bases that start empty.
@@ -84,39 +82,6 @@ fn empty_starts_note(plan: &Plan) -> Option<Note> {
         let text =
             format!("{start} empty on new services ({some}). {copies} old copies keep the data");
         Note::new("dead", text)
-    })
-}
-
-/// The bases that stay as they are because `OpenIO` can't change them: those that no plan can change,
-/// and those of `immovable`, which this plan left out.
-pub(crate) fn immovable_note(
-    immovable: &[Base],
-    (mapping, cluster): Placement<'_>,
-    rules: Rules,
-) -> Option<Note> {
-    let stuck = mapping.stuck_bases(cluster);
-    let bases: BTreeSet<_> = immovable.iter().chain(&stuck).copied().collect();
-    let bases: Vec<_> = bases.into_iter().collect();
-    // A base with more replicas than wanted has to get a new one before the others can leave it.
-    let replicas = |base: Base| mapping.services_of(base).len();
-    let excessive = mapping.bases_to_revive(cluster).into_iter().filter(|base| {
-        replicas(*base) > usize::from(rules.replicas())
-            && immovable.contains(base)
-            && !stuck.contains(base)
-    });
-    let can_keep = |replicas: &usize| {
-        let replicas = u16::try_from(*replicas).ok().and_then(|it| rules.with_replicas(it).ok());
-        replicas.is_some_and(|rules| cluster.remedies(rules).is_empty())
-    };
-    let first = excessive.map(replicas).max().filter(can_keep);
-    let first = first.map(|most| format!("first restore quorums with --replicas {most}, or "));
-    let have = agree(bases.len(), "base has", "bases have");
-    let stay = if bases.len() == 1 { "stays as it is" } else { "stay as they are" };
-    (!bases.is_empty()).then(|| {
-        let some = first_bases(&bases);
-        let text = format!("{have} too few replicas up to elect a master, and {stay} ({some})");
-        let hint = first.unwrap_or_default() + "bring back one of the services";
-        Note::with_hint("without_quorum", text, hint)
     })
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use meta0::{
     Base, CheckOptions, CheckReport, Naming, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
-    Rules, ServiceIndex, WithoutSteps,
+    Rules, ServiceIndex,
 };
 
 pub(crate) use self::difference::Difference;
@@ -17,12 +17,12 @@ pub(crate) use self::files::{
     no_steps_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
-use crate::args::{InputArgs, PlanArgs, Unknown};
+use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
 use crate::notes::Note;
 use crate::notes::plan::{
-    immovable_note, limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
+    limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
 };
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::Output;
@@ -30,6 +30,7 @@ use crate::page::Page;
 use crate::parallel::both;
 use crate::report::{Checks, ReducedBases, Report, Verdict};
 use crate::safety::{Crowding, Losses, Spreads, Transition};
+use crate::stopped::StoppedBases;
 use crate::words::quoted_option;
 
 /// The number of examples that a report shows for each kind of breach.
@@ -46,6 +47,7 @@ pub(crate) struct PlanContext<'a> {
     pub(crate) leavers: Vec<String>,
     pub(crate) cluster: Cluster,
     pub(crate) mapping: PrefixMapping,
+    pub(crate) stopped: StoppedBases,
     /// The rules can be stricter than the given ones.
     pub(crate) options: RebalanceOptions,
 }
@@ -59,13 +61,14 @@ impl<'a> PlanContext<'a> {
     ) -> Result<Self, Failure> {
         let files = PlanFiles::from_args(args, input)?;
         let rules = input.rules.get()?;
-        let (cluster, mapping, warnings) = input.inspect(leavers)?;
-        let dead = warnings.reject()?;
+        let (cluster, mapping, inspection) = input.inspect(leavers)?;
+        inspection.reject_warnings()?;
+        let Inspection { kept, stopped, .. } = inspection;
         let topology = &cluster.topology;
         let rules = args.keep(rules, (&mapping, topology))?;
-        let options = input.rules.options(rules, (&mapping, topology), &dead)?;
+        let options = input.rules.options(rules, (&mapping, topology), &kept)?;
         let leavers = Naming { cluster: topology, mapping: Some(&mapping) }.all("", leavers)?;
-        Ok(Self { input, args, files, leavers, cluster, mapping, options })
+        Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options })
     }
 
     /// Whether limits on moves, or services or bases that keep their replicas, can leave problems.
@@ -101,10 +104,10 @@ impl<'a> PlanContext<'a> {
         let is_complete =
             self.options.get_max_moves().or(self.options.get_max_moves_per_base()).is_none();
         let (made, immovable) =
-            plan_without_immovable(before, is_complete, |plan| Some(plan), replan)?;
+            self.stopped.plan_around(before, is_complete, |plan| Some(plan), replan)?;
         let options = holding(&immovable);
         let notes = [
-            immovable_note(&immovable, before, options.get_rules()),
+            self.stopped.note(&immovable, before, options.get_rules()),
             limit_note(&made, &options, &plan),
             refill_note(&self.leavers, &self.input.rules, self.naming())?,
             weight_note(&self.input.rules, self.naming())?,
@@ -169,7 +172,7 @@ impl<'a> PlanContext<'a> {
         }
         notes.extend(missing_note(&plan, &after).into_iter().chain(known));
         notes.extend(removals_note(&transition, &was, rule_args));
-        notes.extend(plan_notes(&transition, [&was, &is]));
+        notes.extend(plan_notes(&transition, &self.stopped, [&was, &is]));
 
         let is_emptied = |service: &ServiceIndex| {
             let address = topology.services()[service.index()].address();
@@ -213,45 +216,6 @@ impl<'a> PlanContext<'a> {
         report.print(&self.args.report, to_stderr)?;
         staged.commit()?;
         Ok(verdict)
-    }
-}
-
-/// The maximum number of plans that are tried before all bases without a quorum are left out.
-const TRIES: usize = 4;
-
-/// Makes a plan, and makes it again without the bases that `OpenIO` can't change. Returns these too.
-/// `replan` gets the bases to leave out, and `plan_of` returns the plan in its result. `is_complete`
-/// says whether the plan restores each quorum that it can.
-///
-/// Such a base has no quorum, and gets none or only by a detour. If one is left out, others can move
-/// in its place. So all bases that a complete plan doesn't restore are left out at once.
-pub(crate) fn plan_without_immovable<T, E>(
-    (mapping, cluster): Placement<'_>,
-    is_complete: bool,
-    plan_of: impl Fn(&T) -> Option<&Plan>,
-    mut replan: impl FnMut(&[Base]) -> Result<T, E>,
-) -> Result<(T, Vec<Base>), E> {
-    let mut stopped = mapping.bases_without_quorum(cluster);
-    let mut immovable = Vec::new();
-    let mut tries = 0;
-    loop {
-        let made = replan(&immovable)?;
-        let Some(plan) = plan_of(&made).filter(|_| !stopped.is_empty()) else {
-            return Ok((made, immovable));
-        };
-        let mut idle = plan.bases_without_steps(mapping, cluster).unwrap_or_default();
-        idle.retain(|(_, reason)| *reason == WithoutSteps::NoElection);
-        let is_idle = |base: &Base| idle.binary_search_by_key(base, |(idle, _)| *idle).is_ok();
-        if !stopped.iter().any(is_idle) {
-            return Ok((made, immovable));
-        }
-        tries += 1;
-        let after = mapping.apply(plan).ok().filter(|_| is_complete);
-        let still = after.map(|after| after.bases_without_quorum(cluster)).unwrap_or_default();
-        let is_immovable =
-            |base: &mut Base| tries == TRIES || is_idle(base) || still.binary_search(base).is_ok();
-        immovable.extend(stopped.extract_if(.., is_immovable));
-        immovable.sort_unstable();
     }
 }
 

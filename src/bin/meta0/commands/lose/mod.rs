@@ -17,12 +17,11 @@ use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, 
 use crate::failure::Failure;
 use crate::input::Placement;
 use crate::notes::Note;
-use crate::notes::plan::immovable_note;
 use crate::output::reject_overwrites;
 use crate::page::Page;
-use crate::planning::plan_without_immovable;
 use crate::report::{Answer, Checks, Report, Verdict};
 use crate::safety::{Losses, Transition, with_up};
+use crate::stopped::StoppedBases;
 use crate::words::plural;
 
 /// The help of `--level`, which has another meaning here besides that of the rule.
@@ -94,8 +93,8 @@ pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let rule_args = &args.input.rules;
-    let (cluster, mapping, warnings) = args.input.inspect(&[])?;
-    let warnings = &warnings.notes;
+    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
+    let warnings = &inspection.warnings;
     let topology = &rule_args.restrict(&cluster.topology, Some(&mapping))?;
     let held = rule_args.held_bases(mapping.digits())?;
     match args.any {
@@ -147,18 +146,16 @@ impl LoseArgs {
         let already_down = services.iter().filter(is_down).count();
         let topology = &with_up(topology, &services);
         let rest = topology.with_down(&services);
-        let dead = match self.input.confirm.dead {
-            Dead::Leave => mapping.dead_bases(&rest),
-            Dead::Refuse | Dead::Recreate => Vec::new(),
-        };
-        let mut held_bases: BTreeSet<_> = held_bases.iter().chain(&dead).copied().collect();
+        let stopped = StoppedBases::new((mapping, &rest));
+        let dead = stopped.dead.iter().filter(|_| self.input.confirm.dead == Dead::Leave);
+        let mut held_bases: BTreeSet<_> = held_bases.iter().chain(dead).copied().collect();
         let find_loss = |immovable: &[Base]| {
             let held_bases = held_bases.iter().chain(immovable).copied();
             let options = LossOptions::new(rules).hold_bases(held_bases);
             self.loss((mapping, topology), &services, options)
         };
         let (loss, immovable) =
-            plan_without_immovable((mapping, &rest), true, Loss::plan, find_loss)?;
+            stopped.plan_around((mapping, &rest), true, Loss::plan, find_loss)?;
         held_bases.extend(&immovable);
         let held_bases = &held_bases.into_iter().collect::<Vec<_>>()[..];
         let hurt = [Harm::WithoutQuorum, Harm::Dead].map(|harm| loss.hurt(harm));
@@ -192,7 +189,7 @@ impl LoseArgs {
                 held_bases,
                 plan: Some(plan),
                 losses: losses.as_ref(),
-                notes: immovable_note(&immovable, (mapping, &rest), rules).into_iter().collect(),
+                notes: stopped.note(&immovable, (mapping, &rest), rules).into_iter().collect(),
                 ..Report::new("lose", verdict, checks, &self.input.rules, rules)
             }
         });
