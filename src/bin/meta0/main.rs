@@ -15,7 +15,6 @@ mod input;
 mod live;
 mod notes;
 mod output;
-mod page;
 mod parallel;
 mod planning;
 mod report;

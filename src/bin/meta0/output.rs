@@ -19,7 +19,7 @@ use tempfile::{Builder, NamedTempFile};
 
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::terminal::{self, wrap};
+use crate::terminal;
 use crate::words::escaped;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -196,14 +196,6 @@ pub(crate) fn be_quiet() {
 
 pub(crate) fn is_quiet() -> bool {
     IS_QUIET.load(Ordering::Relaxed)
-}
-
-/// Prints a warning on standard error if there is no report that has it.
-pub(crate) fn print_if_quiet(warning: &str) -> Result<(), Failure> {
-    if warning.is_empty() || !is_quiet() {
-        return Ok(());
-    }
-    print_text(&wrap(warning.to_owned(), true), true)
 }
 
 /// Prints a text, even with `--quiet`.

@@ -6,14 +6,13 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{Dead, PageArgs};
+use crate::args::{Dead, Format, PageArgs};
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::notes::Note;
-use crate::page::{Figure, Miniature, Page, Rows, Section};
-use crate::report::{Answer, Cell, Format, Table, Verdict, named_levels};
+use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict, named_levels};
 use crate::terminal::BAD;
-use crate::words::plural;
+use crate::words::{escaped, plural};
 
 /// A round with its name and its expected result.
 pub(crate) type NamedRound = (String, Round, ExpectedOutcome);
@@ -106,41 +105,45 @@ impl PlayedRounds {
         page: &PageArgs,
         format: Format,
     ) -> Result<Verdict, Failure> {
-        let answer = Answer::new(command, self.verdict(), self).warnings(warnings);
-        page.report(&answer, format, || self.page(command, end), || self.text())
+        let mut report = Report::new(command, self.verdict(), String::new()).warnings(warnings);
+        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
+        let (rounds, moves) = (plural(self.rounds.len(), "round"), plural(moves, "move"));
+        let mut head = format!("after {rounds} and {moves}\n");
+        head.extend(self.missed().map(|missed| format!("unexpected: {}\n", escaped(&missed))));
+        report.page_head = Some(head);
+        report.sections.push(self.section());
+        report.cluster = self.rounds.last().map(|last| {
+            let placement = (end.mapping(), end.topology());
+            Snapshot::new("after the last round", last.outcome.report(), placement).into()
+        });
+        report.publish(self, format, page)
     }
 
     /// A row for each round.
     fn table(&self) -> Table {
         let levels: Vec<_> = self.levels.iter().map(|level| format!(">{level}s")).collect();
         let titles = ["round", ">moves", ">minimum", ">dead", ">no quorum"].into_iter();
-        let mut table = Table::new(titles.chain(levels.iter().map(String::as_str)).chain([""]));
-        for PlayedRound { name, outcome, weaker, .. } in &self.rounds {
+        let table = Table::new(titles.chain(levels.iter().map(String::as_str)).chain([""]));
+        table.rows(self.rounds.iter().map(|PlayedRound { name, outcome, weaker, .. }| {
             let report = outcome.report();
-            let problems = |count: u64| match count {
-                0 => Cell::default(),
-                _ => Cell::styled(count, BAD),
-            };
             let mut row = vec![
                 Cell::new(name),
                 Cell::new(outcome.moves()),
                 Cell::optional(outcome.lower_bound()),
-                problems(report.dead()),
-                problems(report.without_quorum()),
             ];
-            row.extend(self.levels.iter().map(|&level| match report.tolerated(level) {
-                Some(losses) => Cell::new(losses),
-                None => Cell::styled("-", BAD),
-            }));
+            row.extend([report.dead(), report.without_quorum()].map(|it| Cell::positive(it).bad()));
+            let tolerated = self.levels.iter().map(|&level| report.tolerated(level));
+            row.extend(
+                tolerated.map(|losses| losses.map_or_else(|| Cell::new("-").bad(), Cell::new)),
+            );
             row.push(Cell::new(match shortfall(outcome) {
                 _ if report.is_clean() && weaker.is_some() => "OK, BUT",
                 _ if report.is_clean() => "OK",
                 Some(_) => "PARTLY",
                 None => "NOT OK",
             }));
-            table.push(row);
-        }
-        table
+            row
+        }))
     }
 
     /// The differences from the expected results: `round 2: 5 moves, expected at most 3`.
@@ -177,34 +180,18 @@ impl PlayedRounds {
         )
     }
 
-    fn page(&self, command: &'static str, end: &Scenario) -> Page {
-        let rounds = &self.rounds;
-        let moves: usize = rounds.iter().map(|round| round.outcome.moves()).sum();
-        let head = format!("after {} and {}", plural(rounds.len(), "round"), plural(moves, "move"));
-        let mut page = Page::new(command, self.verdict(), &head);
-        page.head.extend(self.missed().map(|missed| format!("unexpected: {missed}")));
-        let figures = rounds.iter().map(|round| {
-            let moves = plural(round.outcome.moves(), "move");
-            let caption = format!("{}: {moves}", round.name);
-            Figure::new(caption, &Miniature::new(round.outcome.report()))
-        });
+    fn section(&self) -> Section {
+        let words = "Each picture shows the cluster after a round. The colours are explained below. A \
+                     complete plan has at least as many moves as the column minimum shows. The columns \
+                     from sites to volumes show how many can fail after the round without stopping a \
+                     base.";
         let mut table = self.table();
-        let off = rounds.iter().map(|round| Cell::optional(round.outcome.report().outside_band()));
+        let off = self.rounds.iter().map(|it| Cell::optional(it.outcome.report().outside_band()));
         table.push_column(">replicas outside bands", off);
-        page.sections.push(Section {
-            title: "Rounds",
-            words: "Each picture shows the cluster after a round. The colours are explained below. A \
-                    complete plan has at least as many moves as the column minimum shows. The columns \
-                    from sites to volumes show how many can fail after the round without stopping a \
-                    base.",
-            figures: figures.collect(),
-            tables: vec![Rows::new("Rounds", &table)],
-            ..Section::default()
-        });
-        if let Some(last) = rounds.last() {
-            let (state, caption) = (last.outcome.report(), "after the last round");
-            page.add_cluster(caption, state, (end.mapping(), end.topology()));
-        }
-        page
+        let section = Section::new("Rounds", words).table("Rounds", table).text(self.text());
+        self.rounds.iter().fold(section, |section, PlayedRound { name, outcome, .. }| {
+            let caption = format!("{name}: {}", plural(outcome.moves(), "move"));
+            section.figure(&caption, &Miniature::new(outcome.report()))
+        })
     }
 }

@@ -37,7 +37,7 @@ pub(crate) struct Transition<'a> {
 #[derive(Debug, Serialize)]
 pub(crate) struct Losses {
     /// The coarsest level first. There is at least one.
-    levels: Vec<Loss>,
+    levels: Vec<ToleranceDrop>,
     /// Why no caps prevent the first one.
     obstacle: Option<String>,
     kept_by: Option<Prevention>,
@@ -48,7 +48,7 @@ pub(crate) struct Losses {
 
 /// The cluster survives the loss of fewer domains of a level than before.
 #[derive(Debug, Serialize)]
-pub(crate) struct Loss {
+pub(crate) struct ToleranceDrop {
     level: Level,
     before: u32,
     /// `None` if some base has no quorum even without a loss.
@@ -114,13 +114,17 @@ impl Losses {
 }
 
 /// The levels of which fewer domains can be lost after a plan than before, the coarsest first.
-pub(crate) fn new_losses(rules: Rules, before: Placement<'_>, after: Placement<'_>) -> Vec<Loss> {
+pub(crate) fn new_losses(
+    rules: Rules,
+    before: Placement<'_>,
+    after: Placement<'_>,
+) -> Vec<ToleranceDrop> {
     let checks = [before, after].map(|placement| check_undamaged(placement, rules, None));
     compare(&checks, after)
 }
 
 /// Compares the checks of the clusters before and `after` a plan.
-fn compare([was, is]: &[Cow<'_, CheckReport>; 2], after: Placement<'_>) -> Vec<Loss> {
+fn compare([was, is]: &[Cow<'_, CheckReport>; 2], after: Placement<'_>) -> Vec<ToleranceDrop> {
     let mut levels = Level::ALL.to_vec();
     levels.retain(|&level| is.tolerated(level) < was.tolerated(level));
     if levels.is_empty() {
@@ -132,7 +136,7 @@ fn compare([was, is]: &[Cow<'_, CheckReport>; 2], after: Placement<'_>) -> Vec<L
         let losses = worst_loss((after.0, &target), level, before, SEARCH_STEPS);
         let bases = losses.hurt_already() + stopped(&losses);
         let (after, is_exact) = (is.tolerated(level), losses.is_exact());
-        Some(Loss { level, before, after, bases, is_exact })
+        Some(ToleranceDrop { level, before, after, bases, is_exact })
     };
     levels.into_iter().filter_map(loss).collect()
 }
@@ -156,12 +160,20 @@ pub(crate) fn stopped(losses: &WorstLosses) -> u32 {
 }
 
 impl Transition<'_> {
+    /// The spreads before and after the plan. They are equal if nothing changes.
+    pub(crate) fn spreads(&self, is_unchanged: bool) -> Spreads {
+        let spread = |(mapping, cluster): Placement<'_>| mapping.spread(cluster, self.rules);
+        let before = spread(self.before);
+        let now = if is_unchanged { before.clone() } else { spread(self.after) };
+        Spreads { before: Some(before), now }
+    }
+
     /// Plans with caps that keep the tolerance of a level and of all finer ones.
     fn prevention_from(
         &self,
         coarsest: Level,
         [was, is_now]: &[Cow<'_, CheckReport>; 2],
-        lost: &[Loss],
+        lost: &[ToleranceDrop],
     ) -> Result<Prevention, String> {
         let levels = Level::ALL.into_iter().filter(|&level| level >= coarsest);
         // With fewer replicas than before, a base survives fewer losses under any caps. The first
@@ -227,7 +239,7 @@ pub(crate) fn tolerating_rules(
     })
 }
 
-impl fmt::Display for Loss {
+impl fmt::Display for ToleranceDrop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { level, before, bases, is_exact, .. } = self;
         let lost = plural(*before, level);
@@ -239,7 +251,7 @@ impl fmt::Display for Loss {
 
 impl Prevention {
     /// The option, the losses that it prevents, and its cost.
-    fn describe(&self, losses: &[Loss]) -> String {
+    fn describe(&self, losses: &[ToleranceDrop]) -> String {
         let cap = |level| Some(format!("{level}={}", self.rules.get_at_most(level)?));
         let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
         let of = match losses.first() {
@@ -344,12 +356,6 @@ fn patched((mapping, cluster): Placement<'_>) -> Option<PrefixMapping> {
 pub(crate) struct Spreads {
     pub(crate) before: Option<Spread>,
     pub(crate) now: Spread,
-}
-
-impl Spreads {
-    pub(crate) fn new(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Self {
-        Self { before: None, now: mapping.spread(topology, rules) }
-    }
 }
 
 /// What a plan does to the spread of bases, if it makes it worse.

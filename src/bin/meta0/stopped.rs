@@ -17,7 +17,7 @@ const TRIES: usize = 4;
 /// The bases of a mapping that have services, but no quorum. All lists are in ascending order.
 #[derive(Debug, Default)]
 pub(crate) struct StoppedBases {
-    all: Vec<Base>,
+    pub(crate) all: Vec<Base>,
     /// The bases without a replica that is up.
     pub(crate) dead: Vec<Base>,
     /// The bases with so few replicas up that no plan can change them.

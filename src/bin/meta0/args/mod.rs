@@ -23,7 +23,7 @@ pub(crate) use self::input::{
     ClusterArgs, InputArgs, ListArgs, LocationArgs, Locations, ServicesArgs, missing_input,
 };
 pub(crate) use self::output::{
-    DEFAULT_NAMESPACE, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
+    DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
 pub(crate) use self::rules::{RuleArgs, RulesSource, reject_held_and_drained};
 use crate::input::Input;

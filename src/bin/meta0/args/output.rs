@@ -1,19 +1,18 @@
 //! The arguments for the output of a command: reports, web pages, pictures and plans.
 
-use clap::{Args, ValueHint};
+use clap::{Args, ValueEnum, ValueHint};
 use meta0::{Level, Plan, Rules};
 
 use crate::args::at_least;
 use crate::failure::Failure;
 use crate::input::Placement;
 use crate::output::{Named, Output};
-use crate::report::Format;
 use crate::safety::{check_undamaged, data_keeping_rules, spread_undamaged, tolerating_rules};
 
 /// The namespace of steps, if the user names none.
 pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Copy, Args)]
 #[command(next_help_heading = "Output")]
 pub(crate) struct ReportArgs {
     /// Format of the report
@@ -60,6 +59,10 @@ pub(crate) struct PageArgs {
 impl PageArgs {
     pub(crate) const fn outputs(&self) -> [Named<'_, Output>; 2] {
         [("--html", self.html.as_ref()), ("--svg", self.svg.as_ref())]
+    }
+
+    pub(crate) const fn is_requested(&self) -> bool {
+        self.html.is_some() || self.svg.is_some()
     }
 }
 
@@ -150,4 +153,13 @@ impl WaveArgs {
         };
         self.max_per_wave.into_iter().fold(plan, Plan::max_per_wave)
     }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+pub(crate) enum Format {
+    /// Text for people
+    #[default]
+    Text,
+    /// One JSON object for programs
+    Json,
 }

@@ -13,7 +13,7 @@ use crate::live::{
 };
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
-use crate::report::{Answer, Verdict};
+use crate::report::{Report, Verdict};
 use crate::terminal::{self, wrap};
 use crate::words::{agree, escaped, first_bases, first_names, grouped, plural};
 
@@ -93,14 +93,14 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     let findings = findings(&audit, &down);
     let problems: String = findings.iter().map(|note| note.after("problem")).collect();
     let summary = summary(&audit, &namespace.name);
-    let found = Json { namespace: &namespace.name, down: &down, audit: &audit, repair: None };
+    let format = args.report.format;
+    let json = Json { namespace: &namespace.name, down: &down, audit: &audit, repair: None };
     if !args.repair || changes == 0 {
         let verdict = Verdict::ok_if(findings.is_empty());
         let next = (changes > audit.stranded.len())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
-        let text = || format!("{verdict}: {summary}\n{problems}{}", next.unwrap_or_default());
-        let answer = Answer { notes: &findings, ..Answer::new("audit", verdict, &found) };
-        return answer.print(args.report.format, false, text);
+        let text = format!("{verdict}: {summary}\n{problems}{}", next.unwrap_or_default());
+        return Report::new("audit", verdict, text).notes(findings).print(&json, format, false);
     }
     confirm(args.yes, |asks| {
         let warning = (!audit.stray.is_empty()).then(|| Note::new("stray", UNCOMPARED));
@@ -117,10 +117,9 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     let notes: Vec<_> =
         failure.chain(stuck_notes(&report)).chain(leftover_notes(&report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
-    let text = || format!("{verdict}: {done} of {all} repaired\n{}", to_text(&notes));
-    let found = Json { repair: Some(&report), ..found };
-    let answer = Answer { notes: &notes, ..Answer::new("audit", verdict, &found) };
-    answer.print(args.report.format, false, text)
+    let text = format!("{verdict}: {done} of {all} repaired\n{}", to_text(&notes));
+    let json = Json { repair: Some(&report), ..json };
+    Report::new("audit", verdict, text).notes(notes).print(&json, format, false)
 }
 
 /// Looks at all bases, and shows the progress.

@@ -11,8 +11,7 @@ use crate::notes::Note;
 use crate::notes::locations::unlock_hint;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
-use crate::page::Page;
-use crate::report::{Checks, Report, Verdict, named_levels};
+use crate::report::{Assessment, Snapshot, Verdict, named_levels};
 use crate::safety::{SEARCH_STEPS, Spreads, stopped, worst_loss};
 use crate::words::{escaped, plural};
 
@@ -103,12 +102,13 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     if args.rules.degradation.is_none() {
         notes.extend(degradation_note((&mapping, topology), rules, &after));
     }
-    let checks = Checks { topology, before: None, state: &after };
-    let report = Report::new("bootstrap", verdict, checks, &args.rules, rules);
-    let spreads = Spreads::new(&mapping, &target, rules);
-    let mut report = Report { spreads: Some(&spreads), notes, ..report };
-    args.page.stage(&mut files, || Page::of_report(&report, None, &mapping))?;
-    report.outcome = match &namespace {
+    let subject = Snapshot::new("as planned", &after, (&mapping, topology));
+    let spreads = Spreads { before: None, now: mapping.spread(&target, rules) };
+    let assessment = Assessment::new("bootstrap", verdict, subject, &args.rules, rules);
+    let assessment = Assessment { spreads: Some(&spreads), notes, ..assessment };
+    let mut report = assessment.report(args.report.all);
+    report.stage_page(&args.page, &mut files)?;
+    report.advice.push(match &namespace {
         Some(namespace) => {
             namespace.upload(&mapping)?;
             let name = escaped(&namespace.name);
@@ -119,10 +119,8 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
             files.describe("nothing changed: --upload gives the mapping to the namespace")
         }
         None => files.describe("no file written: --output FILE writes the mapping"),
-    };
-    report.print(&args.report, files.use_stdout())?;
-    files.commit()?;
-    Ok(verdict)
+    });
+    report.print_and_commit(&assessment.json(), args.report.format, files)
 }
 
 /// The namespace of `--upload`, if it can take the mapping.

@@ -6,22 +6,16 @@ use std::fmt::Display;
 use anstream::adapter::strip_str;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use meta0::{
-    Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, PrefixMapping, ServiceLoad,
-    Topology,
-};
+use meta0::{Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, ServiceLoad, Topology};
 use serde::Serialize;
 
-use crate::args::{InputArgs, PageArgs, ReportArgs, Unknown, hide, order};
+use crate::args::{Format, InputArgs, PageArgs, Unknown, hide, order};
 use crate::failure::Failure;
 use crate::notes::services::{service_notes, unknown_services_note};
-use crate::notes::{Note, to_text};
+use crate::notes::to_text;
 use crate::output::{Staged, is_quiet, print_text, reject_overwrites};
-use crate::page::Page;
 use crate::planning::EXAMPLES;
-use crate::report::{
-    Answer, Checks, Format, Object, ReducedBases, Report, Verdict, named_levels, to_line,
-};
+use crate::report::{Assessment, ReducedBases, Report, Snapshot, Verdict, named_levels, to_line};
 use crate::safety::Spreads;
 use crate::words::escaped;
 
@@ -174,29 +168,30 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
         false if !args.is_failed(&state) => Verdict::OK_BUT,
         is_clean => Verdict::ok_if(is_clean),
     };
-    let checks = Checks { topology, before: None, state: &state };
+    let subject = Snapshot::new("now", &state, (&mapping, topology));
     let is_asked = args.input.confirm.unknown == Unknown::Evacuate
         || inspection.warnings.iter().any(|note| note.about == "unknown");
     let naming = Naming { cluster: topology, mapping: Some(&mapping) };
     let unknown = unknown_services_note(&state, &rule_args.drained(naming)?).filter(|_| !is_asked);
-    let spreads = Spreads::new(&mapping, topology, rules);
-    let mut report = Report {
+    let spreads = Spreads { before: None, now: mapping.spread(topology, rules) };
+    let assessment = Assessment {
         spreads: Some(&spreads),
-        running: ReducedBases::new((&mapping, topology), rules.replicas(), &state),
+        reduced: ReducedBases::new((&mapping, topology), rules.replicas(), &state),
         warnings: &inspection.warnings,
         notes: service_notes(&cluster, rules).into_iter().chain(unknown).collect(),
-        ..Report::new("check", verdict, checks, rule_args, rules)
+        ..Assessment::new("check", verdict, subject, rule_args, rules)
     };
-    let mut files = Staged::default();
-    args.page.stage(&mut files, || Page::of_report(&report, None, &mapping))?;
-    report.outcome = files.describe("");
+    let (mut report, mut files) = (assessment.report(args.all), Staged::default());
+    report.stage_page(&args.page, &mut files)?;
+    report.advice.push(files.describe(""));
     let kinds = args.listed_kinds();
     let to_stderr = !kinds.is_empty() || files.use_stdout();
     let verdict = match args.format {
-        CheckFormat::Prometheus => print_metrics(&report, &mapping, to_stderr)?,
-        CheckFormat::Nagios => print_status(&report, to_stderr)?,
-        _ if args.cron => print_summary(&report, format, to_stderr).map(|()| verdict)?,
-        _ => report.print(&ReportArgs { format, all: args.all }, to_stderr)?,
+        CheckFormat::Prometheus => print_metrics(&assessment, to_stderr)?,
+        CheckFormat::Nagios => print_status(&assessment, to_stderr)?,
+        _ if args.cron && verdict.is_ok() => verdict,
+        _ if args.cron => cron_report(&assessment).print(&assessment.json(), format, to_stderr)?,
+        _ => report.print(&assessment.json(), format, to_stderr)?,
     };
     files.commit()?;
     if !kinds.is_empty() {
@@ -249,24 +244,15 @@ impl<'a> Line<'a> {
     }
 }
 
-/// Prints the short report of `--cron`, or nothing if the exit status is 0.
-fn print_summary(report: &Report<'_>, format: Format, to_stderr: bool) -> Result<(), Failure> {
-    if report.verdict.is_ok() {
-        return Ok(());
-    }
-    let text = || {
-        // The problems already include breaches, so notes about them are left out.
-        let is_found = |kind| report.checks.state.count(kind) > 0;
-        let is_repeated = |note: &&Note| note.about.parse().is_ok_and(is_found);
-        let others = report.warnings.iter().filter(|note| !is_repeated(note));
-        let hints = report.hints().into_iter().map(|hint| format!("hint: {hint}\n"));
-        report.problems().join("\n") + "\n" + &to_text(others) + &hints.collect::<Vec<_>>().concat()
-    };
-    let notes = [report.warnings, &report.notes].concat();
-    let found = Object::new(report);
-    let answer = Answer::new(report.command, report.verdict, &found);
-    let answer = Answer { notes: &notes, ..answer };
-    answer.print(format, to_stderr, text).map(drop)
+/// The short report of `--cron`.
+fn cron_report<'a>(assessment: &Assessment<'_>) -> Report<'a> {
+    // The problems already include the breaches, so warnings about them are left out.
+    let is_found = |kind| assessment.subject.check.count(kind) > 0;
+    let others = assessment.warnings.iter().filter(|it| !it.about.parse().is_ok_and(is_found));
+    let mut text = assessment.problems().join("\n") + "\n" + &to_text(others);
+    text.extend(assessment.hints().iter().map(|hint| format!("hint: {hint}\n")));
+    let notes = [assessment.warnings, &assessment.notes].concat();
+    Report::new("check", assessment.verdict, text).notes(notes)
 }
 
 /// The exit status of a Nagios plugin that could not check.
@@ -287,18 +273,16 @@ fn print_unknown(failure: &Failure) -> Result<Verdict, Failure> {
 }
 
 /// Prints the lines of a Nagios plugin. The verdict has its status.
-fn print_status(report: &Report<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
-    let state = report.checks.state;
+fn print_status(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
+    let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
     let (word, status) = match () {
         () if stopped > 0 => ("CRITICAL", 2),
-        () if !report.verdict.is_ok() => ("WARNING", 1),
+        () if !assessment.verdict.is_ok() => ("WARNING", 1),
         () => ("OK", 0),
     };
-    let lines = plain(&report.problems().join("\n"));
+    let lines = plain(&assessment.problems().join("\n"));
     let (first, more) = lines.split_once('\n').unwrap_or((&lines, ""));
-    let first =
-        first.strip_prefix(report.verdict.word).unwrap_or(first).trim_start_matches([':', ' ']);
     let figures = format!(
         "without_quorum={stopped};;0;0 dead={};;0;0 unavailable={};;;0 outside_band={};;;0",
         state.dead(),
@@ -307,7 +291,7 @@ fn print_status(report: &Report<'_>, to_stderr: bool) -> Result<Verdict, Failure
     );
     let text = format!("META0 {word} - {first} | {figures}\n{more}");
     print(&format!("{}\n", text.trim_end()), to_stderr)?;
-    Ok(report.verdict.with_status(status))
+    Ok(assessment.verdict.with_status(status))
 }
 
 /// Gauges in the text format of Prometheus.
@@ -349,17 +333,13 @@ fn label_value(label: &str) -> String {
 }
 
 /// Prints the metrics. The verdict has status 0, so that a script always publishes them.
-fn print_metrics(
-    report: &Report<'_>,
-    mapping: &PrefixMapping,
-    to_stderr: bool,
-) -> Result<Verdict, Failure> {
-    let (state, topology) = (report.checks.state, report.checks.topology);
+fn print_metrics(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
+    let Snapshot { check: state, placement: (mapping, topology), .. } = assessment.subject;
     let mut metrics =
-        Metrics { namespace: report.rule_args.live.namespace.as_deref(), text: String::new() };
-    metrics.add_one("ok", "1 if the check passes.", Some(u8::from(report.verdict.is_ok())));
+        Metrics { namespace: assessment.rule_args.live.namespace.as_deref(), text: String::new() };
+    metrics.add_one("ok", "1 if the check passes.", Some(u8::from(assessment.verdict.is_ok())));
     metrics.add_one("bases", "Bases of the namespace.", Some(mapping.digits().count()));
-    let crowded = report.spreads.map(|spreads| spreads.now.crowded().len());
+    let crowded = assessment.spreads.map(|spreads| spreads.now.crowded().len());
     metrics.add_one("crowded_bases", "Bases that are less spread than possible.", crowded);
     metrics.add_one(
         "replicas_outside_band",
@@ -390,5 +370,5 @@ fn print_metrics(
     let up = loads().map(|it| (labels(it), u8::from(it.is_up())));
     metrics.add("service_up", "1 if a service is listed and up.", up);
     print(&metrics.text, to_stderr)?;
-    Ok(report.verdict.with_status(0))
+    Ok(assessment.verdict.with_status(0))
 }

@@ -1,10 +1,7 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
 use clap::{Args, ValueHint};
-use meta0::{
-    Band, CheckReport, Comparison, Level, Outlook, Plan, PrefixMapping, Rules, ServiceLoad,
-    Topology,
-};
+use meta0::{Band, CheckReport, Comparison, Level, Outlook, Plan, Rules, ServiceLoad, Topology};
 use serde::Serialize;
 
 use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, order};
@@ -12,12 +9,12 @@ use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::notes::Note;
 use crate::output::reject_overwrites;
-use crate::page::{Page, Rows, Section};
 use crate::planning::mismatch;
 use crate::report::{
-    Answer, Cell, Fact, Risk, Table, Verdict, named_levels, rules_text, weights_text,
+    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, named_levels, rules_text,
+    weights_text,
 };
-use crate::words::{escaped, plural, quoted_path};
+use crate::words::{plural, quoted_path};
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
@@ -91,11 +88,10 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         to: Side { rule_args: &to, rules: rules[1], cluster: new_cluster },
     };
     inspection.warnings.extend(restrictions_note(&args.from_rules, &from, &to));
-    let notes = &Vec::from_iter(compared.omissions_note(&args.from_rules));
-    let answer = Answer::new("compare", compared.verdict().as_finding(), &compared)
-        .warnings(&inspection.warnings);
-    let (page, text) = (|| compared.page(&after, notes), || compared.text(notes));
-    args.page.report(&Answer { notes, ..answer }, args.report.format, page, text)
+    let mut report = compared.report(&args.from_rules).warnings(&inspection.warnings);
+    let check = comparison.to().report();
+    report.cluster = Some(Snapshot::new("with the new rules", check, (&after, new_cluster)).into());
+    report.publish(&compared, args.report.format, &args.page)
 }
 
 /// A set of rules, and the cluster with its weights.
@@ -152,10 +148,6 @@ impl Risks {
         let all: Vec<_> = levels.map(at).collect();
         let changed = all.iter().find(|risks| risks.now.stopped != risks.to.stopped);
         changed.or(all.first()).copied().unwrap_or_else(|| at(Level::Volume))
-    }
-
-    fn lines(self) -> [(&'static str, Risk); 2] {
-        [("now, ", self.now), ("with the new rules, ", self.to)]
     }
 }
 
@@ -232,54 +224,37 @@ impl Compared<'_> {
         (!omitted.is_empty()).then(|| Note { hint, ..Note::new("rules", text) })
     }
 
-    /// Both sets of rules, the costs, and the losses that the cluster survives.
-    fn facts(&self, notes: &[Note]) -> Vec<Fact> {
-        let mut facts =
-            vec![Fact::new("old rules", self.from.text()), Fact::new("new rules", self.to.text())];
-        facts.extend(notes.iter().map(|note| Fact {
-            hint: note.hint.clone(),
-            ..Fact::new("notes", escaped(&note.text))
-        }));
-        facts.extend(Fact::list("costs", costs(self.comparison)));
+    /// The report. `from_file` has the old rules.
+    fn report<'a>(&self, from_file: &Input) -> Report<'a> {
+        let mut report = Report::new("compare", self.verdict().as_finding(), self.head() + "\n");
+        report.notes.extend(self.omissions_note(from_file));
+        report.risks = vec![("now, ", self.risk.now), ("with the new rules, ", self.risk.to)];
         let mut survived: Vec<_> = self.changes().into_iter().map(|change| change.text).collect();
         if survived.is_empty() {
             survived.push("the same losses as with the old rules".to_owned());
         }
+        let risks = report.risks.iter().map(|(when, risk)| format!("{when}{risk}"));
+        let facts = &mut report.facts;
+        facts.push(Fact::new("old rules", self.from.text()));
+        facts.push(Fact::new("new rules", self.to.text()));
+        facts.extend(Fact::from_notes(&report.notes));
+        facts.extend(Fact::list("costs", costs(self.comparison)));
         facts.extend(Fact::list("survives", survived));
-        facts
-    }
+        facts.extend(Fact::list("risk", risks).into_iter().map(|it| it.only(Medium::Text)));
 
-    fn text(&self, notes: &[Note]) -> String {
-        let risks = self.risk.lines().map(|(when, risk)| format!("{when}{risk}"));
-        let facts = self.facts(notes).into_iter().chain(Fact::list("risk", risks));
-        let reports = [self.comparison.now(), self.comparison.to().report()];
-        let has_stopped = reports.iter().any(|report| report.tolerated(Level::Volume).is_none());
+        let words = "0..1 means that the rules guarantee 0, and this mapping survives 1. A new mapping \
+                     is a bootstrap with the new rules, which ignores the current mapping.";
+        let checks = [self.comparison.now(), self.comparison.to().report()];
+        let has_stopped = checks.iter().any(|check| check.tolerated(Level::Volume).is_none());
         let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
-        format!(
-            "{}\n\n{}\n{}\n\
-             0..1         the rules guarantee 0; this mapping survives 1\n{none}\
-             new mapping  a bootstrap with the new rules, which ignores the current mapping\n",
-            self.head(),
-            Fact::lines(facts),
-            table(self.comparison, self.to.cluster)
-        )
-    }
-
-    /// `after` is the mapping after the plan for the new rules.
-    fn page(&self, after: &PrefixMapping, notes: &[Note]) -> Page {
-        let mut page = Page::new("compare", self.verdict(), &self.head());
-        page.risks.extend(self.risk.lines());
-        page.add_facts(self.facts(notes));
-        page.sections.push(Section {
-            title: "Costs and benefits",
-            words: "0..1 means that the rules guarantee 0, and this mapping survives 1. A new \
-                    mapping is a bootstrap with the new rules, which ignores the current mapping.",
-            tables: vec![Rows::new("Results", &table(self.comparison, self.to.cluster))],
-            ..Section::default()
-        });
-        let placement = (after, self.to.cluster);
-        page.add_cluster("with the new rules", self.comparison.to().report(), placement);
-        page
+        let legend = format!(
+            "0..1         the rules guarantee 0; this mapping survives 1\n{none}\
+             new mapping  a bootstrap with the new rules, which ignores the current mapping\n"
+        );
+        let results = table(self.comparison, self.to.cluster);
+        report.sections.push(Section::new("Costs and benefits", words).table("Results", results));
+        report.sections.push(Section::plain(legend));
+        report
     }
 }
 
@@ -369,11 +344,11 @@ fn table(comparison: &Comparison, cluster: &Topology) -> Table {
         Some(column(comparison.to())),
         comparison.anew().map(column),
     ];
-    let mut table = Table::new(["", ">now", ">old rules", ">new rules", ">new mapping"]);
+    let mut rows = Vec::<Vec<_>>::new();
     let mut push = |title: &str, value: &dyn Fn(Column<'_>) -> String| {
         let values = columns.map(|column| column.map(value).unwrap_or_default());
         if values.iter().any(|value| !value.is_empty()) {
-            table.push([title.to_owned()].into_iter().chain(values).map(Cell::new).collect());
+            rows.push([title.to_owned()].into_iter().chain(values).map(Cell::new).collect());
         }
     };
     let text = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
@@ -385,7 +360,7 @@ fn table(comparison: &Comparison, cluster: &Topology) -> Table {
         push(&title, &|(rules, _, report)| tolerated(rules.tolerated(level), report, level));
     }
     push("bases per service", &|(_, _, report)| loads(report).to_string());
-    table
+    Table::new(["", ">now", ">old rules", ">new rules", ">new mapping"]).rows(rows)
 }
 
 /// The number of domains that can fail: `0..1` if the rules guarantee 0 and the mapping survives 1.

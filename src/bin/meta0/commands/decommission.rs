@@ -16,7 +16,7 @@ use crate::failure::Failure;
 use crate::input::{Placement, bases};
 use crate::notes::locations::unlock_hint;
 use crate::notes::plan::refill_note;
-use crate::planning::{PlanContext, PlanFiles};
+use crate::planning::{PlanContext, PlanFiles, Planned};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -135,7 +135,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     left.extend(immovable);
     left.sort_unstable();
     reject_held(&made, &rule_args.held_bases(before.digits())?)?;
-    let start = PlanContext {
+    let context = PlanContext {
         input: &args.input,
         args: &args.plan,
         files,
@@ -149,15 +149,11 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
             .hold(&held)
             .hold_bases(left),
     };
-    let placement = (&start.mapping, &start.cluster.topology);
+    let placement = (&context.mapping, &context.cluster.topology);
     let replan = |rules| plan(placement, rules, &leaving).map_err(|error| error.to_string());
-    start.deliver(
-        "decommission",
-        (made, &start.options),
-        &replan,
-        true,
-        stay.into_iter().chain(refill).collect(),
-    )
+    let (options, notes) = (&context.options, stay.into_iter().chain(refill).collect());
+    let planned = Planned { plan: made, options, replan: &replan, is_restricted: true, notes };
+    context.deliver("decommission", planned)
 }
 
 /// The cluster without put-locks.

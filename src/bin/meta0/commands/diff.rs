@@ -131,5 +131,5 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     let plan = files.waves.arrange(plan.starting_on(&old, &up), (&old, &up));
     let (cluster, warnings) = (cluster.as_ref(), &inspection.warnings);
     let report = Difference { old: &old, new: &new, cluster, plan: &plan, warnings };
-    report.deliver(files, &up, &args.report)
+    report.deliver(files, &up, args.report)
 }

@@ -9,7 +9,7 @@ use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::output::write_folder;
-use crate::report::{Answer, Verdict};
+use crate::report::{Report, Verdict};
 use crate::words::escaped;
 
 const HELP: &str = "\
@@ -56,7 +56,7 @@ pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
     }
     write_folder("dump", &args.dir, &files)?;
     let dir = args.dir.to_string_lossy();
-    let found = Json { dir: &dir, files: files.iter().map(|(name, _)| &**name).collect() };
-    let text = || format!("{} written to {}\n", found.files.join(", "), escaped(&dir));
-    Answer::new("dump", Verdict::DONE, &found).print(args.report.format, false, text)
+    let json = Json { dir: &dir, files: files.iter().map(|(name, _)| &**name).collect() };
+    let text = format!("{} written to {}\n", json.files.join(", "), escaped(&dir));
+    Report::new("dump", Verdict::DONE, text).print(&json, args.report.format, false)
 }

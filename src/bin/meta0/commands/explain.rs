@@ -13,7 +13,7 @@ use serde::Serialize;
 use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::failure::Failure;
 use crate::notes::services::take_domains;
-use crate::report::{Answer, Cell, Fact, Table, Verdict, WIDE, named_levels};
+use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE, named_levels};
 use crate::terminal::{BAD, PLAIN};
 use crate::words::{escaped, first_bases, if_any, plural};
 
@@ -74,7 +74,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     let topology = &cluster.topology;
     let options = rule_args.options(rule_args.get()?, (&mapping, topology), &inspection.kept)?;
     let refused = |error| Failure::refused("no answer", error, topology, options.get_drain());
-    let (format, all) = (args.report.format, args.report.all);
+    let (ReportArgs { format, all }, warnings) = (args.report, &inspection.warnings);
     let container = args.container.as_deref();
     let what = container.or(args.what.as_deref()).unwrap_or_default();
     if let Some(base) = base_of(what, mapping.digits()) {
@@ -100,8 +100,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
         let explained = mapping.explain_base(topology, base, &options).map_err(refused)?;
         let is_held = options.get_hold_bases().contains(&base);
         let found = FoundBase { container, explained: &explained, is_held };
-        let answer = Answer::new("explain", Verdict::DONE, &found).warnings(&inspection.warnings);
-        answer.print(format, false, || base_text(&found, topology, all))
+        base_report(&found, topology, all).warnings(warnings).print(&found, format, false)
     } else {
         let what = &Naming { cluster: topology, mapping: Some(&mapping) }.one(what)?;
         let explained = mapping.explain_load(topology, what, &options);
@@ -109,9 +108,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
             RebalanceError::UnknownService { service } if service == *what => not_found(what),
             error => refused(error),
         })?;
-        let answer =
-            Answer::new("explain", Verdict::DONE, &explained).warnings(&inspection.warnings);
-        answer.print(format, false, || load_text(&explained, topology, all))
+        load_report(&explained, topology, all).warnings(warnings).print(&explained, format, false)
     }
 }
 
@@ -146,7 +143,7 @@ struct FoundBase<'a> {
 }
 
 /// The report about a base: its services, and why it is on no other service.
-fn base_text(found: &FoundBase<'_>, topology: &Topology, all: bool) -> String {
+fn base_report<'a>(found: &FoundBase<'_>, topology: &Topology, all: bool) -> Report<'a> {
     let explained = found.explained;
     let (replicas, up, quorum) = (explained.replicas(), explained.up(), explained.quorum());
     let state = match up {
@@ -167,34 +164,33 @@ fn base_text(found: &FoundBase<'_>, topology: &Topology, all: bool) -> String {
     } else {
         reasons_table(explained, topology)
     };
-    let on = (!replicas.is_empty()).then(|| format!("{}\n", replicas_table(explained)));
-    format!("{}\n{}{others}", Fact::lines(facts), on.unwrap_or_default())
+    let on = if_any(replicas.len(), |_| replicas_table(explained).to_string());
+    report(facts, [on, others.to_string()])
+}
+
+fn report<'a>(facts: Vec<Fact>, tables: impl IntoIterator<Item = String>) -> Report<'a> {
+    let mut report = Report::new("explain", Verdict::DONE, String::new());
+    (report.facts, report.sections) = (facts, tables.into_iter().map(Section::plain).collect());
+    report
 }
 
 /// A row for each replica.
 fn replicas_table(explained: &ExplainedBase) -> Table {
-    let mut table = Table::new(["on", "location", "state"]);
-    for replica in explained.replicas() {
+    Table::new(["on", "location", "state"]).rows(explained.replicas().iter().map(|replica| {
         let style = if replica.state().is_up() { PLAIN } else { BAD };
         let held = if replica.is_held() && !replica.state().is_up() { ", held" } else { "" };
         let state = Cell::styled(format_args!("{}{held}", replica.state()), style);
-        table.push(vec![Cell::new(replica.name()), Cell::optional(replica.location()), state]);
-    }
-    table
+        [Cell::new(replica.name()), Cell::optional(replica.location()), state]
+    }))
 }
 
 /// A row for each other service.
 fn alternatives_table(explained: &ExplainedBase) -> Table {
-    let mut table = Table::new(["not on", "location", "reason", "cost"]);
-    for other in explained.alternatives() {
-        table.push(vec![
-            Cell::new(other.address()),
-            Cell::new(other.location()),
-            Cell::optional(other.obstacle()),
-            Cell::new(other.cost()),
-        ]);
-    }
-    table
+    let rows = explained.alternatives().iter().map(|other| {
+        let (reason, cost) = (Cell::optional(other.obstacle()), Cell::new(other.cost()));
+        [Cell::new(other.address()), Cell::new(other.location()), reason, cost]
+    });
+    Table::new(["not on", "location", "reason", "cost"]).rows(rows)
 }
 
 /// A row for each reason, with the number of services.
@@ -206,21 +202,19 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
             None => reasons.push((other.obstacle(), vec![other])),
         }
     }
-    let mut table = Table::new([">services", "in", "reason", ">1 move", ">2 or more"]);
-    for (obstacle, others) in reasons {
+    let rows = reasons.into_iter().map(|(obstacle, others)| {
         let count = |is: fn(&Cost) -> bool| {
-            let count = others.iter().filter(|it| is(it.cost())).count();
-            Cell::optional((count > 0).then_some(count))
+            Cell::positive(others.iter().filter(|it| is(it.cost())).count())
         };
-        table.push(vec![
+        [
             Cell::new(others.len()),
             Cell::new(domains_of(&others, explained, topology)),
             obstacle.map_or_else(|| Cell::new("none: the base could be here"), Cell::new),
             count(|cost| matches!(cost, Cost::OneMove { .. })),
             count(|cost| matches!(cost, Cost::TwoMovesOrMore)),
-        ]);
-    }
-    table
+        ]
+    });
+    Table::new([">services", "in", "reason", ">1 move", ">2 or more"]).rows(rows)
 }
 
 /// The names of the domains that these services fill, apart from services that have the base. Empty
@@ -233,7 +227,7 @@ fn domains_of(others: &[&Alternative], explained: &ExplainedBase, topology: &Top
 }
 
 /// The report about the load of a service or location. `all` lists all bases and partners.
-fn load_text(explained: &ExplainedLoad, topology: &Topology, all: bool) -> String {
+fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Report<'a> {
     let noun = match (explained.level(), explained.state()) {
         (Some(level), _) => level.to_string(),
         (None, Some(_)) => "service".to_owned(),
@@ -268,22 +262,16 @@ fn load_text(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Strin
         let count = plural(bases.len(), "base");
         facts.push(Fact::new("holds", format_args!("{count}: {names}")));
     }
-    Fact::lines(facts) + &partners(explained.partners(), all)
+    report(facts, [partners(explained.partners(), all)])
 }
 
 /// The services with most bases in common.
 fn partners(partners: &[Partner], all: bool) -> String {
-    let shown = if all { partners.len() } else { PARTNERS.min(partners.len()) };
-    if shown == 0 {
-        return String::new();
-    }
-    let mut table = Table::new(["partner", ">bases in common"]);
-    for partner in &partners[..shown] {
-        table.push(vec![Cell::new(partner.name()), Cell::new(partner.bases())]);
-    }
-    let rest = match partners.len() {
-        count if count == shown => String::new(),
-        count => format!("{shown} of {count} services are shown (--all shows all)\n"),
-    };
-    format!("\n{table}{rest}")
+    let count = partners.len();
+    let shown = if all { count } else { PARTNERS.min(count) };
+    let rows = partners[..shown].iter().map(|it| [Cell::new(it.name()), Cell::new(it.bases())]);
+    let rest = if_any(count - shown, |_| {
+        format!("{shown} of {count} services are shown (--all shows all)\n")
+    });
+    if_any(shown, |_| format!("{}{rest}", Table::new(["partner", ">bases in common"]).rows(rows)))
 }

@@ -8,8 +8,7 @@ use serde_json::{Map, Value, json};
 use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
-use crate::page::{Page, Rows, Section};
-use crate::report::{Answer, Cell, Risk, Table, Verdict};
+use crate::report::{Cell, Report, Risk, Section, Snapshot, Table, Verdict};
 use crate::words::{if_any, plural};
 
 const HELP: &str = "\
@@ -56,28 +55,23 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     let ways = mapping
         .ways_to_outlive(cluster, level, losses, &options)
         .map_err(|error| Failure::because("no answer", &error))?;
-    let found = Json { risk: Risk::new((&mapping, cluster), level, losses), ways: &ways };
-    let page = || {
-        let mut page = found.page(rules);
-        let state =
-            mapping.check(cluster, &CheckOptions::new(rules).tolerance(rule_args.tolerance()));
-        page.add_cluster("now", &state, (&mapping, cluster));
-        page
-    };
-    let answer =
-        Answer::new("outlive", found.verdict().as_finding(), &found).warnings(&inspection.warnings);
-    args.page.report(&answer, args.report.format, page, || found.text(rules))
+    let outlived = Outlived { risk: Risk::new((&mapping, cluster), level, losses), ways: &ways };
+    let check = CheckOptions::new(rules).tolerance(rule_args.tolerance());
+    let check = args.page.is_requested().then(|| mapping.check(cluster, &check));
+    let mut report = outlived.report(rules).warnings(&inspection.warnings);
+    report.cluster = check.as_ref().map(|it| Snapshot::new("now", it, (&mapping, cluster)).into());
+    report.publish(&outlived, args.report.format, &args.page)
 }
 
 #[derive(Debug, Serialize)]
-struct Json<'a> {
+struct Outlived<'a> {
     /// The worst loss now.
     #[serde(flatten)]
     risk: Risk,
     ways: &'a [Way],
 }
 
-impl Json<'_> {
+impl Outlived<'_> {
     const fn verdict(&self) -> Verdict {
         match self.risk {
             _ if self.ways.is_empty() => Verdict::NOT_OK,
@@ -110,33 +104,28 @@ impl Json<'_> {
         format!("{}: {risk}{stopped}\n{ways}\n", self.verdict())
     }
 
-    /// A row for each way. `rules` are the current ones.
-    fn table(&self, rules: Rules) -> Table {
-        let mut table = Table::new([">moves", ">removals", "change"]);
-        for way in self.ways {
-            let plan = way.outlook().plan();
-            let removals = Cell::optional(Some(plan.removals()).filter(|&removals| removals > 0));
-            table.push(vec![Cell::new(plan.moves()), removals, Cell::new(changes(way, rules))]);
+    /// The report. `rules` are the current ones.
+    fn report<'a>(&self, rules: Rules) -> Report<'a> {
+        let mut report = Report::new("outlive", self.verdict().as_finding(), self.head());
+        report.risks.push(("", self.risk));
+        if !self.ways.is_empty() {
+            let words = "After each of these changes, the loss stops no base. No plan for these \
+                         changes has fewer moves.";
+            let table =
+                Table::new([">moves", ">removals", "change"]).rows(self.ways.iter().map(|way| {
+                    let plan = way.outlook().plan();
+                    [
+                        Cell::new(plan.moves()),
+                        Cell::positive(plan.removals()),
+                        Cell::new(changes(way, rules)),
+                    ]
+                }));
+            report.sections = vec![
+                Section::new("Changes", words).table("Rules and services", table),
+                Section::plain("proven: no plan for these changes has fewer moves\n"),
+            ];
         }
-        table
-    }
-
-    fn text(&self, rules: Rules) -> String {
-        let proven = "proven: no plan for these changes has fewer moves";
-        self.head() + &if_any(self.ways.len(), |_| format!("\n{}\n{proven}\n", self.table(rules)))
-    }
-
-    fn page(&self, rules: Rules) -> Page {
-        let mut page = Page::new("outlive", self.verdict(), &self.head());
-        page.risks.push(("", self.risk));
-        page.sections.extend((!self.ways.is_empty()).then(|| Section {
-            title: "Changes",
-            words: "After each of these changes, the loss stops no base. No plan for these changes \
-                    has fewer moves.",
-            tables: vec![Rows::new("Rules and services", &self.table(rules))],
-            ..Section::default()
-        }));
-        page
+        report
     }
 }
 

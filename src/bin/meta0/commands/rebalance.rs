@@ -6,11 +6,10 @@ use serde::Serialize;
 
 use crate::args::{InputArgs, PlanArgs, at_least, order};
 use crate::failure::Failure;
-use crate::page::{Chart, Figure, Page, Rows, Section};
 use crate::planning::PlanContext;
-use crate::report::{Answer, Cell, Table, Verdict};
+use crate::report::{Cell, Chart, Report, Section, Table, Verdict};
 use crate::terminal::STRONG;
-use crate::words::{agree, plural};
+use crate::words::{agree, if_any, plural};
 
 const HELP: &str = "\
 Examples: first look at the result of draining a host, then write the plan:
@@ -65,90 +64,57 @@ pub(crate) struct RebalanceArgs {
 
 pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
-    let mut start = PlanContext::new(&args.input, &args.plan, &[])?;
+    let mut context = PlanContext::new(&args.input, &args.plan, &[])?;
     let (most, per_base) = (args.max_moves.into_iter(), args.max_moves_per_base.into_iter());
-    start.options = most.fold(start.options, RebalanceOptions::max_moves);
-    start.options = per_base.fold(start.options, RebalanceOptions::max_moves_per_base);
-    let (topology, mapping) = (&start.cluster.topology, &start.mapping);
+    context.options = most.fold(context.options, RebalanceOptions::max_moves);
+    context.options = per_base.fold(context.options, RebalanceOptions::max_moves_per_base);
+    let (topology, mapping) = (&context.cluster.topology, &context.mapping);
     if args.curve {
-        let curve = mapping.rebalance_curve(topology, &start.options);
-        let curve = curve.map_err(|error| start.refused(error.into()))?;
-        return report_curve(&curve, start.is_restricted(), &args.plan);
+        let curve = mapping.rebalance_curve(topology, &context.options);
+        let curve = curve.map_err(|error| context.refused(error.into()))?;
+        return report_curve(&curve, context.is_restricted(), &args.plan);
     }
-    start.plan("rebalance", |options| Ok(mapping.rebalance(topology, &options)?))
+    context.plan("rebalance", |options| Ok(mapping.rebalance(topology, &options)?))
 }
 
+/// Reports the result for each number of moves. `is_held` says whether services or bases are held.
 fn report_curve(curve: &Curve, is_held: bool, args: &PlanArgs) -> Result<Verdict, Failure> {
     #[derive(Serialize)]
-    struct Object<'a> {
+    struct Json<'a> {
         moves: usize,
         #[serde(flatten)]
         curve: &'a Curve,
     }
-    let found = Object { moves: curve.moves(), curve };
-    let answer = Answer::new("rebalance", Verdict::DONE, &found);
-    args.page.report(
-        &answer,
-        args.report.format,
-        || page_of(curve, is_held),
-        || text(curve, is_held),
-    )
-}
-
-fn text(curve: &Curve, is_held: bool) -> String {
-    let head = head(curve, is_held);
-    if curve.moves() == 0 {
-        return head + "\n";
-    }
-    let claim = claim(is_held);
-    format!(
-        "{STRONG}{head}{STRONG:#}\n{claim}\n\n{curve}\n\
-         misplaced  replicas that have to move until every load is in its band\n"
-    )
-}
-
-/// The result of all moves.
-fn head(curve: &Curve, is_held: bool) -> String {
-    let moves = plural(curve.moves(), "move");
-    match curve.moves() {
+    let moves = curve.moves();
+    let head = match moves {
         0 if is_held => "no move improves the mapping".to_owned(),
         0 => "no move is needed".to_owned(),
-        _ if is_held => format!("{moves} in all"),
-        _ => {
-            agree(curve.moves(), "move makes", "moves make")
-                + " every base valid and every load balanced"
-        }
-    }
-}
-
-/// How good the results are. Nothing is proven if services or bases are held.
-const fn claim(is_held: bool) -> &'static str {
-    if is_held {
+        _ if is_held => format!("{} in all", plural(moves, "move")),
+        _ => agree(moves, "move makes", "moves make") + " every base valid and every load balanced",
+    };
+    let claim = if is_held {
         "not counted: problems that stay because services or bases keep their replicas"
     } else {
         "proven: no plan with as many moves leaves less"
-    }
+    };
+    let full_head = format!("{STRONG}{head}{STRONG:#}\n{claim}\n");
+    let head = if moves == 0 { head + "\n" } else { full_head.clone() };
+    let mut report = Report::new("rebalance", Verdict::DONE, head);
+    report.page_head = Some(full_head);
+    report.sections.push(curve_section(curve));
+    report.publish(&Json { moves, curve }, args.report.format, &args.page)
 }
 
-fn page_of(curve: &Curve, is_held: bool) -> Page {
-    let mut page = Page::new("rebalance", Verdict::DONE, &head(curve, is_held));
-    page.head.push(claim(is_held).to_owned());
-    let mut table =
-        Table::new([">moves", ">invalid bases", ">misplaced", ">moves per improvement"]);
-    for point in curve.points() {
-        let numbers = [point.moves(), point.to_mend(), point.misplaced(), point.price()];
-        table.push(numbers.map(Cell::new).to_vec());
-    }
-    page.sections.push(Section {
-        title: "Result for each number of moves",
-        words: "Invalid bases are repaired first. Then misplaced replicas move, until every load is \
-                in its band.",
-        figures: vec![
-            Figure::new("", &Chart::new(curve, "invalid bases", CurvePoint::to_mend)),
-            Figure::new("", &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced)),
-        ],
-        tables: vec![Rows::new("Results", &table)],
-        ..Section::default()
-    });
-    page
+fn curve_section(curve: &Curve) -> Section {
+    let words = "Invalid bases are repaired first. Then misplaced replicas move, until every load is in \
+                 its band.";
+    let legend = "misplaced  replicas that have to move until every load is in its band";
+    let table = Table::new([">moves", ">invalid bases", ">misplaced", ">moves per improvement"]);
+    let row =
+        |it: &CurvePoint| [it.moves(), it.to_mend(), it.misplaced(), it.price()].map(Cell::new);
+    Section::new("Result for each number of moves", words)
+        .figure("", &Chart::new(curve, "invalid bases", CurvePoint::to_mend))
+        .figure("", &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced))
+        .table("Results", table.rows(curve.points().iter().map(row)))
+        .text(if_any(curve.moves(), |_| format!("{curve}\n{legend}\n")))
 }

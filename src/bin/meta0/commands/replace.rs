@@ -59,8 +59,8 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     if args.no_copy {
         return readdress(&args);
     }
-    let start = PlanContext::new(&args.input, &args.plan, slice::from_ref(&args.old))?;
-    let (topology, mapping) = (&start.cluster.topology, &start.mapping);
+    let context = PlanContext::new(&args.input, &args.plan, slice::from_ref(&args.old))?;
+    let (topology, mapping) = (&context.cluster.topology, &context.mapping);
     let naming = Naming { cluster: topology, mapping: Some(mapping) };
     if naming.find(&args.new)?.is_empty() {
         let rejected = RejectedName::Service { option: String::new(), name: args.new.clone() };
@@ -69,7 +69,7 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
             .caused_by(rejected));
     }
     let (old, new) = (naming.one(&args.old)?, naming.one(&args.new)?);
-    start.plan("replace", |options| mapping.replace(topology, &old, &new, &options))
+    context.plan("replace", |options| mapping.replace(topology, &old, &new, &options))
 }
 
 /// Plans the change of addresses for `--no-copy`. The input isn't checked for dead bases and
@@ -100,7 +100,7 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     let after = before.apply(&plan).map_err(|error| mismatch(&error))?;
     let (old, new, plan) = (&before, &after, &plan);
     let report = Difference { old, new, cluster: Some(cluster), plan, warnings: &warnings };
-    report.deliver(files, cluster, &args.plan.report)
+    report.deliver(files, cluster, args.plan.report)
 }
 
 /// Fails if no service is up at a new address: with a wrong one, bases would lose a replica.

@@ -43,11 +43,6 @@ impl Note {
         [LAST_COPIES, REMOVALS].contains(&self.about)
     }
 
-    /// The notes of the JSON for lines about a plan and its files.
-    pub(crate) fn from_lines(lines: &[String]) -> Vec<Self> {
-        lines.iter().map(|line| Self::new("plan", line)).collect()
-    }
-
     /// The text as a line that begins with a word, such as `error`, and the hint below it.
     pub(crate) fn after(&self, word: &str) -> String {
         let hint = self.hint.iter();

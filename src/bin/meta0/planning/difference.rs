@@ -3,15 +3,15 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use meta0::{Plan, PrefixMapping, Topology};
+use meta0::{Digits, Plan, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::ReportArgs;
 use crate::failure::Failure;
 use crate::notes::Note;
 use crate::planning::files::{NO_FILE_WRITTEN, PlanFiles};
-use crate::report::{Answer, Cell, PlanCounts, Table, Verdict, WIDE};
-use crate::terminal::{BAD, STRONG};
+use crate::report::{Cell, PlanCounts, Report, Table, Verdict, WIDE};
+use crate::terminal::STRONG;
 use crate::words::{if_any, plural};
 
 /// The number of rows of a table with more than [`WIDE`] rows, without --all.
@@ -51,27 +51,23 @@ impl Difference<'_> {
         &self,
         files: PlanFiles<'_>,
         up: &Topology,
-        args: &ReportArgs,
+        args: ReportArgs,
     ) -> Result<Verdict, Failure> {
         #[derive(Serialize)]
-        struct Object<'a> {
-            digits: u8,
+        struct Json<'a> {
+            digits: Digits,
             bases: usize,
             services: Vec<Row<'a>>,
             #[serde(flatten)]
             plan: PlanCounts,
         }
-        let digits = self.plan.digits();
-        let (bases, plan) = (digits.count(), PlanCounts::new(self.plan));
-        let found = Object { digits: digits.get(), bases, services: self.rows(), plan };
         let staged = files.stage(self.plan, (self.old, up), self.new)?;
-        let text = || self.text(&staged.describe(NO_FILE_WRITTEN), args.all);
-        let notes = &Note::from_lines(&staged.notes);
-        let answer = Answer { notes, ..Answer::new("diff", Verdict::DONE, &found) };
-        let answer = answer.warnings(self.warnings);
-        let verdict = answer.print(args.format, staged.use_stdout(), text)?;
-        staged.commit()?;
-        Ok(verdict)
+        let (digits, plan, services) =
+            (self.plan.digits(), PlanCounts::new(self.plan), self.rows());
+        let text = self.text(&services, &staged.describe(NO_FILE_WRITTEN), args.all);
+        let json = Json { digits, bases: digits.count(), services, plan };
+        let report = Report::new("diff", Verdict::DONE, text).warnings(self.warnings);
+        report.print_and_commit(&json, args.format, staged)
     }
 
     /// All services that have a base in either mapping, in ascending order.
@@ -105,24 +101,23 @@ impl Difference<'_> {
     }
 
     /// The report as text. `outcome` are the lines about written files.
-    fn text(&self, outcome: &str, all: bool) -> String {
+    fn text(&self, rows: &[Row<'_>], outcome: &str, all: bool) -> String {
         let plan = self.plan;
         if plan.is_empty() {
             return format!("{STRONG}the mappings are equal{STRONG:#}\n{outcome}\n");
         }
-        let mut rows = self.rows();
-        rows.retain(|row| row.gains + row.loses > 0);
+        let mut rows: Vec<_> = rows.iter().filter(|row| row.gains + row.loses > 0).collect();
         let changed = rows.len();
         if changed > WIDE && !all {
             rows.sort_by_key(|row| Reverse(row.gains + row.loses));
             rows.truncate(MOST_CHANGED);
         }
-        let mut table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]);
-        for row in &rows {
-            let numbers = [row.before, row.after, row.gains, row.loses].map(Cell::new);
-            let (name, note) = (Cell::new(row.addr), Cell::styled(row.note, BAD));
-            table.push([name].into_iter().chain(numbers).chain([note]).collect());
-        }
+        let table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]);
+        let table = table.rows(rows.iter().map(|row| {
+            let [before, after, gains, loses] =
+                [row.before, row.after, row.gains, row.loses].map(Cell::new);
+            [Cell::new(row.addr), before, after, gains, loses, Cell::new(row.note).bad()]
+        }));
         let rest = if_any(changed - rows.len(), |rest| {
             format!("and {} (--all shows them)\n", plural(rest, "more service"))
         });

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use meta0::{
     Base, CheckOptions, CheckReport, Naming, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
-    Rules, ServiceIndex,
+    Rules,
 };
 
 pub(crate) use self::difference::Difference;
@@ -19,17 +19,16 @@ pub(crate) use self::files::{
 pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
 use crate::failure::Failure;
-use crate::input::{Cluster, Placement};
+use crate::input::Cluster;
 use crate::notes::Note;
 use crate::notes::plan::{
     limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
 };
 use crate::notes::services::{service_notes, unknown_services_note};
-use crate::output::Output;
-use crate::page::Page;
+use crate::output::{Output, Staged};
 use crate::parallel::both;
-use crate::report::{Checks, ReducedBases, Report, Verdict};
-use crate::safety::{Crowding, Losses, Spreads, Transition};
+use crate::report::{Assessment, ReducedBases, Snapshot, Verdict};
+use crate::safety::{Crowding, Losses, Transition};
 use crate::stopped::StoppedBases;
 use crate::words::quoted_option;
 
@@ -50,6 +49,17 @@ pub(crate) struct PlanContext<'a> {
     pub(crate) stopped: StoppedBases,
     /// The rules can be stricter than the given ones.
     pub(crate) options: RebalanceOptions,
+}
+
+/// A plan, and how it was made.
+pub(crate) struct Planned<'a> {
+    pub(crate) plan: Plan,
+    pub(crate) options: &'a RebalanceOptions,
+    /// Makes the same plan with other rules. The error is a sentence.
+    pub(crate) replan: &'a dyn Fn(Rules) -> Result<Plan, String>,
+    /// Whether limits or held bases can keep the plan from repairing everything.
+    pub(crate) is_restricted: bool,
+    pub(crate) notes: Vec<Note>,
 }
 
 impl<'a> PlanContext<'a> {
@@ -114,121 +124,138 @@ impl<'a> PlanContext<'a> {
         ];
         let replan = |rules| plan(options.clone().rules(rules)).map_err(|error| error.to_string());
         let is_restricted = self.is_restricted() || !immovable.is_empty();
+        let notes = notes.into_iter().flatten().collect();
         self.deliver(
             command,
-            (made, &options),
-            &replan,
-            is_restricted,
-            notes.into_iter().flatten().collect(),
+            Planned { plan: made, options: &options, replan: &replan, is_restricted, notes },
         )
     }
 
-    /// Writes the requested files, and prints the report. `options` are those of the plan, and
-    /// `replan` makes the same plan with other rules. Its error is a sentence. `is_restricted` says
-    /// whether limits or held bases can keep the plan from repairing everything, and `known` has notes
-    /// about the plan.
+    /// Checks the result of a plan, writes the requested files, and prints the report.
     pub(crate) fn deliver(
         &self,
         command: &'static str,
-        (plan, options): (Plan, &RebalanceOptions),
-        replan: &dyn Fn(Rules) -> Result<Plan, String>,
-        is_restricted: bool,
-        known: Vec<Note>,
+        planned: Planned<'_>,
     ) -> Result<Verdict, Failure> {
-        let (files, mapping, topology) = (self.files, &self.mapping, &self.cluster.topology);
-        let (rules, rule_args) = (options.get_rules(), &self.input.rules);
-        let before = (mapping, topology);
-        let held_bases: BTreeSet<_> = options.get_hold_bases().iter().copied().collect();
-        let held_bases: Vec<_> = held_bases.into_iter().collect();
-        let plan = files.waves.arrange(plan, before);
-        let leavers = self.leavers.iter().flat_map(|name| topology.select(name));
-        let leavers: Vec<_> = leavers.collect();
-        // A replacement can be without a goal, which would name the drained services.
-        let drained = options.get_drain().iter().flat_map(|name| topology.select(name));
-        let drained: Vec<_> = drained.chain(leavers.iter().copied()).collect();
-        let target = plan.target(topology).drained(&drained);
-        let checked = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
+        let Planned { plan, options, replan, is_restricted, notes: known } = planned;
+        let before @ (mapping, topology) = (&self.mapping, &self.cluster.topology);
+        let (rules, plan) = (options.get_rules(), self.args.waves.arrange(plan, before));
+        // The plan of a replacement may have no goal, so its target doesn't know the drained services.
+        let drained = [&self.leavers[..], options.get_drain()].concat();
+        let services: Vec<_> = drained.iter().flat_map(|name| topology.select(name)).collect();
+        let target = plan.target(topology).drained(&services);
         let (result, (was, mut notes)) = both(
-            || mapping.apply(&plan).map(|after| (after.check(&target, &checked), after)),
-            || (mapping.check(topology, &checked), service_notes(&self.cluster, rules)),
+            || {
+                mapping
+                    .apply(&plan)
+                    .map(|after| (after.check(&target, &check_options(options)), after))
+            },
+            || {
+                (
+                    mapping.check(topology, &check_options(options)),
+                    service_notes(&self.cluster, rules),
+                )
+            },
         );
         let (is, after) = result.map_err(|error| mismatch(&error))?;
-        let (after_it, checks) = ((&after, &target), [Some(&was), Some(&is)]);
-        let transition = Transition { rules, plan: &plan, before, after: after_it, checks, replan };
+        let checks = [Some(&was), Some(&is)];
+        let transition =
+            Transition { rules, plan: &plan, before, after: (&after, &target), checks, replan };
         let is_acceptable = is.is_clean() || is_restricted;
-        let stage = || is_acceptable.then(|| files.stage(&plan, before, &after)).transpose();
+        let stage = || is_acceptable.then(|| self.files.stage(&plan, before, &after)).transpose();
         let compare = || {
-            let before = Some(mapping.spread(topology, rules));
-            let now = if plan.is_empty() && drained.is_empty() { before.clone() } else { None };
-            let spreads =
-                Spreads { now: now.unwrap_or_else(|| after.spread(&target, rules)), before };
+            let spreads = transition.spreads(plan.is_empty() && drained.is_empty());
             (Losses::new(&transition), Crowding::new(&transition, &spreads), spreads)
         };
         let ((losses, crowding, spreads), staged) = both(compare, stage);
-        let mut staged = staged?.unwrap_or_default();
-        if self.input.confirm.unknown == Unknown::Refuse {
-            let expected = [&self.leavers[..], options.get_drain()].concat();
-            notes.extend(unknown_services_note(&was, &expected));
-        }
-        notes.extend(missing_note(&plan, &after).into_iter().chain(known));
-        notes.extend(removals_note(&transition, &was, rule_args));
-        notes.extend(plan_notes(&transition, &self.stopped, [&was, &is]));
 
-        let is_emptied = |service: &ServiceIndex| {
-            let address = topology.services()[service.index()].address();
-            is.loads().iter().all(|load| load.name() != address || load.load() == 0)
-        };
-        let verdict = if is_restricted && !leavers.iter().all(is_emptied) {
-            Verdict::PARTLY
-        } else {
-            Verdict::for_plan(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted)
-        };
-        let verdict = if self.args.strict { verdict.strict() } else { verdict };
-        let checks = Checks { topology, before: Some(&was), state: &is };
-        let mut report = Report {
-            held_bases: &held_bases,
-            running: ReducedBases::new((&after, topology), rules.replicas(), &is),
+        let is_unconfirmed = self.input.confirm.unknown == Unknown::Refuse;
+        notes.extend(unknown_services_note(&was, &drained).filter(|_| is_unconfirmed));
+        notes.extend(missing_note(&plan, &after).into_iter().chain(known));
+        notes.extend(removals_note(&transition, &was, &self.input.rules));
+        notes.extend(plan_notes(&transition, &self.stopped, [&was, &is]));
+        let verdict =
+            self.verdict(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted);
+        let subject = Snapshot::new("after", &is, (&after, topology));
+        let assessment = Assessment {
+            before: Some(Snapshot::new("before", &was, before)),
+            held_bases: &Vec::from_iter(BTreeSet::from_iter(options.get_hold_bases().to_vec())),
+            reduced: ReducedBases::new(subject.placement, rules.replicas(), &is),
             plan: Some(&plan),
             losses: losses.as_ref(),
             crowding: crowding.as_ref(),
             spreads: Some(&spreads),
-            repair: (!is.is_clean()
-                && plan.shortfall().is_none()
-                && is_repairable(after_it, &is, (options, &checked)))
-            .then(|| {
-                let drained = self.leavers.iter().chain(&rule_args.drain);
-                let drain = drained.map(|name| format!(" {}", quoted_option("--drain", name)));
-                format!("meta0 rebalance{}", drain.collect::<String>())
-            }),
+            repair: self.repair_command(&transition, &is, options),
             notes,
-            ..Report::new(command, verdict, checks, rule_args, rules)
+            ..Assessment::new(command, verdict, subject, &self.input.rules, rules)
         };
-        if let Some(page) = files.page {
-            page.stage(&mut staged, || Page::of_report(&report, Some(mapping), &after))?;
+        self.publish(&assessment, staged?)
+    }
+
+    fn verdict(
+        &self,
+        plan: &Plan,
+        after: &CheckReport,
+        is_less_safe: bool,
+        is_restricted: bool,
+    ) -> Verdict {
+        let mut leavers = self.leavers.iter().flat_map(|name| self.cluster.topology.select(name));
+        let has_replicas =
+            |it| after.loads().iter().any(|load| load.service() == Some(it) && load.load() > 0);
+        let verdict = if is_restricted && leavers.any(has_replicas) {
+            Verdict::PARTLY
+        } else {
+            Verdict::for_plan(plan, after, is_less_safe, is_restricted)
+        };
+        if self.args.strict { verdict.strict() } else { verdict }
+    }
+
+    /// The command for a rebalance after the plan, if that would leave fewer problems. `state` is the
+    /// check after the plan.
+    fn repair_command(
+        &self,
+        transition: &Transition<'_>,
+        state: &CheckReport,
+        options: &RebalanceOptions,
+    ) -> Option<String> {
+        if state.is_clean() || transition.plan.shortfall().is_some() {
+            return None;
         }
-        if !is_acceptable && staged.files().next().is_some() {
+        let (mapping, topology) = transition.after;
+        let StoppedBases { dead, stuck, .. } = StoppedBases::new(transition.after);
+        let plan = mapping.rebalance(topology, &options.clone().hold_bases([dead, stuck].concat()));
+        let repaired = mapping.apply(&plan.ok()?).ok()?.check(topology, &check_options(options));
+        let problems = |state: &CheckReport| (state.breaches(), state.outside_band());
+        let drained = self.leavers.iter().chain(&self.input.rules.drain);
+        let drain = drained.map(|name| format!(" {}", quoted_option("--drain", name)));
+        (problems(&repaired) < problems(state))
+            .then(|| format!("meta0 rebalance{}", drain.collect::<String>()))
+    }
+
+    /// Prints the report and commits the files. `staged` is `None` if the plan is not acceptable. Then
+    /// only the page is written.
+    fn publish(
+        &self,
+        assessment: &Assessment<'_>,
+        staged: Option<Staged<'a>>,
+    ) -> Result<Verdict, Failure> {
+        let (is_acceptable, mut staged) = (staged.is_some(), staged.unwrap_or_default());
+        let mut report = assessment.report(self.args.report.all);
+        report.stage_page(&self.args.page, &mut staged)?;
+        if !is_acceptable && self.args.page.is_requested() {
             staged.notes.push("no other file written".to_owned());
         }
-        report.outcome =
-            staged.describe(if is_acceptable { NO_FILE_WRITTEN } else { "no file written" });
-        let mut outputs = files.outputs().into_iter();
-        let to_stderr = outputs.any(|(_, output)| output == Some(&Output::Stdout));
-        report.print(&self.args.report, to_stderr)?;
-        staged.commit()?;
-        Ok(verdict)
+        report.advice.push(staged.describe(if is_acceptable {
+            NO_FILE_WRITTEN
+        } else {
+            "no file written"
+        }));
+        let to_stderr = self.files.outputs().iter().any(|(_, it)| *it == Some(&Output::Stdout));
+        report.print(&assessment.json(), self.args.report.format, to_stderr)?;
+        staged.commit().map(|()| assessment.verdict)
     }
 }
 
-/// Whether a rebalance with these options would leave fewer problems in a mapping with this `state`.
-/// Bases without a copy or a master can't move.
-fn is_repairable(
-    (mapping, topology): Placement<'_>,
-    state: &CheckReport,
-    (options, checked): (&RebalanceOptions, &CheckOptions),
-) -> bool {
-    let immovable = [mapping.dead_bases(topology), mapping.stuck_bases(topology)].concat();
-    let problems = |state: &CheckReport| (state.breaches(), state.outside_band());
-    let plan = mapping.rebalance(topology, &options.clone().hold_bases(immovable));
-    let after = plan.ok().and_then(|plan| mapping.apply(&plan).ok());
-    after.is_some_and(|after| problems(&after.check(topology, checked)) < problems(state))
+fn check_options(options: &RebalanceOptions) -> CheckOptions {
+    CheckOptions::new(options.get_rules()).tolerance(options.get_tolerance()).examples(EXAMPLES)
 }

@@ -113,10 +113,6 @@ impl<'a> Row<'a> {
     }
 
     fn cells(&self) -> Vec<Cell> {
-        let unavailable = |load: u64| match load {
-            0 => Cell::default(),
-            load => Cell::styled(load, BAD),
-        };
         vec![
             Cell::new(self.name),
             Cell::optional(self.location),
@@ -129,8 +125,8 @@ impl<'a> Row<'a> {
             })),
             Cell::optional(self.band),
             self.difference(),
-            unavailable(self.unavailable_before),
-            unavailable(self.unavailable),
+            Cell::positive(self.unavailable_before).bad(),
+            Cell::positive(self.unavailable).bad(),
         ]
     }
 
@@ -204,11 +200,7 @@ impl<'a> Loads<'a> {
         let load = if self.checks.before.is_some() { ">after" } else { ">load" };
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
         let judgements = [">band", ">off", ">unavailable before", ">unavailable"];
-        let mut table = Table::new(names.into_iter().chain(judgements));
-        for row in rows {
-            table.push(row);
-        }
-        table
+        Table::new(names.into_iter().chain(judgements)).rows(rows)
     }
 
     /// The table as text with bars. A long table is shortened to its worst rows and a summary,

@@ -1,64 +1,295 @@
-//! Reports, as text and as JSON.
+//! Reports. Each command describes its result once, as a [`Report`]. This file prints it as text or
+//! JSON, and `html/` shows it as a web page.
 
-mod answer;
-mod facts;
-mod head;
+mod assessment;
+mod cluster;
+mod html;
 mod loads;
-pub(crate) mod moves;
 mod outage;
-mod risk;
+mod sentences;
 mod table;
-mod text;
 mod verdict;
 
-use std::iter;
+use std::{fmt, iter};
 
-use meta0::{Base, BreachKind, CheckReport, Level, Plan, Rules, Topology};
+use meta0::{BreachKind, Budget, CheckReport, Level, Plan, Shortfall, Topology};
+use serde::Serialize;
 
-pub(crate) use self::answer::{Answer, Format, to_line};
-pub(crate) use self::facts::{Fact, RULES_FILE, rules_text, survived_losses, weights_text};
-pub(crate) use self::head::{ReducedBases, counted, minimum};
-pub(crate) use self::loads::Loads;
-pub(crate) use self::moves::{Moved, PlanCounts};
-pub(crate) use self::risk::Risk;
+pub(crate) use self::assessment::Assessment;
+pub(crate) use self::cluster::{ClusterView, Snapshot};
+pub(crate) use self::html::{Chart, Miniature};
+use self::html::{Page, Picture};
+pub(crate) use self::sentences::{
+    ReducedBases, Risk, minimum, rules_text, survived_losses, weights_text,
+};
 pub(crate) use self::table::{Cell, Table};
-pub(crate) use self::text::Object;
 pub(crate) use self::verdict::Verdict;
-use crate::args::RuleArgs;
-use crate::notes::Note;
-use crate::safety::{Crowding, Losses, Spreads};
+use crate::args::{Format, PageArgs};
+use crate::failure::Failure;
+use crate::notes::{Note, to_text};
+use crate::output::{SOURCE, Staged, is_quiet, print_text};
+use crate::terminal::{STRONG, wrap};
+use crate::words::{escaped, if_any};
 
 /// The number of services above which a report shortens its tables.
 pub(crate) const WIDE: usize = 32;
 
-/// The report of a command that checks or makes a mapping.
+/// The result of a command. The text has its parts in the order of the fields.
 #[derive(Debug)]
 pub(crate) struct Report<'a> {
-    pub(crate) command: &'static str,
-    pub(crate) verdict: Verdict,
-    pub(crate) checks: Checks<'a>,
-    /// The rules as the user gave them.
-    pub(crate) rule_args: &'a RuleArgs,
-    /// The rules of the result, which --keep-tolerance can make stricter.
-    pub(crate) rules: Rules,
-    /// The held bases, in ascending order.
-    pub(crate) held_bases: &'a [Base],
-    /// The bases with too few replicas after the plan, or now without a plan.
-    pub(crate) running: ReducedBases,
-    /// The plan from the current mapping to the new one.
-    pub(crate) plan: Option<&'a Plan>,
-    /// The losses that the cluster survives before the plan, but not after it.
-    pub(crate) losses: Option<&'a Losses>,
-    /// How the plan makes the spread of bases worse.
-    pub(crate) crowding: Option<&'a Crowding>,
-    pub(crate) spreads: Option<&'a Spreads>,
-    /// The command that repairs some of the problems that the plan leaves.
-    pub(crate) repair: Option<String>,
-    /// What looks like a mistake in the input.
+    command: &'static str,
+    verdict: Verdict,
+    /// What looks like a mistake in the input. It is printed even with `--quiet`.
     pub(crate) warnings: &'a [Note],
+    /// The first lines, each with its newline. A short report has nothing else.
+    pub(crate) head: String,
+    /// The first lines of the page, if they differ.
+    pub(crate) page_head: Option<String>,
+    /// Hints and the names of written files. A page leaves them out.
+    pub(crate) advice: Vec<String>,
+    /// The risks that a page draws, each after the words that say when it applies.
+    pub(crate) risks: Vec<(&'static str, Risk)>,
+    pub(crate) facts: Vec<Fact>,
+    pub(crate) sections: Vec<Section>,
+    pub(crate) cluster: Option<ClusterView<'a>>,
+    /// The last lines of the text.
+    footer: String,
+    /// The notes for the JSON. The other fields already contain their text.
     pub(crate) notes: Vec<Note>,
-    /// The lines about written files, or an empty text.
-    pub(crate) outcome: String,
+    /// Further lines that are printed with `--quiet`.
+    pub(crate) if_quiet: String,
+}
+
+impl<'a> Report<'a> {
+    pub(crate) fn new(command: &'static str, verdict: Verdict, head: String) -> Self {
+        Self {
+            command,
+            verdict,
+            warnings: &[],
+            head,
+            page_head: None,
+            advice: Vec::new(),
+            risks: Vec::new(),
+            facts: Vec::new(),
+            sections: Vec::new(),
+            cluster: None,
+            footer: String::new(),
+            notes: Vec::new(),
+            if_quiet: String::new(),
+        }
+    }
+
+    pub(crate) fn warnings(self, warnings: &'a [Note]) -> Self {
+        Self { warnings, ..self }
+    }
+
+    pub(crate) fn notes(self, notes: Vec<Note>) -> Self {
+        Self { notes, ..self }
+    }
+
+    /// The report as text, without its warnings.
+    pub(crate) fn text(&self) -> String {
+        let mut head = self.head.clone();
+        head.extend(self.advice.iter().filter(|it| !it.is_empty()).map(|it| format!("{it}\n")));
+        let facts = self.facts_for(Medium::Text).map(|fact| format!("{fact}\n"));
+        let mut parts = vec![head, facts.collect()];
+        parts.extend(self.sections.iter().map(Section::to_text));
+        parts.extend(self.cluster.iter().flat_map(ClusterView::text));
+        parts.push(self.footer.clone());
+        parts.retain(|part| !part.is_empty());
+        parts.join("\n")
+    }
+
+    fn facts_for(&self, medium: Medium) -> impl Iterator<Item = &Fact> {
+        self.facts.iter().filter(move |fact| fact.only.is_none_or(|only| only == medium))
+    }
+
+    /// The report as one line of JSON. `keys` is an object with the keys of the command.
+    fn json(&self, keys: &impl Serialize) -> String {
+        #[derive(Serialize)]
+        struct Json<'a, T> {
+            command: &'a str,
+            #[serde(flatten)]
+            verdict: Verdict,
+            #[serde(flatten)]
+            keys: T,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            input: Option<&'a String>,
+            #[serde(skip_serializing_if = "Vec::is_empty")]
+            notes: Vec<Note>,
+        }
+        let Self { command, verdict, .. } = *self;
+        let notes = [self.warnings, &self.notes].concat();
+        to_line(&Json { command, verdict, keys, input: SOURCE.get(), notes })
+    }
+
+    /// Prints the report, with these `keys` if it is JSON. Returns the verdict.
+    pub(crate) fn print(
+        &self,
+        keys: &impl Serialize,
+        format: Format,
+        to_stderr: bool,
+    ) -> Result<Verdict, Failure> {
+        if is_quiet() {
+            let text = self.if_quiet.clone() + &to_text(self.warnings);
+            print_text(&wrap(text, true), true)?;
+        } else if format == Format::Json {
+            print_text(&self.json(keys), to_stderr)?;
+        } else {
+            let mut text = to_text(self.warnings) + &self.text();
+            text.extend(SOURCE.get().map(|source| format!("\ninput: {source}\n")));
+            print_text(&wrap(text, to_stderr), to_stderr)?;
+        }
+        Ok(self.verdict)
+    }
+
+    /// Adds the page and its picture to the output files, if the user named files for them.
+    pub(crate) fn stage_page<'b>(
+        &self,
+        args: &'b PageArgs,
+        files: &mut Staged<'b>,
+    ) -> Result<(), Failure> {
+        if !args.is_requested() {
+            return Ok(());
+        }
+        let page = Page::new(self, args);
+        files.add("page", args.html.as_ref(), |out| page.write_html(out))?;
+        files.add("picture", args.svg.as_ref(), |out| page.write_svg(out))
+    }
+
+    /// Prints the report and writes its page, for a command that has no other files.
+    pub(crate) fn publish(
+        mut self,
+        keys: &impl Serialize,
+        format: Format,
+        page: &PageArgs,
+    ) -> Result<Verdict, Failure> {
+        let mut files = Staged::default();
+        self.stage_page(page, &mut files)?;
+        self.footer = if_any(files.files().count(), |_| files.describe("") + "\n");
+        self.print_and_commit(keys, format, files)
+    }
+
+    /// Prints the report, with the notes about its files. Then gives the files their names.
+    pub(crate) fn print_and_commit(
+        mut self,
+        keys: &impl Serialize,
+        format: Format,
+        files: Staged<'_>,
+    ) -> Result<Verdict, Failure> {
+        self.notes.extend(files.notes.iter().map(|line| Note::new("plan", line)));
+        self.print(keys, format, files.use_stdout())?;
+        files.commit().map(|()| self.verdict)
+    }
+}
+
+/// An object as one line of JSON.
+pub(crate) fn to_line(object: &impl Serialize) -> String {
+    serde_json::to_string(object).expect("numbers and strings under known keys") + "\n"
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Medium {
+    Text,
+    Page,
+}
+
+/// A line with a title.
+#[derive(Debug)]
+pub(crate) struct Fact {
+    /// Empty if the title is that of the line above.
+    title: String,
+    text: String,
+    /// An option or a command that would help. A page leaves it out.
+    hint: Option<String>,
+    only: Option<Medium>,
+}
+
+impl Fact {
+    pub(crate) fn new(title: impl Into<String>, text: impl fmt::Display) -> Self {
+        Self { title: title.into(), text: text.to_string(), hint: None, only: None }
+    }
+
+    /// A line for each text. Only the first has the title.
+    pub(crate) fn list(title: &str, texts: impl IntoIterator<Item: fmt::Display>) -> Vec<Self> {
+        let titles = iter::once(title).chain(iter::repeat(""));
+        titles.zip(texts).map(|(title, text)| Self::new(title, text)).collect()
+    }
+
+    /// A line for each note that the head of the report doesn't have.
+    pub(crate) fn from_notes(notes: &[Note]) -> impl Iterator<Item = Self> {
+        let titles = iter::once("notes").chain(iter::repeat(""));
+        titles.zip(notes.iter().filter(|note| !note.is_urgent())).map(|(title, note)| Self {
+            hint: note.hint.as_deref().map(escaped),
+            ..Self::new(title, escaped(&note.text))
+        })
+    }
+
+    /// Shows the fact only in the text, or only on the page.
+    pub(crate) fn only(self, medium: Medium) -> Self {
+        Self { only: Some(medium), ..self }
+    }
+}
+
+impl fmt::Display for Fact {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        /// The width of the column of titles.
+        const TITLES: usize = 9;
+        let Self { title, text, hint, .. } = self;
+        let gap = TITLES.saturating_sub(title.len());
+        write!(f, "{STRONG}{title}{STRONG:#}{:gap$} {text}", "")?;
+        hint.iter().try_for_each(|hint| write!(f, " ({hint})"))
+    }
+}
+
+/// A part of a report below its facts. The text shows its tables. A page also shows its title, its
+/// explanation and its figures.
+#[derive(Debug, Default)]
+pub(crate) struct Section {
+    /// Empty if only the text has the section.
+    title: &'static str,
+    explanation: &'static str,
+    pictures: Vec<Picture>,
+    /// The caption and the SVG of each figure. A caption can be empty.
+    figures: Vec<(String, String)>,
+    /// The tables with their captions.
+    tables: Vec<(String, Table)>,
+    /// What the text shows in place of the tables.
+    text: Option<String>,
+    /// Whether a page has room for two such sections beside each other.
+    is_narrow: bool,
+}
+
+impl Section {
+    pub(crate) fn new(title: &'static str, explanation: &'static str) -> Self {
+        Self { title, explanation, ..Self::default() }
+    }
+
+    /// Lines that only the text has.
+    pub(crate) fn plain(text: impl Into<String>) -> Self {
+        Self::default().text(text.into())
+    }
+
+    /// Adds a table, unless it has no rows.
+    pub(crate) fn table(mut self, caption: impl Into<String>, table: Table) -> Self {
+        self.tables.extend(table.has_rows().then(|| (caption.into(), table)));
+        self
+    }
+
+    pub(crate) fn figure(mut self, caption: &str, svg: &impl fmt::Display) -> Self {
+        self.figures.push((caption.to_owned(), svg.to_string()));
+        self
+    }
+
+    /// Sets what the text shows in place of the tables, such as shorter ones.
+    pub(crate) fn text(self, text: String) -> Self {
+        Self { text: Some(text), ..self }
+    }
+
+    fn to_text(&self) -> String {
+        let tables = self.tables.iter().map(|(_, table)| table.to_string());
+        self.text.clone().unwrap_or_else(|| tables.collect::<Vec<_>>().join("\n"))
+    }
 }
 
 /// A check of a cluster. After a change, also the check before it.
@@ -70,7 +301,8 @@ pub(crate) struct Checks<'a> {
 }
 
 impl<'a> Checks<'a> {
-    /// The kinds of breaches, and the check with their examples. Some are only before the change.
+    /// The kinds of breaches that either check has, each with the latest check that has examples of
+    /// it.
     pub(crate) fn breaches(self) -> impl Iterator<Item = (BreachKind, &'a CheckReport)> {
         BreachKind::ALL.into_iter().filter_map(move |kind| {
             let mut checks = iter::once(self.state).chain(self.before);
@@ -79,42 +311,38 @@ impl<'a> Checks<'a> {
     }
 }
 
-impl<'a> Report<'a> {
-    /// A report without a plan or notes.
-    pub(crate) fn new(
-        command: &'static str,
-        verdict: Verdict,
-        checks: Checks<'a>,
-        rule_args: &'a RuleArgs,
-        rules: Rules,
-    ) -> Self {
-        Self {
-            command,
-            verdict,
-            checks,
-            rule_args,
-            rules,
-            held_bases: &[],
-            running: ReducedBases::default(),
-            plan: None,
-            losses: None,
-            crowding: None,
-            spreads: None,
-            repair: None,
-            warnings: &[],
-            notes: Vec::new(),
-            outcome: String::new(),
-        }
-    }
+/// The keys that the JSON has for a plan.
+#[derive(Debug, Serialize)]
+pub(crate) struct PlanCounts {
+    moves: usize,
+    removals: usize,
+    moved_bases: usize,
+    multi_move_bases: usize,
+    lower_bound: Option<usize>,
+    minimal: bool,
+    waves: usize,
+    /// Present if --max-moves makes the plan incomplete.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    budget: Option<Budget>,
+}
 
-    /// The levels that have a table of loads.
-    pub(crate) fn levels(&self) -> impl Iterator<Item = Level> {
-        distinct_levels(self.checks.state).filter(|&level| level <= self.rules.get_level())
+impl PlanCounts {
+    pub(crate) fn new(plan: &Plan) -> Self {
+        Self {
+            moves: plan.moves(),
+            removals: plan.removals(),
+            moved_bases: plan.moved_bases(),
+            multi_move_bases: plan.multi_move_bases(),
+            lower_bound: plan.lower_bound(),
+            minimal: plan.is_minimal(),
+            waves: plan.waves().len(),
+            budget: plan.shortfall().and_then(Shortfall::budget).copied(),
+        }
     }
 }
 
-/// The levels that divide a cluster in a way of their own: their domains are not the whole cluster,
-/// the domains of a coarser level, or single services.
+/// The levels that are worth a table. The others have a single domain, the same domains as a
+/// coarser level, or one service in each domain.
 pub(crate) fn distinct_levels(state: &CheckReport) -> impl Iterator<Item = Level> {
     let services = state.loads().iter().filter(|load| load.location().is_some()).count();
     let mut last = 1;

@@ -7,7 +7,7 @@ use meta0::Band;
 use unicode_width::UnicodeWidthStr;
 
 use crate::terminal::{BAD, PLAIN, STRONG};
-use crate::words::escaped;
+use crate::words::{escaped, if_any};
 
 /// The minimum and maximum length of a bar, in characters.
 const BAR: std::ops::RangeInclusive<usize> = 8..=24;
@@ -30,6 +30,16 @@ impl Cell {
     /// An empty cell for `None`.
     pub(crate) fn optional(text: Option<impl fmt::Display>) -> Self {
         text.map_or_else(Self::default, Self::new)
+    }
+
+    /// An empty cell for 0.
+    pub(crate) fn positive<N: fmt::Display + Copy + Default + PartialEq>(count: N) -> Self {
+        Self::new(if_any(count, |count| count.to_string()))
+    }
+
+    /// The same text in the style of a problem.
+    pub(crate) fn bad(self) -> Self {
+        Self { style: if self.text.is_empty() { PLAIN } else { BAD }, ..self }
     }
 
     pub(crate) fn styled(text: impl fmt::Display, style: Style) -> Self {
@@ -63,8 +73,14 @@ impl Table {
         table
     }
 
-    pub(crate) fn push(&mut self, row: Vec<Cell>) {
-        self.rows.push(row);
+    /// Adds rows below the others.
+    pub(crate) fn rows(mut self, rows: impl IntoIterator<Item: Into<Vec<Cell>>>) -> Self {
+        self.rows.extend(rows.into_iter().map(Into::into));
+        self
+    }
+
+    pub(crate) const fn has_rows(&self) -> bool {
+        self.rows.len() > 1
     }
 
     /// Adds a column with a cell for each row.

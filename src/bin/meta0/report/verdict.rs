@@ -105,6 +105,11 @@ impl Verdict {
     pub(crate) fn status(self) -> ExitCode {
         ExitCode::from(self.status.unwrap_or(u8::from(!self.ok)))
     }
+
+    /// The head of a report without its first word. The text must have no colours.
+    pub(crate) fn strip_from(self, head: &str) -> &str {
+        head.strip_prefix(self.word).unwrap_or(head).trim_start_matches([':', ' '])
+    }
 }
 
 impl fmt::Display for Verdict {

@@ -15,13 +15,12 @@ use clap::{Arg, Args, Subcommand, ValueHint};
 use meta0::{Base, Change, Location, Plan, PrefixMapping, Service, Topology};
 use serde::Serialize;
 
-use crate::args::{Hidden, RuleArgs, missing_input};
+use crate::args::{Format, Hidden, RuleArgs, missing_input};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::notes::Note;
 use crate::output::{Named, Staged, reject_shared_stdin};
 use crate::planning::{NO_FILE_WRITTEN, WrittenFile};
-use crate::report::{Answer, Format, PlanCounts, Verdict};
+use crate::report::{PlanCounts, Report, Verdict};
 use crate::words::{agree, first_bases, quoted_path};
 
 const HELP: &str = "\
@@ -219,7 +218,7 @@ pub(super) struct Json<'a> {
 /// Reports a plan that a command made from another one, and its files. Then renames these. `title`
 /// is what the plan is, such as `way back`, and `foreign` are the bases that somebody else changed.
 pub(super) fn finish(
-    command: &str,
+    command: &'static str,
     title: &str,
     plan: &Plan,
     foreign: &[Base],
@@ -231,11 +230,7 @@ pub(super) fn finish(
         WrittenFile { kind, path: output.to_string(), unsaid }
     });
     let files: Vec<_> = files.collect();
-    let found = Json { plan: PlanCounts::new(plan), files: &files, foreign };
-    let text = || format!("{title}: {plan}\n{}\n", staged.describe(NO_FILE_WRITTEN));
-    let notes = &Note::from_lines(&staged.notes);
-    let answer = Answer { notes, ..Answer::new(command, Verdict::DONE, &found) };
-    let verdict = answer.print(format, staged.use_stdout(), text)?;
-    staged.commit()?;
-    Ok(verdict)
+    let json = Json { plan: PlanCounts::new(plan), files: &files, foreign };
+    let text = format!("{title}: {plan}\n{}\n", staged.describe(NO_FILE_WRITTEN));
+    Report::new(command, Verdict::DONE, text).print_and_commit(&json, format, staged)
 }

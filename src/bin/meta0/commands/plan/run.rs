@@ -9,16 +9,16 @@ use percent_encoding::percent_decode_str;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};
 
-use crate::args::{DEFAULT_NAMESPACE, FormatArgs, RuleArgs, at_least, file};
+use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, RuleArgs, at_least, file};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::{
     Driver, Event, Namespace, NamespaceArgs, confirm, leftover_notes, rounded, stuck_notes,
 };
 use crate::notes::{LAST_COPIES, Note, to_text};
-use crate::output::{interrupt, is_quiet, print_if_quiet, print_text, print_with};
+use crate::output::{interrupt, is_quiet, print_text, print_with};
 use crate::planning::Journal;
-use crate::report::{Answer, Format, Verdict};
+use crate::report::{Report, Verdict};
 use crate::terminal::wrap;
 use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
@@ -268,7 +268,7 @@ struct Json<'a> {
 }
 
 impl Reporter<'_> {
-    fn found<'a>(&'a self, preview: &'a Preview, report: Option<&'a RunReport>) -> Json<'a> {
+    fn json<'a>(&'a self, preview: &'a Preview, report: Option<&'a RunReport>) -> Json<'a> {
         let RunArgs { back, dry_run, .. } = *self.args;
         Json { namespace: &self.namespace.name, back, dry_run, preview, report, requests: None }
     }
@@ -376,12 +376,12 @@ impl Reporter<'_> {
     /// Prints the preview on standard error. With `--quiet`, only a question has it, and otherwise
     /// only the risks for data are printed.
     fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
-        if is_quiet() && !asks {
-            return print_if_quiet(&to_text(
-                self.risks(preview).iter().filter(|it| it.is_urgent()),
-            ));
-        }
-        print_text(&wrap(self.preview(preview), true), true)
+        let text = if is_quiet() && !asks {
+            to_text(self.risks(preview).iter().filter(|note| note.is_urgent()))
+        } else {
+            self.preview(preview)
+        };
+        print_text(&wrap(text, true), true)
     }
 
     fn print_dry_run(
@@ -395,10 +395,13 @@ impl Reporter<'_> {
         };
         if self.args.report.format == Format::Json || is_quiet() {
             let requests = Some(steps.map(|step| proxies(&step).len()).sum());
-            let (found, notes) =
-                (Json { requests, ..self.found(preview, None) }, self.risks(preview));
-            let answer = Answer { notes: &notes, ..Answer::new(COMMAND, Verdict::OK, &found) };
-            return answer.print(Format::Json, false, String::new);
+            let report =
+                Report::new(COMMAND, Verdict::OK, String::new()).notes(self.risks(preview));
+            return report.print(
+                &Json { requests, ..self.json(preview, None) },
+                Format::Json,
+                false,
+            );
         }
         print_text(&wrap(format!("dry run: {}", self.preview(preview)), false), false)?;
         print_with(|out| {
@@ -427,36 +430,24 @@ impl Reporter<'_> {
             () if report.is_complete() => Verdict::DONE,
             () => Verdict::OPEN,
         };
-        let (problems, leftover_notes) = (self.problems(report), leftover_notes(report));
-        print_if_quiet(&to_text(&problems))?;
-        let text = || {
-            let made = if self.args.back { "taken back" } else { "made" };
-            let done = match preview.changes {
-                0 if report.stopped => "no change was left to make".to_owned(),
-                0 => "no change was left to make; the replicas were checked".to_owned(),
-                all if report.left == 0 => format!("{} {made}", plural(all, "change")),
-                all => format!("{} of {} {made}", grouped(report.done), plural(all, "change")),
-            };
-            let stuck = if_any(report.stuck.len(), |stuck| {
-                format!("; {} stuck", agree(stuck, "base is", "bases are"))
-            });
-            let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
-            let problems: String = problems.iter().map(|note| note.after("problem")).collect();
-            format!(
-                "{verdict}: {done} in {}{stuck}{next}\n{problems}{}",
-                rounded(time),
-                to_text(&leftover_notes)
-            )
+        let made = if self.args.back { "taken back" } else { "made" };
+        let done = match preview.changes {
+            0 if report.stopped => "no change was left to make".to_owned(),
+            0 => "no change was left to make; the replicas were checked".to_owned(),
+            all if report.left == 0 => format!("{} {made}", plural(all, "change")),
+            all => format!("{} of {} {made}", grouped(report.done), plural(all, "change")),
         };
-        let (found, notes) = (
-            self.found(preview, Some(report)),
-            [self.risks(preview), problems.clone(), leftover_notes.clone()].concat(),
-        );
-        Answer { notes: &notes, ..Answer::new(COMMAND, verdict, &found) }.print(
-            self.args.report.format,
-            false,
-            text,
-        )
+        let stuck = if_any(report.stuck.len(), |stuck| {
+            format!("; {} stuck", agree(stuck, "base is", "bases are"))
+        });
+        let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
+        let (problems, leftovers) = (self.problems(report), leftover_notes(report));
+        let mut text = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
+        text.extend(problems.iter().map(|note| note.after("problem")));
+        let mut result = Report::new(COMMAND, verdict, text + &to_text(&leftovers));
+        result.if_quiet = to_text(&problems);
+        result.notes = [self.risks(preview), problems, leftovers].concat();
+        result.print(&self.json(preview, Some(report)), self.args.report.format, false)
     }
 
     fn problems(&self, report: &RunReport) -> Vec<Note> {

@@ -5,12 +5,11 @@ use std::fmt::Display;
 
 use clap::{Args, ValueHint};
 use meta0::{Base, Goal, Plan};
-use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, ListArgs, RuleArgs};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::report::{Answer, Verdict, minimum};
+use crate::report::{Report, Verdict, minimum};
 use crate::words::{agree, first_n, if_any, plural};
 
 const HELP: &str = "\
@@ -47,15 +46,10 @@ const SHOWN: usize = 16;
 const MORE: &str = " (--all shows them)";
 
 pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
-    #[derive(Serialize)]
-    struct Object<T> {
-        plan: T,
-    }
     let plan = args.plan.read_plan()?;
-    let found = Object { plan: plan.summary() };
-    let answer = Answer::new("plan show", Verdict::DONE, &found);
-    let most = if args.all { usize::MAX } else { SHOWN };
-    answer.print(args.report.format, false, || text(&plan, most))
+    let text = text(&plan, if args.all { usize::MAX } else { SHOWN });
+    let json = BTreeMap::from([("plan", plan.summary())]);
+    Report::new("plan show", Verdict::DONE, text).print(&json, args.report.format, false)
 }
 
 fn text(plan: &Plan, most: usize) -> String {

@@ -6,7 +6,7 @@ use crate::args::{FormatArgs, Hidden, ListArgs};
 use crate::commands::plan::{PlanFileArgs, diff_hint};
 use crate::failure::Failure;
 use crate::planning::interrupted_note;
-use crate::report::{Answer, Verdict};
+use crate::report::{Report, Verdict};
 
 const HELP: &str = "\
 Example:
@@ -38,12 +38,10 @@ pub(super) fn run(mut args: StatusArgs) -> Result<Verdict, Failure> {
     let (plan, now) = args.file.read()?;
     let progress = plan.progress(&now);
     let verdict = Verdict::for_progress(&progress);
-    let hint = diff_hint(&plan, args.file.mapping()?) + "\n";
-    let text = || {
-        let hint = if progress.is_on_the_way() { String::new() } else { hint };
-        format!("{verdict}: {progress}\n{hint}")
-    };
-    let warnings: Vec<_> = interrupted_note(&args.file.plan).into_iter().collect();
-    let answer = Answer::new("plan status", verdict, &progress).warnings(&warnings);
-    answer.print(args.report.format, false, text)
+    let mut report = Report::new("plan status", verdict, format!("{verdict}: {progress}\n"));
+    if !progress.is_on_the_way() {
+        report.advice.push(diff_hint(&plan, args.file.mapping()?));
+    }
+    let warning = interrupted_note(&args.file.plan);
+    report.warnings(warning.as_slice()).print(&progress, args.report.format, false)
 }

@@ -7,11 +7,11 @@ use serde::Serialize;
 use crate::args::{ClusterArgs, FormatArgs, Locations};
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
-use crate::output::{print_if_quiet, reject_shared_stdin};
+use crate::output::reject_shared_stdin;
 use crate::planning::mismatch;
-use crate::report::{Answer, Verdict};
-use crate::safety::{Loss, new_losses};
-use crate::words::grouped;
+use crate::report::{Report, Verdict};
+use crate::safety::{ToleranceDrop, new_losses};
+use crate::words::{grouped, if_any};
 
 const HELP: &str = "\
 Example:
@@ -96,35 +96,29 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let after = mapping.apply(&plan).map_err(|error| mismatch(&error))?;
     let rules = plan.goal().map(Goal::rules).unwrap_or_default();
     let losses = new_losses(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
-    let lost = losses.iter().map(|loss| format!("losses: {loss}\n"));
-    let lost = lost.collect::<String>();
-    print_if_quiet(&lost)?;
-    let text = || {
-        let steps = match steps {
-            Some(0) => String::new(),
-            Some(steps) => format!("steps: all {} belong to the plan\n", grouped(steps)),
-            None => format!("steps: {OUTDATED}\n"),
-        };
-        format!("{verified}\n{steps}{lost}")
-    };
     let verdict = if losses.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
-    let found = Json {
-        verified: &verified,
-        steps: steps.unwrap_or_default(),
-        outdated_steps: steps.is_none(),
-        losses: &losses,
+    let mut report = Report::new("plan verify", verdict, format!("{verified}\n"));
+    report.head += &match steps {
+        Some(steps) => {
+            if_any(steps, |it| format!("steps: all {} belong to the plan\n", grouped(it)))
+        }
+        None => format!("steps: {OUTDATED}\n"),
     };
-    Answer::new("plan verify", verdict, &found).print(args.report.format, false, text)
+    report.if_quiet.extend(losses.iter().map(|loss| format!("losses: {loss}\n")));
+    report.head += &report.if_quiet;
+    let json =
+        Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
+    report.print(&json, args.report.format, false)
 }
 
 #[derive(Debug, Serialize)]
-struct Json<'a> {
+struct Json {
     #[serde(flatten)]
-    verified: &'a Verified,
+    verified: Verified,
     /// The number of steps in the file.
     steps: usize,
     /// Whether the file has the steps of an earlier release.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     outdated_steps: bool,
-    losses: &'a [Loss],
+    losses: Vec<ToleranceDrop>,
 }

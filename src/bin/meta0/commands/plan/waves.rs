@@ -9,7 +9,7 @@ use crate::commands::plan::{Json, PlanFileArgs};
 use crate::failure::Failure;
 use crate::output::write_folder;
 use crate::planning::{WrittenFile, emptied_note, mismatch};
-use crate::report::{Answer, PlanCounts, Verdict};
+use crate::report::{PlanCounts, Report, Verdict};
 use crate::words::escaped;
 
 const HELP: &str = "\
@@ -54,12 +54,10 @@ pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
         }
     }
     write_folder("--dir", &args.dir, &texts)?;
-    let text = || {
-        let note =
-            |file: &WrittenFile| Some(format!("{}: {}\n", file.path, emptied_note(&file.unsaid)?));
-        let lines: String = files.iter().filter_map(note).collect();
-        format!("{plan}\n{lines}{} files written to {dir}\n", files.len())
-    };
-    let found = Json { plan: PlanCounts::new(&plan), files: &files, foreign: &[] };
-    Answer::new("plan waves", Verdict::DONE, &found).print(args.report.format, false, text)
+    let note =
+        |file: &WrittenFile| Some(format!("{}: {}\n", file.path, emptied_note(&file.unsaid)?));
+    let notes: String = files.iter().filter_map(note).collect();
+    let text = format!("{plan}\n{notes}{} files written to {dir}\n", files.len());
+    let json = Json { plan: PlanCounts::new(&plan), files: &files, foreign: &[] };
+    Report::new("plan waves", Verdict::DONE, text).print(&json, args.report.format, false)
 }

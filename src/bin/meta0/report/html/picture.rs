@@ -7,7 +7,7 @@ use askama::Template;
 use meta0::{Band, CheckReport, Harm, Level, ServiceLoad, WorstOptions};
 
 use crate::input::Placement;
-use crate::page::layout::{Block, Cells, Content, Scale, blocks, place};
+use crate::report::html::layout::{Block, Cells, Content, Scale, blocks, place};
 use crate::words::{agree, escaped, plural};
 
 /// The classes of the colours, and their meanings.
@@ -23,6 +23,19 @@ pub(crate) const LEGEND: [(&str, &str); 10] = [
     ("down", "down or unknown"),
     ("fair stops", "its loss stops bases"),
 ];
+
+/// A picture of the cluster at one time.
+#[derive(Debug)]
+pub(crate) struct Picture {
+    pub(crate) caption: &'static str,
+    pub(crate) panels: Vec<Shape>,
+}
+
+impl Picture {
+    pub(crate) fn new(caption: &'static str, state: &CheckReport, harms: &LossEffects) -> Self {
+        Self { caption, panels: Shape::all(state, harms) }
+    }
+}
 
 /// A block and its parts, as SVG.
 #[derive(Debug, Template)]

@@ -7,9 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use askama::Template;
 use meta0::{CheckReport, Curve, CurvePoint, Plan};
 
-use crate::page::cluster::{clipped, colour};
-use crate::page::layout::{Block, Content, PANEL, Scale, blocks};
-use crate::report::Moved;
+use crate::report::html::layout::{Block, Content, PANEL, Scale, blocks};
+use crate::report::html::picture::{clipped, colour};
 use crate::words::plural;
 
 /// The height of all ribbons together, in pixels.
@@ -23,6 +22,9 @@ const NODES: usize = 20;
 
 /// The name of the node for the smallest domains.
 const OTHERS: &str = "(others)";
+
+/// The number of replicas that move from the first domain to the second.
+pub(crate) type Moved<'a> = ((&'a str, &'a str), usize);
 
 /// Ribbons from the domains that lose replicas to those that gain them. The width of a ribbon is
 /// proportional to its number of replicas.

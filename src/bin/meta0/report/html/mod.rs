@@ -1,0 +1,240 @@
+//! Shows a [`Report`] as a web page, or as one picture.
+//!
+//! A page is one file. It needs no network, and works without scripts. Templates escape all texts
+//! with [`Plain`], and the script of a page contains no data.
+
+mod charts;
+mod layout;
+mod picture;
+
+use std::fmt;
+use std::io::{self, Write};
+
+use anstream::adapter::strip_str;
+use askama::Template;
+use askama::filters::{Escaper, Html};
+
+pub(crate) use self::charts::{Chart, Flow, Miniature, Moved, Waves};
+use self::layout::PANEL;
+use self::picture::{LEGEND, Shape};
+pub(crate) use self::picture::{LossEffects, Picture};
+use crate::args::PageArgs;
+use crate::report::cluster::ClusterView;
+use crate::report::table::{Cell, Table};
+use crate::report::verdict::Verdict;
+use crate::report::{Medium, Report, Section};
+use crate::terminal::BAD;
+use crate::words::escaped;
+
+#[derive(Debug, Template)]
+#[template(path = "page.html")]
+pub(crate) struct Page<'a> {
+    report: &'a Report<'a>,
+    args: &'a PageArgs,
+    /// The first lines of the report, without the verdict.
+    head: Vec<String>,
+    cluster: Vec<Section>,
+}
+
+impl<'a> Page<'a> {
+    pub(crate) fn new(report: &'a Report<'a>, args: &'a PageArgs) -> Self {
+        let head = strip_str(report.page_head.as_ref().unwrap_or(&report.head)).to_string();
+        let head = report.verdict.strip_from(&head).lines().map(str::trim);
+        let head = head.filter(|line| !line.is_empty()).map(str::to_owned).collect();
+        let cluster = report.cluster.iter().flat_map(ClusterView::sections).collect();
+        Self { report, args, head, cluster }
+    }
+
+    /// The titles and texts of the warnings and the facts. Their hints are left out, since the readers
+    /// of a page can't run commands.
+    fn facts(&self) -> Vec<(&str, String)> {
+        let warnings = self.report.warnings.iter().map(|note| ("note", note.text.clone()));
+        let facts = self.report.facts_for(Medium::Page);
+        warnings.chain(facts.map(|it| (&*it.title, strip_str(&it.text).to_string()))).collect()
+    }
+
+    fn sections(&self) -> impl Iterator<Item = &Section> {
+        self.report.sections.iter().filter(|it| !it.title.is_empty()).chain(&self.cluster)
+    }
+
+    /// The title that the user gave, or one for the command.
+    fn title(&self) -> &str {
+        self.args.page_title.as_deref().unwrap_or(match self.report.command {
+            "bootstrap" => "New mapping",
+            "check" => "State of the databases",
+            "compare" => "Comparison of rules",
+            "decommission" => "Plan to empty services",
+            "grow" => "Growth of the cluster",
+            "lose" => "Effects of a loss",
+            "outlive" => "Ways to survive a loss",
+            "rebalance" => "Plan to repair and balance the databases",
+            "replace" => "Plan to replace services",
+            _ => "Scenario",
+        })
+    }
+
+    /// The namespace and the date, if they are given.
+    fn subtitle(&self) -> String {
+        let namespace = self.args.page_namespace.iter().map(|name| format!("Namespace {name}"));
+        namespace.chain(self.args.page_date.clone()).collect::<Vec<_>>().join(" · ")
+    }
+
+    /// The CSS class of the verdict.
+    fn tone(&self) -> &'static str {
+        match self.report.verdict {
+            verdict if verdict.style == BAD => "bad",
+            verdict if verdict.word == Verdict::OK.word => "good",
+            _ => "",
+        }
+    }
+
+    pub(crate) fn write_html(&self, mut out: &mut dyn Write) -> io::Result<()> {
+        self.write_into(&mut out)
+    }
+
+    pub(crate) fn write_svg(&self, mut out: &mut dyn Write) -> io::Result<()> {
+        SvgFile::new(self).write_into(&mut out)
+    }
+}
+
+/// Escapes markup and control characters.
+#[derive(Debug, Clone, Copy)]
+struct Plain;
+
+impl Escaper for Plain {
+    fn write_escaped_str<W: fmt::Write>(&self, to: W, text: &str) -> fmt::Result {
+        Html.write_escaped_str(to, &escaped(text))
+    }
+}
+
+/// A table with more rows than this is hidden until the reader opens it.
+const LONG: usize = 24;
+
+/// The titles of columns that phones don't show. The pictures of the cluster have the same
+/// information.
+const MINOR: [&str; 2] = ["location", "replicas outside bands"];
+
+/// A table with a caption.
+#[derive(Debug, Template)]
+#[template(path = "table.html")]
+struct HtmlTable {
+    caption: String,
+    is_long: bool,
+    /// The class and the text of each cell.
+    head: Vec<(&'static str, String)>,
+    body: Vec<Vec<(&'static str, String)>>,
+}
+
+impl HtmlTable {
+    fn new(caption: &str, table: &Table) -> Self {
+        let field = |(cell, is_right): (&Cell, bool)| {
+            let class = match (is_right, cell.is_bad()) {
+                (true, true) => "number bad",
+                (true, false) => "number",
+                (false, true) => "bad",
+                (false, false) => "",
+            };
+            (class, cell.text().to_owned())
+        };
+        let mut rows: Vec<Vec<_>> =
+            table.visible_rows().map(|row| row.into_iter().map(field).collect()).collect();
+        let titles = rows.first().map(Vec::as_slice).unwrap_or_default();
+        if let Some(place) = titles.iter().position(|(_, text)| MINOR.contains(&text.as_str())) {
+            for row in &mut rows {
+                row[place].0 = "minor";
+            }
+        }
+        let body = rows.split_off(rows.len().min(1));
+        let head = rows.pop().unwrap_or_default();
+        Self { caption: caption.into(), is_long: body.len() > LONG, head, body }
+    }
+}
+
+/// The space around panels.
+const GAP: u32 = 12;
+
+/// The maximum number of panels in a row.
+const COLUMNS: usize = 4;
+
+/// The number of characters of a line, for each panel of a row.
+const CHARACTERS: usize = 50;
+
+/// The file of `--svg`: the verdict and the pictures of a page, for a wiki or a ticket.
+#[derive(Debug, Template)]
+#[template(path = "picture.svg")]
+struct SvgFile<'a> {
+    width: u32,
+    height: u32,
+    title: String,
+    lines: Vec<Line>,
+    /// The position of each panel, and the panel.
+    panels: Vec<(u32, u32, &'a Shape)>,
+    /// The position of each colour, its class and its meaning.
+    legend: Vec<(u32, u32, &'static str, &'static str)>,
+}
+
+#[derive(Debug)]
+struct Line {
+    class: &'static str,
+    y: u32,
+    text: String,
+}
+
+impl<'a> SvgFile<'a> {
+    fn new(page: &'a Page<'_>) -> Self {
+        let pictures = || page.sections().flat_map(|section| &section.pictures);
+        let most = pictures().map(|state| state.panels.len()).max().unwrap_or_default();
+        let columns = most.clamp(1, COLUMNS);
+        let panels = pictures().flat_map(|state| &state.panels);
+        let widest = panels.map(|panel| panel.width).max().unwrap_or(PANEL);
+        let title = format!("{} {}", page.report.verdict.word, page.head.join("; "));
+        let mut picture = Self {
+            width: u32::try_from(columns).unwrap_or(1) * (widest + GAP) + GAP,
+            height: GAP,
+            lines: Vec::new(),
+            panels: Vec::new(),
+            legend: Vec::new(),
+            title: title.clone(),
+        };
+        for line in textwrap::wrap(&title, columns * CHARACTERS) {
+            picture.add_line("", &line);
+        }
+        picture.add_legend();
+        for Picture { caption, panels } in pictures() {
+            picture.height += GAP;
+            picture.add_line("name", caption);
+            for row in panels.chunks(columns) {
+                picture.add_panels(row);
+            }
+        }
+        picture
+    }
+
+    fn add_line(&mut self, class: &'static str, text: &str) {
+        self.height += 18;
+        self.lines.push(Line { class, y: self.height - 4, text: text.to_owned() });
+    }
+
+    fn add_legend(&mut self) {
+        let (mut x, mut y) = (GAP, self.height + 8);
+        for (class, words) in LEGEND {
+            // Most characters are at most 7 pixels wide.
+            let width = 32 + 7 * u32::try_from(words.len()).unwrap_or_default();
+            if x + width > self.width {
+                (x, y) = (GAP, y + 18);
+            }
+            self.legend.push((x, y, class, words));
+            x += width;
+        }
+        self.height = y + 18;
+    }
+
+    fn add_panels(&mut self, row: &'a [Shape]) {
+        let mut x = GAP;
+        for panel in row {
+            self.panels.push((x, self.height, panel));
+            x += panel.width + GAP;
+        }
+        self.height += row.iter().map(|panel| panel.height).max().unwrap_or_default() + GAP;
+    }
+}

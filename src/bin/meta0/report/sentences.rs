@@ -1,0 +1,289 @@
+//! Sentences about rules, checks, plans and risks, for the head and the facts of reports.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use meta0::{
+    Band, BreachKind, CheckReport, Level, Plan, Rules, Service, Spread, Tolerance, Topology,
+    WorstOptions,
+};
+use serde::Serialize;
+
+use crate::args::RuleArgs;
+use crate::input::Placement;
+use crate::report::named_levels;
+use crate::safety::{stopped, worst_loss};
+use crate::terminal::BAD;
+use crate::words::{agree, escaped, grouped, plural};
+
+/// The rules in words.
+pub(crate) fn rules_text(rules: Rules, tolerance: Tolerance) -> String {
+    let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
+    let replicas = match rules.replicas() {
+        1 => "1 replica".to_owned(),
+        replicas => format!("{replicas} replicas on different {apart}s"),
+    };
+    let loads = if rules.is_cluster_level() {
+        "loads by weight in the whole cluster".to_owned()
+    } else {
+        format!("equal loads on all {level}s")
+    };
+    let mut phrases = vec![replicas, loads];
+    match rules.get_degradation() {
+        0 => {}
+        lost => {
+            let lost = plural(lost, level);
+            phrases.push(format!("every base survives the loss of {lost}"));
+        }
+    }
+    let caps = Level::ALL.into_iter();
+    let caps = caps.filter_map(|level| Some((level, rules.get_at_most(level)?)));
+    phrases.extend(caps.enumerate().map(|(place, (level, cap))| match place {
+        0 => format!("at most {} of a base in a {level}", plural(cap, "replica")),
+        _ => format!("{cap} in a {level}"),
+    }));
+    phrases.extend(rules.is_spread().then(|| "no crowded bases".to_owned()));
+    if tolerance != Tolerance::ZERO {
+        phrases.push(format!("loads up to {} outside the fair share", percentage(tolerance)));
+    }
+    phrases.join(", ")
+}
+
+/// The smallest and the largest weight, if they differ.
+pub(crate) fn weights_text(topology: &Topology, rule_args: &RuleArgs) -> Option<String> {
+    let weights = || topology.services().iter().map(Service::weight);
+    let (least, largest) = (weights().min()?, weights().max()?);
+    let from = match &rule_args.weight_from {
+        Some(tag) => format!(", from {}", escaped(tag)),
+        None => String::new(),
+    };
+    (least < largest).then(|| format!("{least} to {largest}{from}"))
+}
+
+/// The tolerance like `5%`, or as a fraction if that isn't a whole number.
+fn percentage(tolerance: Tolerance) -> String {
+    let (part, whole) = tolerance.get().parts();
+    if 100 * part % whole == 0 { format!("{}%", 100 * part / whole) } else { tolerance.to_string() }
+}
+
+/// `a, b or c`.
+fn either(names: &[String]) -> String {
+    match names {
+        [] => String::new(),
+        [one] => one.clone(),
+        [all @ .., last] => format!("{} or {last}", all.join(", ")),
+    }
+}
+
+/// The losses that a cluster survives, at the levels that its locations have.
+pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> String {
+    let (mut survived, mut fatal) = (Vec::new(), Vec::new());
+    for level in named_levels(topology) {
+        match state.tolerated(level) {
+            None => {
+                let missing = state.count(BreachKind::Missing);
+                let why = match state.without_quorum() {
+                    0 => agree(missing, "base is missing", "bases are missing"),
+                    bases => agree(bases, "base has no quorum", "bases have no quorum"),
+                };
+                return format!("{BAD}no loss{BAD:#}: {why}");
+            }
+            Some(0) => fatal.push(level.to_string()),
+            Some(lost) => survived.push(plural(lost, level)),
+        }
+    }
+    match (&survived[..], &fatal[..]) {
+        ([], fatal) => format!("no loss of a {}", either(fatal)),
+        (survived, []) => format!("loss of any {}", either(survived)),
+        (survived, fatal) => {
+            format!("loss of any {}, but not of a {}", either(survived), either(fatal))
+        }
+    }
+}
+
+/// The losses that leave a replica to every base, and the bases that the others can destroy.
+pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> String {
+    let (safe, fatal): (Vec<_>, Vec<_>) =
+        named_levels(topology).partition(|&it| spread.confined(it) == 0);
+    let all_up = if state.loads().iter().all(|it| it.is_up() || it.load() == 0) {
+        ""
+    } else {
+        " that are up"
+    };
+    let fatal =
+        fatal.iter().enumerate().map(|(place, &level)| match (place, spread.confined(level)) {
+            (0, bases) => format!(
+                "{} all replicas{all_up} in one {level}",
+                agree(bases, "base has", "bases have")
+            ),
+            (_, bases) => format!("{} in one {level}", grouped(bases)),
+        });
+    let which = match state.dead() + state.count(BreachKind::Missing) {
+        0 => "every base keeps a replica",
+        _ => "every base with a replica up keeps one",
+    };
+    let safe: Vec<_> = safe.iter().map(Level::to_string).collect();
+    let safe = (!safe.is_empty()).then(|| format!("{which} after the loss of a {}", either(&safe)));
+    let fatal = Some(fatal.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty());
+    fatal.into_iter().chain(safe).collect::<Vec<_>>().join("; ")
+}
+
+/// The numbers of bases without a quorum.
+pub(crate) fn stopped_phrases(state: &CheckReport) -> Vec<String> {
+    let (dead, missing) = (state.dead(), state.count(BreachKind::Missing));
+    let without_quorum = state.without_quorum() - dead;
+    let kinds = [
+        (dead, have(dead) + " no replica up"),
+        (without_quorum, have(without_quorum) + " no quorum"),
+        (missing, agree(missing, "base is missing", "bases are missing")),
+    ];
+    kinds.into_iter().filter(|(bases, _)| *bases > 0).map(|(_, text)| text).collect()
+}
+
+pub(crate) fn have(bases: u64) -> String {
+    agree(bases, "base has", "bases have")
+}
+
+/// The number of services outside their bands, or else the number of domains.
+pub(crate) fn uneven_loads(state: &CheckReport) -> Option<String> {
+    let is_off = |load: u64, band: Option<Band>| band.is_some_and(|band| band.distance(load) > 0);
+    let services = state.loads().iter().filter(|load| load.is_available());
+    let off = services.filter(|load| is_off(load.load(), load.band())).count();
+    let domains = |level: &Level| {
+        let loads = state.domain_loads(*level).iter();
+        (*level, loads.filter(|load| is_off(load.load(), load.band())).count())
+    };
+    let (noun, count) = match off {
+        0 => {
+            let (level, count) = Level::ALL.iter().map(domains).find(|(_, count)| *count > 0)?;
+            (level.to_string(), count)
+        }
+        _ => ("service".to_owned(), off),
+    };
+    let outside = if count == 1 { "is outside its band" } else { "are outside their bands" };
+    Some(format!("loads are uneven: {} {outside}", plural(count, &noun)))
+}
+
+/// The number of bases or replicas with a kind of breach.
+pub(crate) fn counted(state: &CheckReport, kind: BreachKind) -> String {
+    plural(state.count(kind), if kind.is_per_replica() { "replica" } else { "base" })
+}
+
+/// The minimum number of moves, as far as a plan has a proof of it.
+pub(crate) fn minimum(plan: &Plan) -> Option<String> {
+    let bound = plan.lower_bound()?;
+    Some(if plan.is_minimal() {
+        "no plan has fewer moves".to_owned()
+    } else {
+        format!("a complete plan has at least {}", plural(bound, "move"))
+    })
+}
+
+/// What is proven about a plan, and which problems it leaves.
+pub(crate) fn proof_lines(plan: &Plan) -> Vec<String> {
+    let minimum = minimum(plan).filter(|_| !plan.is_empty());
+    let mut lines: Vec<_> = minimum.iter().map(|minimum| format!("proven: {minimum}")).collect();
+    if let Some(left) = plan.shortfall() {
+        lines.extend(left.budget().map(|budget| format!("proven: {budget}")));
+        lines.push(left.to_string());
+    }
+    lines
+}
+
+/// The bases with a quorum, but too few replicas on services that are up.
+#[derive(Debug, Default)]
+pub(crate) struct ReducedBases {
+    wanted: u16,
+    /// The number of bases by their number of replicas that are up.
+    reduced: BTreeMap<usize, u64>,
+}
+
+impl ReducedBases {
+    /// `check` is a check of the mapping with the rules that want this number of replicas.
+    pub(crate) fn new((mapping, cluster): Placement<'_>, wanted: u16, check: &CheckReport) -> Self {
+        let mut reduced = BTreeMap::new();
+        if check.breaches() == 0 {
+            return Self { wanted, reduced };
+        }
+        let service = |name: &str| cluster.service(cluster.find(name)?);
+        let is_down = |name: &&str| !service(name).is_some_and(Service::is_up);
+        let down: BTreeSet<_> = mapping.names().filter(is_down).collect();
+        if down.is_empty() && check.count(BreachKind::Short) == 0 {
+            return Self { wanted, reduced };
+        }
+        for (_, services) in mapping {
+            let all = services.len();
+            let up = services.filter(|name| !down.contains(name)).count();
+            if 2 * up > all && up < wanted.into() {
+                *reduced.entry(up).or_default() += 1;
+            }
+        }
+        Self { wanted, reduced }
+    }
+
+    /// A phrase for each number of replicas: `10,923 bases run on 2 of 3 replicas`.
+    pub(crate) fn phrases(&self) -> impl Iterator<Item = String> {
+        self.reduced.iter().rev().map(|(up, &bases)| {
+            let run = agree(bases, "base runs", "bases run");
+            format!("{run} on {up} of {} replicas", self.wanted)
+        })
+    }
+}
+
+/// The worst loss of some domains. Prints as `losing one site stops 50 % of the containers`.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(crate) struct Risk {
+    pub(crate) level: Level,
+    /// The number of domains that fail.
+    pub(crate) losses: u16,
+    /// The number of bases that the loss stops.
+    #[serde(rename = "at_risk")]
+    pub(crate) stopped: u32,
+    /// The number of further bases, which have no quorum already.
+    pub(crate) without_quorum: u32,
+    /// The number of all bases.
+    bases: usize,
+}
+
+impl Risk {
+    pub(crate) fn new((mapping, cluster): Placement<'_>, level: Level, losses: u16) -> Self {
+        let steps = WorstOptions::default().get_max_steps();
+        let worst = worst_loss((mapping, cluster), level, losses.into(), steps);
+        Self {
+            level,
+            losses,
+            stopped: stopped(&worst),
+            without_quorum: worst.hurt_already(),
+            bases: mapping.digits().count(),
+        }
+    }
+
+    /// The containers at risk, in percent, rounded.
+    pub(crate) fn percent(&self) -> u64 {
+        let bases = self.bases.max(1) as u64;
+        (200 * u64::from(self.stopped) + bases) / (2 * bases)
+    }
+
+    /// The containers at risk in words. They are never rounded to none or to all.
+    pub(crate) fn share(&self) -> String {
+        match self.percent() {
+            _ if self.stopped == 0 && self.without_quorum > 0 => "no further container".to_owned(),
+            _ if self.stopped == 0 => "no container".to_owned(),
+            0 => "less than 1 % of the containers".to_owned(),
+            100 if u64::from(self.stopped) < self.bases as u64 => {
+                "more than 99 % of the containers".to_owned()
+            }
+            percent => format!("{percent} % of the containers"),
+        }
+    }
+}
+
+impl fmt::Display for Risk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let lost = match self.losses {
+            1 => format!("one {}", self.level),
+            losses => plural(losses, self.level),
+        };
+        write!(f, "losing {lost} stops {}", self.share())
+    }
+}
