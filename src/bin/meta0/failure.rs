@@ -3,17 +3,18 @@
 use std::error::Error;
 use std::fmt::Display;
 use std::io::Write;
+use std::iter;
 use std::process::ExitCode;
 
 use meta0::{
-    AnyError, BootstrapError, DecommissionError, InputError, Level, RebalanceError, Remedy,
-    ReplaceError, Rules, Topology, Unsatisfiable,
+    AnyError, ApplyError, BootstrapError, DecommissionError, InputError, Level, RebalanceError,
+    Remedy, ReplaceError, Rules, Topology, Unsatisfiable,
 };
 
 use crate::notes::Note;
 use crate::notes::locations::{ALL_LOCKED, UNLOCK, are_all_locked, shared_location_as_cause};
 use crate::terminal::{self, wrap};
-use crate::words::quoted;
+use crate::words::{caps_text, quoted};
 
 /// One or more errors that end the program.
 #[derive(Debug)]
@@ -169,6 +170,12 @@ impl Failure {
     }
 }
 
+impl From<ApplyError> for Failure {
+    fn from(error: ApplyError) -> Self {
+        Self::because("the plan does not fit the mapping", &error)
+    }
+}
+
 impl From<InputError> for Failure {
     fn from(error: InputError) -> Self {
         let failure = Self::new(error.reason).prefixed(&error.key);
@@ -197,9 +204,7 @@ fn option(remedy: &Remedy, rules: Rules) -> String {
     match remedy {
         Remedy::AtMost { level, cap } => {
             let cap_at = |at| if at == *level { Some(*cap) } else { rules.get_at_most(at) };
-            let caps =
-                Level::ALL.into_iter().filter_map(|at| Some(format!("{at}={}", cap_at(at)?)));
-            format!("--at-most {}", caps.collect::<Vec<_>>().join(","))
+            format!("--at-most {}", caps_text(cap_at))
         }
         Remedy::MinDist(min_dist) => format!("--min-dist {min_dist}"),
         Remedy::Degradation(lost) => format!("--degradation {lost}"),
@@ -209,11 +214,6 @@ fn option(remedy: &Remedy, rules: Rules) -> String {
 
 /// An error and its sources: `can't read x: not found`.
 fn with_sources(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(error) = source {
-        text = format!("{text}: {error}");
-        source = error.source();
-    }
-    text
+    let chain = iter::successors(Some(error), |&error| error.source());
+    chain.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }

@@ -22,6 +22,7 @@ mod rounds;
 mod safety;
 mod stopped;
 mod terminal;
+mod topology;
 mod words;
 
 use std::env;

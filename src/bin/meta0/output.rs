@@ -129,7 +129,7 @@ fn to_stdout(content: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Resu
     stdout.write_all(&text)
 }
 
-fn cant_write(what: impl fmt::Display, error: &io::Error) -> Failure {
+pub(crate) fn cant_write(what: impl fmt::Display, error: &io::Error) -> Failure {
     Failure::because(format_args!("can't write {what}"), error)
 }
 
@@ -176,11 +176,6 @@ fn folder_of(path: &Path) -> &Path {
 }
 
 /// Writes to standard output, even with `--quiet`.
-pub(crate) fn print(content: &[u8]) -> Result<(), Failure> {
-    print_with(|out| out.write_all(content))
-}
-
-/// The same for a text that is made while it is written.
 pub(crate) fn print_with(
     content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> Result<(), Failure> {
@@ -262,8 +257,7 @@ pub(crate) fn write_folder(
     dir: &Path,
     files: &[(String, String)],
 ) -> Result<(), Failure> {
-    let cant_write =
-        |error| Failure::because(format_args!("can't write {}", dir.display()), &error);
+    let cant_write = |error| cant_write(dir.display(), &error);
     reject_used(option, dir)?;
     let (builder, parent) = temporary_beside(dir, 0o777).map_err(cant_write)?;
     let temporary = builder.tempdir_in(parent).map_err(cant_write)?;

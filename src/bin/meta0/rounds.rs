@@ -2,7 +2,7 @@
 
 use meta0::{
     CheckOptions, CheckReport, ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, Round,
-    RoundFile, RulesFile, Scenario, Service, Shortfall, Topology,
+    RoundFile, RulesFile, Scenario, Shortfall,
 };
 use serde::Serialize;
 
@@ -10,8 +10,9 @@ use crate::args::{Dead, Format, PageArgs};
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::notes::Note;
-use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict, named_levels};
+use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict};
 use crate::terminal::BAD;
+use crate::topology::{are_all_up, named_levels};
 use crate::words::{escaped, plural};
 
 /// A round with its name and its expected result.
@@ -78,11 +79,6 @@ pub(crate) struct PlayedRound {
     /// many it was before.
     #[serde(skip)]
     weaker: Option<(Level, u32)>,
-}
-
-/// Whether all services are up.
-fn are_all_up(cluster: &Topology) -> bool {
-    cluster.services().iter().all(Service::is_up)
 }
 
 /// What the last plan of a round leaves undone.

@@ -9,12 +9,13 @@ use std::fmt;
 
 use meta0::{
     BreachKind, CheckOptions, CheckReport, DomainsLost, Goal, Level, Plan, PrefixMapping, Rules,
-    Service, ServiceIndex, Spread, Topology, WorstLosses, WorstOptions,
+    Spread, Topology, WorstLosses, WorstOptions,
 };
 use serde::Serialize;
 
 use crate::input::Placement;
-use crate::words::{agree, grouped, plural};
+use crate::topology::{are_all_up, with_up};
+use crate::words::{agree, caps_text, grouped, plural};
 
 /// The maximum number of steps of a search for the worst loss. The first steps find a loss that
 /// stops bases, the others only a worse one.
@@ -252,8 +253,7 @@ impl fmt::Display for ToleranceDrop {
 impl Prevention {
     /// The option, the losses that it prevents, and its cost.
     fn describe(&self, losses: &[ToleranceDrop]) -> String {
-        let cap = |level| Some(format!("{level}={}", self.rules.get_at_most(level)?));
-        let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
+        let caps = caps_text(|level| self.rules.get_at_most(level));
         let of = match losses.first() {
             Some(first) if first.level < self.level => format!(" for {}s", self.level),
             _ => String::new(),
@@ -264,7 +264,7 @@ impl Prevention {
             others if others == self.moves => format!("the same {moves}"),
             others => format!("{moves} instead of {}", grouped(others)),
         };
-        format!("--at-most {} prevents this{of}, with {moves}", caps.join(","))
+        format!("--at-most {caps} prevents this{of}, with {moves}")
     }
 }
 
@@ -283,7 +283,7 @@ pub(crate) fn check_undamaged<'a>(
     let check = |mapping: &PrefixMapping, cluster: &Topology| {
         Cow::Owned(mapping.check(cluster, &CheckOptions::new(rules)))
     };
-    if cluster.services().iter().all(Service::is_up) {
+    if are_all_up(cluster) {
         let check = known.map_or_else(|| check(mapping, cluster), Cow::Borrowed);
         if check.count(BreachKind::Missing) == 0 && check.count(BreachKind::Unknown) == 0 {
             return check;
@@ -301,9 +301,7 @@ pub(crate) fn spread_undamaged<'a>(
     known: Option<&'a Spread>,
 ) -> Cow<'a, Spread> {
     let are_listed = mapping.names().all(|name| cluster.find(name).is_some());
-    if let Some(known) =
-        known.filter(|_| are_listed && cluster.services().iter().all(Service::is_up))
-    {
+    if let Some(known) = known.filter(|_| are_listed && are_all_up(cluster)) {
         return Cow::Borrowed(known);
     }
     let patched = (!are_listed).then(|| patched((mapping, cluster))).flatten();
@@ -320,19 +318,6 @@ pub(crate) fn data_keeping_rules(rules: Rules, before: &Spread) -> Rules {
     let cap = rules.replicas() - 1;
     let is_open = |level: &Level| Level::ALL.iter().all(|it| it > level || rules.cap(*it) > cap);
     level.filter(is_open).and_then(|level| rules.at_most(level, cap).ok()).unwrap_or(rules)
-}
-
-/// The cluster in which these services are up.
-pub(crate) fn with_up(cluster: &Topology, services: &[ServiceIndex]) -> Topology {
-    let is_up = |service: &ServiceIndex| cluster.services()[service.index()].is_up();
-    if services.iter().all(is_up) {
-        return cluster.clone();
-    }
-    let mut all = cluster.services().to_vec();
-    for service in services {
-        all[service.index()] = all[service.index()].clone().with_up(true);
-    }
-    Topology::new(all).expect("the services of a topology")
 }
 
 /// The mapping in which each base without services, or with unlisted ones, has the services of the

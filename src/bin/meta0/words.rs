@@ -4,7 +4,7 @@ use std::ffi::OsStr;
 use std::fmt::Display;
 use std::path::Path;
 
-use meta0::Base;
+use meta0::{Base, Level};
 
 /// Escapes control characters and invisible marks, such as `\n` and `\u{202e}`. Otherwise a name in
 /// an input file could forge a line of a report. Escaping a text twice doesn't change it again.
@@ -71,6 +71,12 @@ pub(crate) fn first_n(most: usize, names: impl ExactSizeIterator<Item: Display>)
     let name = |name| escaped(&format!("{name}"));
     let some: Vec<_> = names.take(most).map(name).collect();
     some.join(", ") + &if_any(more, |more| format!(" and {} more", grouped(more)))
+}
+
+/// Caps as the value of --at-most: `site=2,host=1`.
+pub(crate) fn caps_text<T: Display>(cap_at: impl Fn(Level) -> Option<T>) -> String {
+    let caps = Level::ALL.into_iter().filter_map(|it| Some(format!("{it}={}", cap_at(it)?)));
+    caps.collect::<Vec<_>>().join(",")
 }
 
 /// A key that sorts names as people do: `h9` before `h10`, and the parts of a location in turn.

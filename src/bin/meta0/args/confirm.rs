@@ -11,9 +11,9 @@ use meta0::{Base, Digits, Level, Naming, PrefixMapping, Rules, Topology, generat
 use crate::args::rules::RuleArgs;
 use crate::failure::{Failure, missing_level_hint};
 use crate::notes::Note;
-use crate::report::named_levels;
 use crate::stopped::StoppedBases;
-use crate::words::{agree, first_bases, first_names, grouped, plural, sorted_names};
+use crate::topology::has_level;
+use crate::words::{first_bases, first_names, grouped, plural, some_bases, sorted_names};
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
@@ -188,14 +188,12 @@ impl Inspector<'_> {
         );
         let hint = "dump the mapping again. If the bases never had services, confirm with --missing \
                     place";
-        Some(match complete_digits(mapping) {
-            Some(digits) => Note::with_hint(
-                "missing",
-                format!("{text} It is complete with {}", plural(digits.get(), "digit")),
-                format!("use --digits {digits} if that is {DIGITS}. Otherwise {hint}"),
-            ),
-            None => Note::with_hint("missing", text, hint),
-        })
+        let Some(digits) = complete_digits(mapping) else {
+            return Some(Note::with_hint("missing", text, hint));
+        };
+        let text = format!("{text} It is complete with {}", plural(digits.get(), "digit"));
+        let hint = format!("use --digits {digits} if that is {DIGITS}. Otherwise {hint}");
+        Some(Note::with_hint("missing", text, hint))
     }
 
     /// `coarser` is the result of [`PrefixMapping::coarser_digits`].
@@ -210,23 +208,17 @@ impl Inspector<'_> {
             return None;
         }
         if fits_all {
-            return Some(Note::with_hint(
-                "digits",
-                "all bases have the same services, so --digits can't be checked",
-                format!("use --digits N, with {DIGITS}"),
-            ));
+            let text = "all bases have the same services, so --digits can't be checked";
+            return Some(Note::with_hint("digits", text, format!("use --digits N, with {DIGITS}")));
         }
-        Some(Note::with_hint(
-            "digits",
-            format!(
-                "the mapping looks like one with {}, not {digits}",
-                plural(coarser.get(), "digit"),
-            ),
-            format!(
-                "use --digits {coarser} if that is {DIGITS}. If it is {digits}, confirm with \
-                 --coarser split"
-            ),
-        ))
+        let text = format!(
+            "the mapping looks like one with {}, not {digits}",
+            plural(coarser.get(), "digit")
+        );
+        let hint = format!(
+            "use --digits {coarser} if that is {DIGITS}. If it is {digits}, confirm with --coarser split"
+        );
+        Some(Note::with_hint("digits", text, hint))
     }
 
     /// Without --replicas, checks whether most bases have another number of replicas than the
@@ -246,20 +238,13 @@ impl Inspector<'_> {
         }
         let all: usize = bases.iter().skip(1).sum();
         let is_other = |replicas: usize| replicas > 0 && replicas != usize::from(default);
-        let (replicas, bases) = bases
-            .into_iter()
-            .enumerate()
-            .find(|&(replicas, count)| is_other(replicas) && count * 2 > all)?;
-        Some(Note::with_hint(
-            "replicas",
-            format!(
-                "{} of {} have {}, but --replicas is not given",
-                grouped(bases),
-                plural(all, "base"),
-                plural(replicas, "replica"),
-            ),
-            format!("use --replicas {replicas} to keep this, or --replicas {default} to change it"),
-        ))
+        let mut counts = bases.into_iter().enumerate();
+        let (replicas, bases) = counts.find(|&(it, count)| is_other(it) && count * 2 > all)?;
+        let (bases, all, have) = (grouped(bases), plural(all, "base"), plural(replicas, "replica"));
+        let text = format!("{bases} of {all} have {have}, but --replicas is not given");
+        let hint =
+            format!("use --replicas {replicas} to keep this, or --replicas {default} to change it");
+        Some(Note::with_hint("replicas", text, hint))
     }
 
     /// Checks whether more than a tenth of all replicas are on unknown services.
@@ -278,25 +263,21 @@ impl Inspector<'_> {
         if lost * 10 <= all {
             return None;
         }
-        Some(Note::with_hint(
-            "unknown",
-            format!(
-                "{} of {} are on {} missing from the list ({}): is it truncated, or for \
-                 another namespace?",
-                grouped(lost),
-                plural(all, "replica"),
-                plural(unknown.len(), "service"),
-                first_names(sorted_names(unknown.iter().map(|(name, _)| name))),
-            ),
-            "list the services again. If the missing ones are gone, confirm with --unknown evacuate. If \
-             they have new addresses, use `meta0 replace OLD NEW --no-copy`",
-        ))
+        let (lost, all) = (grouped(lost), plural(all, "replica"));
+        let services = plural(unknown.len(), "service");
+        let names = first_names(sorted_names(unknown.iter().map(|(name, _)| name)));
+        let text = format!(
+            "{lost} of {all} are on {services} missing from the list ({names}): is it truncated, or \
+             for another namespace?"
+        );
+        let hint = "list the services again. If the missing ones are gone, confirm with --unknown \
+                    evacuate. If they have new addresses, use `meta0 replace OLD NEW --no-copy`";
+        Some(Note::with_hint("unknown", text, hint))
     }
 
     fn check_dead(&self, dead: &[Base]) -> Option<Note> {
-        if dead.is_empty() || self.confirm.dead != Dead::Refuse {
-            return None;
-        }
+        let dead_ones = some_bases(dead, "base is dead", "bases are dead")?;
+        let text = dead_ones + ": none of their services is up, so nothing can be copied";
         let mut services = dead.iter().flat_map(|&base| self.mapping.services_of(base));
         let hint = if services.any(|name| self.cluster.find(name).is_none()) {
             "list the services again, since the list lacks some that hold these bases. If they are \
@@ -306,21 +287,13 @@ impl Inspector<'_> {
             "use --dead leave to keep their services until one is up again, or --dead recreate to \
              start them empty on others. Their data is then lost"
         };
-        Some(Note::with_hint(
-            "dead",
-            format!(
-                "{} dead ({}): none of their services is up, so nothing can be copied",
-                agree(dead.len(), "base is", "bases are"),
-                first_bases(dead),
-            ),
-            hint,
-        ))
+        (self.confirm.dead == Dead::Refuse).then(|| Note::with_hint("dead", text, hint))
     }
 }
 
 /// Fails if no location of a cluster has this level.
 pub(crate) fn require_level(cluster: &Topology, level: Level) -> Result<(), Failure> {
-    if named_levels(cluster).any(|named| named == level) || cluster.services().is_empty() {
+    if has_level(cluster, level) || cluster.services().is_empty() {
         return Ok(());
     }
     Err(Failure::new(format!("no location has a {level}")).hint(missing_level_hint(level)))

@@ -7,7 +7,7 @@ use std::{env, fmt};
 use clap::{Args, ValueHint};
 use meta0::{
     Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
-    RebalanceOptions, Rules, RulesFile, Service, ServiceIndex, Tolerance, Topology,
+    RebalanceOptions, Rules, RulesFile, ServiceIndex, Tolerance, Topology,
 };
 use serde::Serialize;
 
@@ -17,7 +17,8 @@ use crate::input::{Cluster, Input, Kind, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
 use crate::notes::Note;
 use crate::output::{Named, SOURCE};
-use crate::words::{escaped, first_names, quoted_option, quoted_path};
+use crate::topology::{find_service, with_changed};
+use crate::words::{escaped, first_names, if_any, quoted_option, quoted_path};
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Rules")]
@@ -120,25 +121,25 @@ impl RuleArgs {
     }
 
     /// Where the names of an option are from, for errors: the option, and perhaps the rules file.
-    pub(crate) fn origin(&self, option: &'static str) -> String {
-        let mut sources = self.loaded.iter().flat_map(|loaded| &loaded.sources);
-        let found = sources.find(|(other, _)| *other == option);
+    fn origin(&self, option: &'static str) -> String {
+        let mut origins = self.loaded.iter().flat_map(|loaded| &loaded.origins);
+        let found = origins.find(|(other, _)| *other == option);
         found.map_or_else(|| option.to_owned(), |(_, origin)| origin.clone())
     }
 
     /// The names of `--drain`, as the library accepts them.
     pub(crate) fn drained(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
-        self.present(naming, "--drain", &self.drain)
+        self.exact_names(naming, "--drain", &self.drain)
     }
 
     /// The same for `--hold`.
     pub(crate) fn held(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
-        self.present(naming, "--hold", &self.hold)
+        self.exact_names(naming, "--hold", &self.hold)
     }
 
     /// Converts the names of an option to those that the library accepts, without those that have
     /// gone.
-    fn present(
+    fn exact_names(
         &self,
         naming: Naming<'_>,
         option: &'static str,
@@ -150,7 +151,7 @@ impl RuleArgs {
 
     /// Whether only the rules file has this name, and the cluster no longer has it. A host that
     /// has left the list must not stop the repair of its bases.
-    pub(super) fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
+    fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
         naming.mapping.is_some()
             && self.loaded.as_ref().is_some_and(|loaded| loaded.names.contains(name))
             && naming.is_gone(name)
@@ -204,26 +205,11 @@ impl RuleArgs {
         cluster: &Topology,
         mapping: Option<&PrefixMapping>,
     ) -> Result<Topology, Failure> {
-        let (held, drained) = self.held_and_drained(cluster, mapping)?;
-        let mut services = cluster.services().to_vec();
-        for service in held {
-            services[service.index()] = services[service.index()].clone().with_put_locked(true);
-        }
-        let locked = Topology::new(services);
-        Ok(locked.map_err(|error| Failure::because("--hold", &error))?.drained(&drained))
-    }
-
-    /// The services of `--hold` and `--drain`.
-    pub(crate) fn held_and_drained(
-        &self,
-        cluster: &Topology,
-        mapping: Option<&PrefixMapping>,
-    ) -> Result<(Vec<ServiceIndex>, Vec<ServiceIndex>), Failure> {
         let naming = Naming { cluster, mapping };
         let drained = naming.services("", &self.drained(naming)?)?;
         let held = naming.services("", &self.held(naming)?)?;
         reject_held_and_drained(cluster, &drained, &held)?;
-        Ok((held, drained))
+        Ok(with_changed(cluster, &held, |service| service.with_put_locked(true)).drained(&drained))
     }
 
     /// The rules of a file.
@@ -239,22 +225,19 @@ impl RuleArgs {
         let loaded: RulesFile = file.read_object(Kind::RULES)?;
         let whole = loaded.weight.into_iter().map(|(name, weight)| (name, weight.into()));
         let weights: BTreeMap<_, _> = whole.chain(loaded.decimal_weight).collect();
-        let level = loaded
-            .level
-            .map(LoadLevel::Domains)
-            .or(loaded.cluster_level.then_some(LoadLevel::Cluster));
-        let sources = [
+        let cluster_level = loaded.cluster_level.then_some(LoadLevel::Cluster);
+        let origins = [
             ("--drain", "drained", loaded.drained.len(), self.drain.len()),
             ("--hold", "held", loaded.held.len(), self.hold.len()),
             ("--hold-base", "held_bases", loaded.held_bases.len(), self.hold_base.len()),
             ("--weight", "weight", weights.len(), self.weight.len()),
         ];
-        let sources = sources.into_iter().filter(|&(_, _, loaded, _)| loaded > 0);
-        let sources = sources.map(|(option, key, _, typed)| match typed {
+        let origins = origins.into_iter().filter(|&(_, _, loaded, _)| loaded > 0);
+        let origins = origins.map(|(option, key, _, typed)| match typed {
             0 => (option, format!("{file}: {key}")),
             _ => (option, format!("{option} or {file}")),
         });
-        let sources = sources.collect();
+        let origins = origins.collect();
         let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
         let names: BTreeSet<_> =
             loaded.drained.iter().chain(&loaded.held).chain(weights.keys()).cloned().collect();
@@ -274,7 +257,7 @@ impl RuleArgs {
             fill("replicas", &mut self.replicas, loaded.replicas),
             fill("digits", &mut self.digits, loaded.digits),
             fill("min_dist", &mut self.min_dist, loaded.min_dist),
-            fill("level", &mut self.level, level),
+            fill("level", &mut self.level, loaded.level.map(LoadLevel::Domains).or(cluster_level)),
             fill("degradation", &mut self.degradation, loaded.degradation),
             fill("at_most", &mut self.at_most, loaded.at_most),
             fill("spread", &mut self.spread, loaded.spread),
@@ -287,8 +270,8 @@ impl RuleArgs {
         self.drain.extend(loaded.drained);
         self.hold.extend(loaded.held);
         self.hold_base.extend(loaded.held_bases);
-        self.loaded =
-            Some(RulesSource { file: file.to_string(), overridden, sources, names, has_proxies });
+        let file = file.to_string();
+        self.loaded = Some(RulesSource { file, overridden, origins, names, has_proxies });
         Ok(())
     }
 
@@ -302,24 +285,13 @@ impl RuleArgs {
     /// The options that give another command the same proxies, each after a space. `None` if there
     /// are no proxies.
     pub(crate) fn proxy_options(&self) -> Option<String> {
-        match &self.file {
-            _ if self.live.proxy.is_empty() => None,
-            Some(Input::File(path))
-                if self.loaded.as_ref().is_some_and(|loaded| loaded.has_proxies) =>
-            {
-                let is_default = default_file().as_ref() == Some(path);
-                Some(if is_default {
-                    String::new()
-                } else {
-                    format!(" --rules {}", quoted_path(path))
-                })
-            }
-            _ => {
-                let option =
-                    |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
-                Some(self.live.proxy.iter().map(option).collect())
-            }
-        }
+        let is_from_file = self.loaded.as_ref().is_some_and(|loaded| loaded.has_proxies);
+        let option = |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
+        (!self.live.proxy.is_empty()).then(|| match self.file.as_ref().filter(|_| is_from_file) {
+            Some(Input::File(path)) if default_file().as_ref() == Some(path) => String::new(),
+            Some(Input::File(path)) => format!(" --rules {}", quoted_path(path)),
+            _ => self.live.proxy.iter().map(option).collect(),
+        })
     }
 
     /// The text of the rules file with these arguments.
@@ -378,25 +350,24 @@ impl RuleArgs {
         rules.weight.retain(|(name, _)| !self.is_gone(naming, name));
         // A file has no order. Of the weights for the ID and the address of a service, the last counts.
         for (name, _) in &mut rules.weight {
-            if let Some(service) = naming.cluster.find(name)
-                && naming.cluster.in_location(name).is_empty()
-            {
-                naming.cluster.services()[service.index()].address().clone_into(name);
+            let service = find_service(naming.cluster, name);
+            if let Some(service) = service.filter(|_| naming.cluster.in_location(name).is_empty()) {
+                service.address().clone_into(name);
             }
         }
         rules.to_file()
     }
 
     /// Contacts the namespace, and takes its digits.
-    pub(crate) fn connect(&mut self, user: &str) -> Result<Namespace, Failure> {
-        let namespace = self.live.find(user)?;
+    pub(crate) fn connect(&mut self, needed_by: &str) -> Result<Namespace, Failure> {
+        let namespace = self.live.find(needed_by)?;
         let digits = namespace.digits()?;
         if let Some(given) = self.digits.filter(|&given| given != digits) {
             let name = escaped(&namespace.name);
-            return Err(Failure::new(format!(
-                "the namespace {name} has {digits} digits, not {given}"
-            ))
-            .hint("leave out --digits, and `digits` in the rules file"));
+            let text = format!("the namespace {name} has {digits} digits, not {given}");
+            return Err(
+                Failure::new(text).hint("leave out --digits, and `digits` in the rules file")
+            );
         }
         self.digits = Some(digits);
         Ok(namespace)
@@ -418,22 +389,15 @@ impl RuleArgs {
             (Some(_), Some(_)) => "services, mapping",
         };
         let namespace = self.connect("this command")?;
-        let name = escaped(&namespace.name);
         if let Some(services) = services {
             *services = Some(namespace.services()?);
         }
         if let Some(mapping) = mapping {
-            *mapping = Some(namespace.mapping()?.ok_or_else(|| {
-                Failure::new(format!("the namespace {name} has no mapping yet"))
-                    .hint("`meta0 bootstrap --upload` gives it one")
-            })?);
+            let missing =
+                || namespace.without_mapping().hint("`meta0 bootstrap --upload` gives it one");
+            *mapping = Some(namespace.mapping()?.ok_or_else(missing)?);
         }
-        let proxies: Vec<_> = namespace.proxies.iter().map(ToString::to_string).collect();
-        let conf = if namespace.is_from_conf { " (from sds.conf)" } else { "" };
-        let proxies = proxies.join(", ");
-        SOURCE.get_or_init(|| {
-            format!("{what} and digits of the namespace {name}, through {proxies}{conf}")
-        });
+        SOURCE.get_or_init(|| format!("{what} and digits of the namespace {namespace}"));
         Ok(())
     }
 }
@@ -444,13 +408,11 @@ pub(crate) fn reject_held_and_drained(
     drained: &[ServiceIndex],
     held: &[ServiceIndex],
 ) -> Result<(), Failure> {
-    let both = drained.iter().find(|service| held.binary_search(service).is_ok());
-    match both.and_then(|&both| cluster.service(both)).map(Service::address) {
-        Some(address) => Err(Failure::new(format!(
-            "service {address} can't be both held and drained: choose one"
-        ))),
-        None => Ok(()),
-    }
+    let Some(both) = drained.iter().find(|it| held.binary_search(it).is_ok()) else {
+        return Ok(());
+    };
+    let address = cluster.services()[both.index()].address();
+    Err(Failure::new(format!("service {address} can't be both held and drained: choose one")))
 }
 
 /// The rules file that the environment names.
@@ -467,7 +429,7 @@ pub(crate) struct RulesSource {
     overridden: Vec<&'static str>,
     /// For each option with names from the file, where its names are from.
     #[serde(skip)]
-    sources: Vec<(&'static str, String)>,
+    origins: Vec<(&'static str, String)>,
     /// The services and locations that the file names, and the command line doesn't.
     #[serde(skip)]
     names: BTreeSet<String>,
@@ -478,11 +440,13 @@ pub(crate) struct RulesSource {
 
 impl fmt::Display for RulesSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.file)?;
-        match &self.overridden[..] {
-            [] => Ok(()),
-            keys => write!(f, " (overridden: {})", keys.join(", ")),
-        }
+        let keys = &self.overridden;
+        write!(
+            f,
+            "{}{}",
+            self.file,
+            if_any(keys.len(), |_| format!(" (overridden: {})", keys.join(", ")))
+        )
     }
 }
 

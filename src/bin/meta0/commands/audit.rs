@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clap::{Args, value_parser};
-use meta0::{Audit, Base, Preview, Run, RunError, RunReport, Service};
+use meta0::{Audit, Preview, Run, RunError, RunReport, Service};
 use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
@@ -15,7 +15,7 @@ use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
 use crate::terminal::{self, wrap};
-use crate::words::{agree, escaped, first_bases, first_names, grouped, plural};
+use crate::words::{agree, escaped, first_bases, first_names, grouped, plural, some_bases};
 
 const HELP: &str = "\
 Without --repair, nothing is changed. Don't repair while a plan runs.
@@ -131,10 +131,7 @@ fn survey(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure
             Ok(preview)
         }
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
-        _ => Err(Failure::new(format!(
-            "the namespace {} has no mapping yet",
-            escaped(&namespace.name)
-        ))),
+        _ => Err(namespace.without_mapping()),
     }
 }
 
@@ -161,49 +158,43 @@ fn summary(audit: &Audit, namespace: &str) -> String {
 
 /// The problems, the worst first.
 fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
-    let bases_note = |about, bases: &[Base], [one, several]: [&str; 2], hint: &str| {
-        let text = format!("{} ({})", agree(bases.len(), one, several), first_bases(bases));
-        (!bases.is_empty()).then(|| Note::with_hint(about, text, hint))
-    };
     let mut notes = Vec::new();
-    notes.extend(bases_note(
-        "stranded",
-        &audit.stranded,
-        ["base has files only outside the mapping", "bases have files only outside the mapping"],
-        "save these files: clients don't reach their data. A repair leaves them alone",
-    ));
-    notes.extend(bases_note(
-        "endangered",
-        &audit.endangered,
-        [
-            "base has files on no majority of its services",
-            "bases have files on no majority of their services",
-        ],
-        "repair them while all their services are up",
-    ));
-    for (about, files, [one, several]) in [
-        ("missing", &audit.missing, ["missing file", "missing files"]),
-        ("stray", &audit.stray, ["stray file", "stray files"]),
-    ] {
+    let (one, several) =
+        ("base has files only outside the mapping", "bases have files only outside the mapping");
+    let hint = "save these files: clients don't reach their data. A repair leaves them alone";
+    notes.extend(
+        some_bases(&audit.stranded, one, several).map(|it| Note::with_hint("stranded", it, hint)),
+    );
+    let one = "base has files on no majority of its services";
+    let several = "bases have files on no majority of their services";
+    let hint = "repair them while all their services are up";
+    notes.extend(
+        some_bases(&audit.endangered, one, several)
+            .map(|it| Note::with_hint("endangered", it, hint)),
+    );
+    for (about, files) in [("missing", &audit.missing), ("stray", &audit.stray)] {
         notes.extend(files.iter().take(LINES).map(|(service, bases)| {
-            let count = agree(bases.len(), one, several);
+            let count = plural(bases.len(), format!("{about} file"));
             Note::new(about, format!("{} has {count} ({})", escaped(service), first_bases(bases)))
         }));
         if let Some(more @ 1..) = files.len().checked_sub(LINES) {
-            let text =
-                format!("{} {several}", agree(more, "more service has", "more services have"));
-            notes.push(Note::with_hint(about, text, "--format json lists all"));
+            let have = agree(more, "more service has", "more services have");
+            notes.push(Note::with_hint(
+                about,
+                format!("{have} {about} files"),
+                "--format json lists all",
+            ));
         }
     }
     let silent = match down {
         [] => "some requests failed".to_owned(),
         down => format!("{} did not answer", first_names(down)),
     };
-    notes.extend(bases_note(
-        "unseen",
-        &audit.unseen,
-        ["base was not seen on all its services", "bases were not seen on all their services"],
-        &format!("{silent}: repeat the audit when all services are up"),
-    ));
+    let hint = format!("{silent}: repeat the audit when all services are up");
+    let (one, several) =
+        ("base was not seen on all its services", "bases were not seen on all their services");
+    notes.extend(
+        some_bases(&audit.unseen, one, several).map(|it| Note::with_hint("unseen", it, hint)),
+    );
     notes
 }

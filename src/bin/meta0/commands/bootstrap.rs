@@ -11,8 +11,9 @@ use crate::notes::Note;
 use crate::notes::locations::unlock_hint;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
-use crate::report::{Assessment, Snapshot, Verdict, named_levels};
+use crate::report::{Assessment, Snapshot, Verdict};
 use crate::safety::{SEARCH_STEPS, Spreads, stopped, worst_loss};
+use crate::topology::has_level;
 use crate::words::{escaped, plural};
 
 const EVERYDAY: &str =
@@ -138,7 +139,7 @@ fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Fai
 /// if as many domains fail as the replicas allow.
 fn degradation_note(placement: Placement<'_>, rules: Rules, state: &CheckReport) -> Option<Note> {
     let (level, losses) = (rules.get_level(), u32::from(rules.replicas() - rules.quorum()));
-    let is_named = named_levels(placement.1).any(|named| named == level);
+    let is_named = has_level(placement.1, level);
     if !is_named || state.tolerated(level) >= Some(losses) {
         return None;
     }

@@ -1,7 +1,7 @@
 //! `meta0 check`: the problems of a mapping.
 
 use std::collections::BTreeSet;
-use std::fmt::Display;
+use std::fmt::{Display, Write as _};
 
 use anstream::adapter::strip_str;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -15,9 +15,10 @@ use crate::notes::services::{service_notes, unknown_services_note};
 use crate::notes::to_text;
 use crate::output::{Staged, is_quiet, print_text, reject_overwrites};
 use crate::planning::EXAMPLES;
-use crate::report::{Assessment, ReducedBases, Report, Snapshot, Verdict, named_levels, to_line};
+use crate::report::{Assessment, ReducedBases, Report, Snapshot, Verdict, to_line};
 use crate::safety::Spreads;
-use crate::words::escaped;
+use crate::topology::named_levels;
+use crate::words::{escaped, if_any};
 
 const HELP: &str = "\
 Example: can the cluster lose any site?
@@ -298,77 +299,60 @@ fn print_status(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict,
 struct Metrics<'a> {
     namespace: Option<&'a str>,
     text: String,
+    /// The name of the last gauge.
+    name: &'static str,
 }
-
-type Labels = Vec<(&'static str, String)>;
 
 impl Metrics<'_> {
-    fn add<T: Display>(
-        &mut self,
-        name: &str,
-        help: &str,
-        values: impl Iterator<Item = (Labels, T)>,
-    ) {
-        let mut lines = vec![format!("# HELP meta0_{name} {help}\n# TYPE meta0_{name} gauge\n")];
-        lines.extend(values.map(|(labels, value)| {
-            let labels = labels.iter().map(|(key, text)| (*key, &**text));
-            let labels = self.namespace.map(|it| ("oio_namespace", it)).into_iter().chain(labels);
-            let labels: Vec<_> =
-                labels.map(|(key, it)| format!("{key}=\"{}\"", label_value(it))).collect();
-            let labels =
-                if labels.is_empty() { String::new() } else { format!("{{{}}}", labels.join(",")) };
-            format!("meta0_{name}{labels} {value}\n")
-        }));
-        self.text.extend(lines);
+    /// Begins a gauge.
+    fn gauge(&mut self, name: &'static str, help: &str) -> &mut Self {
+        self.name = name;
+        _ = writeln!(self.text, "# HELP meta0_{name} {help}\n# TYPE meta0_{name} gauge");
+        self
     }
 
-    /// A gauge without labels. It has no sample if its value is unknown.
-    fn add_one(&mut self, name: &str, help: &str, value: Option<impl Display>) {
-        self.add(name, help, value.into_iter().map(|value| (Vec::new(), value)));
+    /// Adds a sample to the last gauge, unless its value is unknown.
+    fn sample(&mut self, labels: &[(&str, &str)], value: Option<impl Display>) {
+        let Some(value) = value else { return };
+        let escape = |it: &str| it.replace('\\', r"\\").replace('"', r#"\""#).replace('\n', r"\n");
+        let namespace = self.namespace.map(|name| ("oio_namespace", name));
+        let labels =
+            namespace.iter().chain(labels).map(|(key, it)| format!("{key}=\"{}\"", escape(it)));
+        let labels = labels.collect::<Vec<_>>().join(",");
+        let labels = if_any(labels.len(), |_| format!("{{{labels}}}"));
+        _ = writeln!(self.text, "meta0_{}{labels} {value}", self.name);
     }
-}
-
-fn label_value(label: &str) -> String {
-    label.replace('\\', r"\\").replace('"', r#"\""#).replace('\n', r"\n")
 }
 
 /// Prints the metrics. The verdict has status 0, so that a script always publishes them.
 fn print_metrics(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
-    let Snapshot { check: state, placement: (mapping, topology), .. } = assessment.subject;
-    let mut metrics =
-        Metrics { namespace: assessment.rule_args.live.namespace.as_deref(), text: String::new() };
-    metrics.add_one("ok", "1 if the check passes.", Some(u8::from(assessment.verdict.is_ok())));
-    metrics.add_one("bases", "Bases of the namespace.", Some(mapping.digits().count()));
-    let crowded = assessment.spreads.map(|spreads| spreads.now.crowded().len());
-    metrics.add_one("crowded_bases", "Bases that are less spread than possible.", crowded);
-    metrics.add_one(
-        "replicas_outside_band",
-        "Replicas above or below fair loads.",
-        state.outside_band(),
-    );
-    let kinds = BreachKind::ALL.into_iter();
-    let kinds = kinds.map(|kind| (vec![("kind", kind.name().to_owned())], state.count(kind)));
-    metrics.add("breaches", "Breaches of the rules, by kind.", kinds);
-    let tolerated =
-        |level: Level| Some((vec![("level", level.to_string())], state.tolerated(level)?));
-    let tolerated = named_levels(topology).filter_map(tolerated);
-    metrics.add(
-        "tolerated_losses",
-        "Domains that can fail while every base keeps its quorum.",
-        tolerated,
-    );
-    let labels = |load: &ServiceLoad| {
-        let location = load.location().map(ToString::to_string).unwrap_or_default();
-        vec![("service", load.name().to_owned()), ("location", location)]
+    let Snapshot { check, placement: (mapping, topology), .. } = assessment.subject;
+    let namespace = assessment.rule_args.live.namespace.as_deref();
+    let mut metrics = Metrics { namespace, text: String::new(), name: "" };
+    let is_ok = u8::from(assessment.verdict.is_ok());
+    metrics.gauge("ok", "1 if the check passes.").sample(&[], Some(is_ok));
+    metrics.gauge("bases", "Bases of the namespace.").sample(&[], Some(mapping.digits().count()));
+    metrics.gauge("crowded_bases", "Bases that are less spread than possible.");
+    metrics.sample(&[], assessment.spreads.map(|spreads| spreads.now.crowded().len()));
+    metrics.gauge("replicas_outside_band", "Replicas above or below fair loads.");
+    metrics.sample(&[], check.outside_band());
+    metrics.gauge("breaches", "Breaches of the rules, by kind.");
+    for kind in BreachKind::ALL {
+        metrics.sample(&[("kind", kind.name())], Some(check.count(kind)));
+    }
+    metrics.gauge("tolerated_losses", "Domains that can fail while every base keeps its quorum.");
+    for level in named_levels(topology) {
+        metrics.sample(&[("level", &level.to_string())], check.tolerated(level));
+    }
+    let mut per_service = |name, help, value: fn(&ServiceLoad) -> u64| {
+        metrics.gauge(name, help);
+        for load in check.loads() {
+            let location = load.location().map(ToString::to_string).unwrap_or_default();
+            metrics.sample(&[("service", load.name()), ("location", &location)], Some(value(load)));
+        }
     };
-    let loads = || state.loads().iter();
-    metrics.add(
-        "service_replicas",
-        "Replicas on a service.",
-        loads().map(|it| (labels(it), it.load())),
-    );
-    let up = loads().map(|it| (labels(it), u8::from(it.is_up())));
-    metrics.add("service_up", "1 if a service is listed and up.", up);
+    per_service("service_replicas", "Replicas on a service.", ServiceLoad::load);
+    per_service("service_up", "1 if a service is listed and up.", |load| load.is_up().into());
     print(&metrics.text, to_stderr)?;
     Ok(assessment.verdict.with_status(0))
 }

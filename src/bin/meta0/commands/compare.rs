@@ -9,12 +9,11 @@ use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::notes::Note;
 use crate::output::reject_overwrites;
-use crate::planning::mismatch;
 use crate::report::{
-    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, named_levels, rules_text,
-    weights_text,
+    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, rules_text, weights_text,
 };
-use crate::words::{plural, quoted_path};
+use crate::topology::named_levels;
+use crate::words::{caps_text, if_any, plural, quoted_path};
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
@@ -80,7 +79,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let comparison = &mapping
         .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
         .map_err(|error| Failure::refused("no answer", error, new_cluster, new.get_drain()))?;
-    let after = mapping.apply(comparison.to().plan()).map_err(|error| mismatch(&error))?;
+    let after = mapping.apply(comparison.to().plan())?;
     let compared = Compared {
         comparison,
         risk: Risks::new((&mapping, old_cluster), (&after, new_cluster)),
@@ -115,9 +114,8 @@ impl Side<'_> {
         let Self { rule_args, rules, cluster } = self;
         let level =
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
-        let cap = |level: Level| Some(format!("{level}={}", rules.get_at_most(level)?));
-        let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
-        let caps = if caps.is_empty() { "none".to_owned() } else { caps.join(",") };
+        let caps = caps_text(|level| rules.get_at_most(level));
+        let caps = if caps.is_empty() { "none".to_owned() } else { caps };
         let has_weights = !rule_args.weight.is_empty() || rule_args.weight_from.is_some();
         [
             ("replicas", rule_args.replicas.is_some(), rules.replicas().to_string()),
@@ -171,28 +169,19 @@ impl Compared<'_> {
     /// Status 0 with each verdict: the command answers a question.
     fn verdict(&self) -> Verdict {
         let is_worse = self.changes().iter().any(|change| change.is_worse);
-        if is_worse || !self.comparison.to().report().is_clean() {
-            Verdict::OK_BUT
-        } else {
-            Verdict::OK
-        }
+        let is_ok = !is_worse && self.comparison.to().report().is_clean();
+        if is_ok { Verdict::OK } else { Verdict::OK_BUT }
     }
 
     /// The first line of the report.
     fn head(&self) -> String {
         let (verdict, new, changes) = (self.verdict(), self.comparison.to(), self.changes());
-        let cost = match new.plan() {
-            plan if plan.is_empty() => "no move".to_owned(),
-            plan if plan.removals() == 0 => plural(plan.moves(), "move"),
-            plan => {
-                format!(
-                    "{} and {}",
-                    plural(plan.moves(), "move"),
-                    plural(plan.removals(), "removal")
-                )
-            }
-        };
-        let needs = format!("the change costs {cost}");
+        let plan = new.plan();
+        let moves =
+            if plan.is_empty() { "no move".to_owned() } else { plural(plan.moves(), "move") };
+        let removals =
+            if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
+        let needs = format!("the change costs {moves}{removals}");
         match changes.iter().find(|change| change.is_worse).or(changes.first()) {
             Some(Survival { text, subject, is_worse: true }) => {
                 format!("{verdict} {subject} less: {text}; {needs}")
@@ -321,11 +310,8 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
             0 => format!("no loss of a {level}"),
             _ => format!("loss of any {}", plural(survived, level)),
         };
-        losses.push(Survival {
-            text: format!("{text} ({source}: {other})"),
-            subject,
-            is_worse: survived < other,
-        });
+        let text = format!("{text} ({source}: {other})");
+        losses.push(Survival { text, subject, is_worse: survived < other });
     }
     losses
 }

@@ -3,7 +3,7 @@
 use clap::{Args, Command};
 
 use crate::failure::Failure;
-use crate::output::print;
+use crate::output::print_with;
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -18,8 +18,8 @@ pub(crate) struct CompletionsArgs {
 }
 
 pub(crate) fn run(args: &CompletionsArgs, mut program: Command) -> Result<Verdict, Failure> {
+    // The generator panics if it can't write, so it writes to memory.
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut program, "meta0", &mut script);
-    print(&script)?;
-    Ok(Verdict::DONE)
+    print_with(|out| out.write_all(&script)).map(|()| Verdict::DONE)
 }

@@ -18,6 +18,7 @@ use crate::notes::locations::unlock_hint;
 use crate::notes::plan::refill_note;
 use crate::planning::{PlanContext, PlanFiles, Planned};
 use crate::report::Verdict;
+use crate::topology::with_changed;
 
 const HELP: &str = "\
 Examples: first look at the result, then write the plan:
@@ -100,13 +101,20 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         let options = bases.iter().cloned().fold(options, DecommissionOptions::bases);
         mapping.decommission(cluster, &leavers, &options)
     };
+    let unlock = |service: Service| service.with_put_locked(false);
     let refused = |error, leaving: &_| {
         let has_room = !matches!(error, DecommissionError::NowhereToGo { .. });
         let failure = args.plan.refused(refused(error, topology, &drained));
         let options = RebalanceOptions::new(rules).drain(&leavers).drain(&drained).hold(&held);
         if has_room {
             failure
-        } else if plan((&before, &unlocked(topology)), rules, leaving).is_ok() {
+        } else if plan(
+            (&before, &with_changed(topology, topology.by_location(), unlock)),
+            rules,
+            leaving,
+        )
+        .is_ok()
+        {
             failure.hint(unlock_hint())
         } else if before.rebalance(topology, &options).is_ok_and(|plan| !plan.is_empty()) {
             failure.hint("`meta0 rebalance --drain` moves other replicas to make room")
@@ -154,13 +162,6 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let (options, notes) = (&context.options, stay.into_iter().chain(refill).collect());
     let planned = Planned { plan: made, options, replan: &replan, is_restricted: true, notes };
     context.deliver("decommission", planned)
-}
-
-/// The cluster without put-locks.
-fn unlocked(cluster: &Topology) -> Topology {
-    let services = cluster.services().iter().cloned();
-    Topology::new(services.map(|service| service.with_put_locked(false)))
-        .expect("the services of a topology")
 }
 
 fn refused(error: DecommissionError, cluster: &Topology, drained: &[String]) -> Failure {

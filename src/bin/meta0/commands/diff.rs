@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::notes::Note;
 use crate::output::{Named, Output, reject_shared_stdin};
-use crate::planning::{Difference, PlanFiles, cluster_of_names, mismatch};
+use crate::planning::{Difference, PlanFiles, cluster_of_names};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -125,8 +125,8 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
         inspection.reject_warnings()?;
     }
     if args.waves.plan.is_some() && !inspection.kept.is_empty() {
-        plan = plan.without_bases(&old, &inspection.kept).map_err(|error| mismatch(&error))?;
-        new = old.apply(&plan).map_err(|error| mismatch(&error))?;
+        plan = plan.without_bases(&old, &inspection.kept)?;
+        new = old.apply(&plan)?;
     }
     let plan = files.waves.arrange(plan.starting_on(&old, &up), (&old, &up));
     let (cluster, warnings) = (cluster.as_ref(), &inspection.warnings);

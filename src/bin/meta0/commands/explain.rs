@@ -12,9 +12,9 @@ use serde::Serialize;
 
 use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::failure::Failure;
-use crate::notes::services::take_domains;
-use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE, named_levels};
+use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE};
 use crate::terminal::{BAD, PLAIN};
+use crate::topology::{has_level, take_domains};
 use crate::words::{escaped, first_bases, if_any, plural};
 
 const HELP: &str = "\
@@ -251,8 +251,8 @@ fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) ->
         Fact::new(noun, format_args!("{name}{state}")),
         Fact::new("load", format_args!("{load}{}{unavailable}", band.unwrap_or_default())),
     ];
-    // A level that the locations lack divides nothing.
-    let is_named = |level| named_levels(topology).any(|named| named == level);
+    // Levels that the locations lack have no effect on the share.
+    let is_named = |level| has_level(topology, level);
     let portions = explained.portions().iter().filter(|it| it.level().is_none_or(is_named));
     facts.extend(Fact::list("share", portions));
     let bases = explained.bases();

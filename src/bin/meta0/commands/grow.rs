@@ -49,7 +49,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
         inspect(*confirm, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
     // These errors name options, and those of the library name keys.
     rules.get()?;
-    rules.held_and_drained(&cluster.topology, Some(&mapping))?;
+    rules.restrict(&cluster.topology, Some(&mapping))?;
     let mut warnings = inspection.warnings;
     let mistakes = location_mistakes(&cluster.topology).into_iter();
     warnings.extend(mistakes.map(|text| Note::new("location", text)));

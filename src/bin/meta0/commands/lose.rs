@@ -21,9 +21,10 @@ use crate::report::{
     Assessment, Cell, ClusterView, Fact, Medium, PlanCounts, Report, Section, Snapshot, Table,
     Verdict, survived_losses,
 };
-use crate::safety::{Losses, Transition, with_up};
+use crate::safety::{Losses, Transition};
 use crate::stopped::StoppedBases;
 use crate::terminal::{BAD, STRONG};
+use crate::topology::with_up;
 use crate::words::{agree, grouped, if_any, natural, plural, sorted_names};
 
 /// The help of `--level`, which has another meaning here besides that of the rule.

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, Command, ValueHint};
 
 use crate::failure::Failure;
+use crate::output::cant_write;
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -21,10 +22,7 @@ pub(crate) struct ManArgs {
     dir: PathBuf,
 }
 
-pub(crate) fn run(args: &ManArgs, program: Command) -> Result<Verdict, Failure> {
-    let dir = &args.dir;
-    fs::create_dir_all(dir)
-        .and_then(|()| clap_mangen::generate_to(program, dir))
-        .map_err(|error| Failure::because(format_args!("can't write {}", dir.display()), &error))?;
-    Ok(Verdict::DONE)
+pub(crate) fn run(ManArgs { dir }: &ManArgs, program: Command) -> Result<Verdict, Failure> {
+    let written = fs::create_dir_all(dir).and_then(|()| clap_mangen::generate_to(program, dir));
+    written.map(|()| Verdict::DONE).map_err(|error| cant_write(dir.display(), &error))
 }

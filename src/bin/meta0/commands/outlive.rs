@@ -3,13 +3,13 @@
 use clap::{Args, value_parser};
 use meta0::{CheckOptions, Level, Rules, Way};
 use serde::Serialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
 use crate::report::{Cell, Report, Risk, Section, Snapshot, Table, Verdict};
-use crate::words::{if_any, plural};
+use crate::words::{caps_text, if_any, plural};
 
 const HELP: &str = "\
 Example: how can the cluster survive the loss of any site? Of any 2 racks?
@@ -132,27 +132,20 @@ impl Outlived<'_> {
 /// The new services of a way, and the options that differ from the current rules.
 fn changes(way: &Way, old: Rules) -> String {
     let new = way.outlook().rules();
-    let keys = |rules: Rules| match json!(rules) {
-        Value::Object(keys) => keys,
-        _ => Map::new(),
-    };
-    let (keys, old) = (keys(new), keys(old));
+    let (new_keys, old_keys) = (json!(new), json!(old));
     // A way never changes the level, but its default depends on the minimum distance.
-    let other =
-        keys.iter().rev().filter(|&(key, value)| key != "level" && old.get(key) != Some(value));
+    let keys = new_keys.as_object().into_iter().flatten().rev();
+    let changed = keys.filter(|&(key, value)| key != "level" && old_keys.get(key) != Some(value));
     let option = |(key, value): (&String, &Value)| {
         let value = match value {
             // Such a cap has no effect, but replaces that of a rules file.
             Value::Object(caps) if caps.is_empty() => format!("{}={}", Level::Site, new.replicas()),
-            Value::Object(caps) => {
-                let cap = |level: Level| Some(format!("{level}={}", caps.get(&level.to_string())?));
-                Level::ALL.into_iter().filter_map(cap).collect::<Vec<_>>().join(",")
-            }
+            Value::Object(_) => caps_text(|level| new.get_at_most(level)),
             value => value.to_string(),
         };
         format!("--{} {value}", key.replace('_', "-"))
     };
-    let options: Vec<_> = other.map(option).collect();
+    let options: Vec<_> = changed.map(option).collect();
     let mut changes: Vec<_> = way.additions().iter().map(ToString::to_string).collect();
     changes.extend((!options.is_empty()).then(|| options.join(" ")));
     if changes.is_empty() { "only a rebalance".to_owned() } else { changes.join(", ") }

@@ -9,8 +9,9 @@ use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
 use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::failure::{Failure, RejectedName};
 use crate::notes::Note;
-use crate::planning::{Difference, PlanContext, PlanFiles, mismatch};
+use crate::planning::{Difference, PlanContext, PlanFiles};
 use crate::report::Verdict;
+use crate::topology::{find_service, is_up};
 
 const HELP: &str = "\
 Example: see what a new host would receive, before it exists:
@@ -97,7 +98,7 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     })?;
     let cluster = &cluster.topology;
     let plan = files.waves.arrange(plan, (&before, cluster));
-    let after = before.apply(&plan).map_err(|error| mismatch(&error))?;
+    let after = before.apply(&plan)?;
     let (old, new, plan) = (&before, &after, &plan);
     let report = Difference { old, new, cluster: Some(cluster), plan, warnings: &warnings };
     report.deliver(files, cluster, args.plan.report)
@@ -106,8 +107,7 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
 /// Fails if no service is up at a new address: with a wrong one, bases would lose a replica.
 fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), Failure> {
     for (old, new) in pairs {
-        let service = cluster.find(new).map(|service| &cluster.services()[service.index()]);
-        let problem = match service {
+        let problem = match find_service(cluster, new) {
             Some(service) if service.is_up() => continue,
             Some(_) => "is down",
             None => "is not in the list of services",
@@ -121,16 +121,11 @@ fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), F
 /// A note if a service is up at an old address. Then the new address may be another server, which has
 /// none of the data.
 fn still_up(pairs: &[(String, String)], cluster: &Topology) -> Option<Note> {
-    let is_up = |old: &str| {
-        cluster.find(old).is_some_and(|service| cluster.services()[service.index()].is_up())
-    };
     let is_new = |old: &str| pairs.iter().any(|(_, new)| new == old);
-    let (old, new) = pairs.iter().find(|(old, _)| is_up(old) && !is_new(old))?;
-    Some(Note::with_hint(
-        "address",
-        format!("service {old} is still up. If {new} is another server, it has none of the data"),
-        "leave out --no-copy to copy the data",
-    ))
+    let (old, new) = pairs.iter().find(|(old, _)| is_up(cluster, old) && !is_new(old))?;
+    let text =
+        format!("service {old} is still up. If {new} is another server, it has none of the data");
+    Some(Note::with_hint("address", text, "leave out --no-copy to copy the data"))
 }
 
 /// The pairs of addresses that two arguments stand for. Two IP addresses stand for all services on

@@ -10,7 +10,7 @@ use std::error::Error;
 use std::ffi::OsString;
 use std::fmt;
 use std::fs::File;
-use std::io::{self, BufReader, Cursor, Read};
+use std::io::{self, BufReader, Cursor};
 use std::path::PathBuf;
 
 use meta0::{
@@ -24,6 +24,7 @@ pub(crate) use self::text::Kind;
 use self::text::{Decoder, Pieces, ReadError};
 use crate::failure::{Failure, RejectedName};
 use crate::notes::Note;
+use crate::topology::relocated;
 use crate::words::{escaped, first_names};
 
 /// A mapping, and the cluster that it is for.
@@ -99,9 +100,8 @@ impl Input {
             }
         })?;
         if services.services().is_empty() && services.passed_over() > 0 {
-            let others: Vec<_> =
-                services.other_types().map(|(name, count)| format!("{count} {name}")).collect();
-            let others = first_names(&others);
+            let others = services.other_types().map(|(name, count)| format!("{count} {name}"));
+            let others = first_names(others.collect::<Vec<_>>());
             return Err(Failure::new(format!(
                 "{self} has no meta1 services, only others: {others}"
             ))
@@ -177,10 +177,9 @@ impl Input {
     /// Reads a plan file, and also returns its text, which has the steps.
     pub(crate) fn read_plan_and_text(&self) -> Result<(Plan, String), Failure> {
         let text = self.read(Kind::PLAN)?;
-        match Plan::from_json(&text) {
-            Ok(plan) => Ok((plan, text)),
-            Err(error) => Err(self.invalid(Kind::PLAN, &text, &error)),
-        }
+        let plan =
+            Plan::from_json(&text).map_err(|error| self.invalid(Kind::PLAN, &text, &error))?;
+        Ok((plan, text))
     }
 
     /// Reads a file that is an object. `Deserialize` alone would also accept an array with the
@@ -202,14 +201,15 @@ impl Input {
         kind: Kind,
         read: impl FnOnce(Pieces) -> Result<T, E>,
     ) -> Result<Option<T>, Failure> {
-        match self {
-            Self::File(path) if path.is_file() => Ok(read(self.open(kind)?.pieces()).ok()),
-            _ => Ok(None),
+        if !matches!(self, Self::File(path) if path.is_file()) {
+            return Ok(None);
         }
+        let decoder = self.open(kind).map_err(|error| self.unreadable(kind, error))?;
+        Ok(read(decoder.pieces()).ok())
     }
 
     fn read(&self, kind: Kind) -> Result<String, Failure> {
-        self.open(kind)?.read_all().map_err(|unread| self.unreadable(kind, unread))
+        self.open(kind).and_then(Decoder::read_all).map_err(|error| self.unreadable(kind, error))
     }
 
     /// The failure for a text that is not of a kind. It says what the text is instead, or else what
@@ -221,22 +221,16 @@ impl Input {
         }
     }
 
-    fn open(&self, kind: Kind) -> Result<Decoder, Failure> {
-        let input = || -> io::Result<(Box<dyn Read>, u64)> {
-            Ok(match self {
-                Self::Stdin => (Box::new(io::stdin().lock()), 0),
-                Self::File(path) => {
-                    let file = File::open(path)?;
-                    let size = file.metadata()?.len();
-                    (Box::new(file), size)
-                }
-                Self::Text { text, .. } => (Box::new(Cursor::new(text.clone())), 0),
-            })
-        };
-        let text = input()
-            .map_err(ReadError::Io)
-            .and_then(|(input, size)| Decoder::open(input, size, kind));
-        text.map_err(|unread| self.unreadable(kind, unread))
+    fn open(&self, kind: Kind) -> Result<Decoder, ReadError> {
+        match self {
+            Self::Stdin => Decoder::open(Box::new(io::stdin().lock()), 0, kind),
+            Self::Text { text, .. } => Decoder::open(Box::new(Cursor::new(text.clone())), 0, kind),
+            Self::File(path) => {
+                let file = File::open(path)?;
+                let size = file.metadata()?.len();
+                Decoder::open(Box::new(file), size, kind)
+            }
+        }
     }
 
     /// The failure for a file that is something else.
@@ -251,23 +245,21 @@ impl Input {
             .hint(format!("{advice}{}", wanted.source))
     }
 
-    fn unreadable(&self, kind: Kind, unread: ReadError) -> Failure {
-        match unread {
-            ReadError::WrongContent(mistake) => self.wrong_kind(&mistake, kind),
-            ReadError::Io(error) if error.kind() == io::ErrorKind::IsADirectory => {
+    fn unreadable(&self, kind: Kind, error: ReadError) -> Failure {
+        let error = match error {
+            ReadError::WrongContent(content) => return self.wrong_kind(&content, kind),
+            ReadError::Io(error) => error,
+        };
+        let failure = Failure::because(format_args!("can't read {self}"), &error);
+        match error.kind() {
+            io::ErrorKind::IsADirectory => {
                 self.wrong_kind(&WrongContent::new("is a folder", ""), kind)
             }
-            ReadError::Io(error) => {
-                let failure = Failure::because(format_args!("can't read {self}"), &error);
-                if *self == Self::File("-".into()) {
-                    failure
-                        .hint("- is a file name here, not standard input: save the input to a file")
-                } else if error.kind() == io::ErrorKind::NotFound {
-                    failure.hint(kind.source)
-                } else {
-                    failure
-                }
+            _ if *self == Self::File("-".into()) => {
+                failure.hint("- is a file name here, not standard input: save the input to a file")
             }
+            io::ErrorKind::NotFound => failure.hint(kind.source),
+            _ => failure,
         }
     }
 }
@@ -282,12 +274,8 @@ fn by_host_names(cluster: &Topology) -> Option<Topology> {
         let is_host = service.location().token(Level::Host).is_none()
             && *hosts.entry(name.clone()).or_insert_with(|| host.to_owned()) == host
             && *names.entry(host.to_owned()).or_insert_with(|| name.clone()) == name;
-        let moved = Service::new(service.address(), format!("{name}.{port}").parse().ok()?)
-            .with_score(service.score())
-            .with_up(service.is_up())
-            .with_put_locked(service.is_put_locked())
-            .with_weight(service.weight());
-        is_host.then(|| service.id().into_iter().fold(moved, Service::with_id))
+        let location = format!("{name}.{port}").parse().ok()?;
+        is_host.then(|| relocated(service, location))
     };
     Topology::new(cluster.services().iter().map(located).collect::<Option<Vec<_>>>()?).ok()
 }

@@ -118,10 +118,11 @@ pub(crate) struct Decoder {
 pub(crate) type Pieces = Chain<Cursor<Vec<u8>>, Take<Box<dyn Read>>>;
 
 /// Why a text can't be read.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub(crate) enum ReadError {
-    Io(io::Error),
-    WrongContent(WrongContent),
+    Io(#[from] io::Error),
+    WrongContent(#[from] WrongContent),
 }
 
 impl Decoder {
@@ -130,8 +131,7 @@ impl Decoder {
     pub(crate) fn open(input: Box<dyn Read>, size: u64, kind: Kind) -> Result<Self, ReadError> {
         let limit = kind.megabytes * 1_000_000;
         let mut text = Self { kind, start: Vec::new(), rest: input.take(limit + 1) };
-        let start = text.rest.by_ref().take(START as u64).read_to_end(&mut text.start);
-        start.map_err(ReadError::Io)?;
+        text.rest.by_ref().take(START as u64).read_to_end(&mut text.start)?;
         if let Some(mistake) = no_text(&text.start) {
             return Err(ReadError::WrongContent(mistake));
         }
@@ -143,8 +143,7 @@ impl Decoder {
         }
         if let Some(unit) = unit {
             text.read_rest()?;
-            text.start =
-                decode_utf16(&text.start, unit).map_err(ReadError::WrongContent)?.into_bytes();
+            text.start = decode_utf16(&text.start, unit)?.into_bytes();
         }
         if text.start.starts_with(BYTE_ORDER_MARK.as_bytes()) {
             text.start.drain(..BYTE_ORDER_MARK.len());
@@ -167,7 +166,7 @@ impl Decoder {
     }
 
     fn read_rest(&mut self) -> Result<(), ReadError> {
-        self.rest.read_to_end(&mut self.start).map_err(ReadError::Io)?;
+        self.rest.read_to_end(&mut self.start)?;
         if self.rest.limit() == 0 { Err(self.too_long()) } else { Ok(()) }
     }
 

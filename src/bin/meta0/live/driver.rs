@@ -1,5 +1,6 @@
 //! Lets a run work on a namespace, and asks the user before it changes anything.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
@@ -56,15 +57,14 @@ impl Driver {
     pub(crate) fn carry_out(&mut self, limit: Option<Duration>) -> Result<RunReport, RunError> {
         terminal::end_progress();
         watch_interrupts();
-        let (mut bar, mut is_stopping) = (ProgressBar::new("change"), false);
+        let mut bar = ProgressBar::new("change");
         loop {
             let event = self.until_event(|run| {
                 let progress = run.progress();
                 // Each run makes some progress, and the last one also checks the earlier changes.
-                let is_late = limit.is_some_and(|limit| bar.elapsed() >= limit)
+                let is_late = limit.is_some_and(|limit| bar.start.elapsed() >= limit)
                     && (1..progress.changes).contains(&progress.begun);
-                if !is_stopping && (is_late || interrupt().is_some()) {
-                    is_stopping = true;
+                if !bar.is_stopping && (is_late || interrupt().is_some()) {
                     run.stop();
                     bar.say_stopping(is_late);
                 }
@@ -113,18 +113,8 @@ pub(crate) struct ProgressBar {
 
 impl ProgressBar {
     pub(crate) fn new(unit: &'static str) -> Self {
-        let start = Instant::now();
-        Self {
-            start,
-            shown: start,
-            is_terminal: io::stderr().is_terminal(),
-            is_stopping: false,
-            unit,
-        }
-    }
-
-    pub(crate) fn elapsed(&self) -> Duration {
-        self.start.elapsed()
+        let (start, is_terminal) = (Instant::now(), io::stderr().is_terminal());
+        Self { start, shown: start, is_terminal, is_stopping: false, unit }
     }
 
     pub(crate) fn show(&mut self, progress: RunProgress) {
@@ -133,7 +123,8 @@ impl ProgressBar {
             return;
         }
         self.shown = Instant::now();
-        let text = line(progress, self.unit, Some(self.elapsed()).filter(|_| !self.is_stopping));
+        let text =
+            line(progress, self.unit, Some(self.start.elapsed()).filter(|_| !self.is_stopping));
         if self.is_terminal {
             let full = (BAR * progress.parts_done / progress.parts.max(1)).min(BAR);
             self.write(&format!("[{}{}] {text}", "#".repeat(full), "-".repeat(BAR - full)));
@@ -194,28 +185,23 @@ const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 
 
 /// A note for each reason why bases are stuck.
 pub(crate) fn stuck_notes(report: &RunReport) -> Vec<Note> {
-    let mut notes = Vec::new();
     let mut by_reason = BTreeMap::<_, Vec<_>>::new();
     for stuck in &report.stuck {
         by_reason.entry(&stuck.reason).or_default().push(stuck.base);
     }
-    // The messages of failed requests can differ for each base.
-    let mut by_reason: Vec<_> = by_reason.into_iter().collect();
-    by_reason.sort_by_key(|(_, bases)| usize::MAX - bases.len());
-    let more: usize =
-        by_reason.drain(by_reason.len().min(10)..).map(|(_, bases)| bases.len()).sum();
-    notes.extend(by_reason.into_iter().map(|(reason, bases)| {
-        let text = format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(&bases));
+    // Each base can have another reason, so only the 10 most common ones are shown.
+    let mut by_reason = Vec::from_iter(by_reason);
+    by_reason.sort_by_key(|(_, bases)| Reverse(bases.len()));
+    let (shown, rest) = by_reason.split_at(by_reason.len().min(10));
+    let notes = shown.iter().map(|(reason, bases)| {
+        let text = format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(bases));
         Note::with_hint("stuck", text, advice(reason))
-    }));
-    if more > 0 {
-        let text = format!(
-            "{} for other reasons",
-            agree(more, "more base is stuck", "more bases are stuck")
-        );
-        notes.push(Note::with_hint("stuck", text, "--format json lists all"));
-    }
+    });
+    let more: usize = rest.iter().map(|(_, bases)| bases.len()).sum();
+    let text = agree(more, "more base is", "more bases are") + " stuck for other reasons";
     notes
+        .chain((more > 0).then(|| Note::with_hint("stuck", text, "--format json lists all")))
+        .collect()
 }
 
 fn advice(reason: &Hindrance) -> &'static str {

@@ -5,7 +5,7 @@ mod proxies;
 
 use std::path::PathBuf;
 use std::time::Duration;
-use std::{env, fs, thread};
+use std::{env, fmt, fs, thread};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
@@ -44,17 +44,17 @@ impl NamespaceArgs {
         self.namespace.is_some() || !self.proxy.is_empty()
     }
 
-    /// Fails if nothing names a namespace or a proxy. `user` is the command or option that needs it.
-    pub(crate) fn require(&self, user: &str) -> Result<(), Failure> {
+    /// Fails if nothing names a namespace or a proxy. `needed_by` is the command or option that needs it.
+    pub(crate) fn require(&self, needed_by: &str) -> Result<(), Failure> {
         self.is_given().then_some(()).ok_or_else(|| {
-            Failure::new(format!("{user} needs a running namespace"))
+            Failure::new(format!("{needed_by} needs a running namespace"))
                 .hint("add --namespace NS and --proxy HOST:PORT, or a rules file that has them")
         })
     }
 
     /// The namespace with its proxies. This contacts nothing.
-    pub(crate) fn find(&self, user: &str) -> Result<Namespace, Failure> {
-        self.require(user)?;
+    pub(crate) fn find(&self, needed_by: &str) -> Result<Namespace, Failure> {
+        self.require(needed_by)?;
         let Some(name) = self.namespace.clone() else {
             return Err(
                 Failure::new("a proxy is named, but no namespace").hint("add --namespace NS")
@@ -74,6 +74,14 @@ pub(crate) struct Namespace {
     pub(crate) proxies: Vec<Proxy>,
     /// Whether the proxy is that of `sds.conf`.
     pub(crate) is_from_conf: bool,
+}
+
+impl fmt::Display for Namespace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let proxies: Vec<_> = self.proxies.iter().map(ToString::to_string).collect();
+        let conf = if self.is_from_conf { " (from sds.conf)" } else { "" };
+        write!(f, "{}, through {}{conf}", escaped(&self.name), proxies.join(", "))
+    }
 }
 
 impl Namespace {
@@ -150,10 +158,8 @@ impl Namespace {
     }
 
     pub(crate) fn services(&self) -> Result<Input, Failure> {
-        self.input(
-            "list of services",
-            &Meta0Request::Services { without_location: MissingLocation::UseHost }.into(),
-        )
+        let request = Meta0Request::Services { without_location: MissingLocation::UseHost };
+        self.input("list of services", &request.into())
     }
 
     /// `None` before the first mapping.
@@ -163,16 +169,17 @@ impl Namespace {
         Ok(Some(input).filter(|it| !matches!(it, Input::Text { text, .. } if is_empty(text))))
     }
 
+    /// The failure for a namespace that lacks the mapping that a command needs.
+    pub(crate) fn without_mapping(&self) -> Failure {
+        Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name)))
+    }
+
     /// Fails if the namespace has a mapping.
     pub(crate) fn reject_mapping(&self) -> Result<(), Failure> {
-        match self.mapping()? {
-            None => Ok(()),
-            Some(_) => Err(Failure::new(format!(
-                "the namespace {} has a mapping already. Nothing was changed",
-                escaped(&self.name)
-            ))
-            .hint("`meta0 rebalance --plan FILE` plans a change that keeps its data")),
-        }
+        let name = escaped(&self.name);
+        let text = format!("the namespace {name} has a mapping already. Nothing was changed");
+        let hint = "`meta0 rebalance --plan FILE` plans a change that keeps its data";
+        self.mapping()?.map_or(Ok(()), |_| Err(Failure::new(text).hint(hint)))
     }
 
     /// Gives the namespace its first mapping, and reads it back.

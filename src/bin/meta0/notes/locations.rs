@@ -8,6 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use meta0::{Domain, Level, Location, Rules, Service, Topology};
 
+use crate::topology::{are_all_up, relocated, takes_replicas};
 use crate::words::{first_names, if_any, plural};
 
 /// The minimum number of hosts of a site whose name another site can misspell.
@@ -60,10 +61,8 @@ pub(crate) const UNLOCK_SOME: &str =
 /// Whether every service is up and none can get replicas. Services are locked like this after a
 /// restart.
 pub(crate) fn are_all_locked(cluster: &Topology) -> bool {
-    let is_locked =
-        |service: &Service| service.is_up() && (!service.is_available() || service.is_put_locked());
     let services = cluster.services();
-    !services.is_empty() && services.iter().all(is_locked)
+    !services.is_empty() && are_all_up(cluster) && !services.iter().any(takes_replicas)
 }
 
 /// An IP address in several hosts: replicas on different hosts can be on one machine.
@@ -192,12 +191,7 @@ fn group_by_key<K: Ord, V: Ord>(pairs: impl Iterator<Item = (K, V)>) -> BTreeMap
 fn on_own_host(service: &Service) -> Service {
     let (own, old) = (Location::of_host(service.address()), service.location());
     let coarse = old.tokens().take(old.tokens().count().saturating_sub(own.tokens().count()));
-    let location = Location::new(coarse.chain(own.tokens())).unwrap_or_else(|_| old.clone());
-    Service::new(service.address(), location)
-        .with_score(service.score())
-        .with_up(service.is_up())
-        .with_put_locked(service.is_put_locked())
-        .with_weight(service.weight())
+    relocated(service, Location::new(coarse.chain(own.tokens())).unwrap_or_else(|_| old.clone()))
 }
 
 #[cfg(test)]

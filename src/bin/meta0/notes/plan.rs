@@ -13,7 +13,8 @@ use crate::failure::Failure;
 use crate::notes::{LAST_COPIES, Note, REMOVALS};
 use crate::safety::Transition;
 use crate::stopped::StoppedBases;
-use crate::words::{agree, first_bases, plural, quoted_option, some_bases};
+use crate::topology::takes_replicas;
+use crate::words::{agree, plural, quoted_option, some_bases};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;
@@ -51,11 +52,9 @@ pub(crate) fn removals_note(
         return Some(Note::new(REMOVALS, text));
     }
     let most = transition.before.0.iter().map(|(_, services)| services.len()).max()?;
-    Some(Note::with_hint(
-        REMOVALS,
-        text + ", and --replicas is not given",
-        format!("use --replicas {most} to keep them, or --replicas {wanted} to confirm this"),
-    ))
+    let hint =
+        format!("use --replicas {most} to keep them, or --replicas {wanted} to confirm this");
+    Some(Note::with_hint(REMOVALS, text + ", and --replicas is not given", hint))
 }
 
 /// A note about bases without a quorum that the plan copies from their last replicas. These replicas
@@ -72,17 +71,16 @@ fn last_copies_note(plan: &Plan, stopped: &StoppedBases) -> Option<Note> {
     Some(Note::with_hint(LAST_COPIES, text, "if these services can return soon, wait for them"))
 }
 
-/// The dead bases that start empty.
+/// A note about the dead bases that start empty.
 fn empty_starts_note(plan: &Plan) -> Option<Note> {
     let bases: Vec<_> = plan.starting_empty().collect();
-    let start = agree(bases.len(), "base starts", "bases start");
-    let copies = if bases.len() == 1 { "Its" } else { "Their" };
-    (!bases.is_empty()).then(|| {
-        let some = first_bases(&bases);
-        let text =
-            format!("{start} empty on new services ({some}). {copies} old copies keep the data");
-        Note::new("dead", text)
-    })
+    let start = some_bases(
+        &bases,
+        "base starts empty on new services",
+        "bases start empty on new services",
+    )?;
+    let their = if bases.len() == 1 { "Its" } else { "Their" };
+    Some(Note::new("dead", format!("{start}. {their} old copies keep the data")))
 }
 
 /// A loss that the cluster survives before and after the plan, but not between two waves. This
@@ -108,20 +106,18 @@ fn waves_note(transition: &Transition<'_>, checks: [&CheckReport; 2]) -> Option<
     })
 }
 
-/// A note about bases that are still missing after a plan that changes others. If the namespace lacks
-/// them too, and not only the file, it rejects the plan.
+/// A note about bases that are still missing after a plan. If the namespace lacks them too, and not
+/// only the file, it rejects the plan.
 pub(crate) fn missing_note(plan: &Plan, after: &PrefixMapping) -> Option<Note> {
     let missing: Vec<_> = after.missing_bases().collect();
-    if missing.is_empty() || plan.is_empty() {
-        return None;
-    }
-    let are = agree(missing.len(), "base is", "bases are");
-    let text = format!(
-        "{are} missing after this plan ({}). OpenIO rejects all changes until every base has services",
-        first_bases(&missing),
-    );
+    let text = some_bases(
+        &missing,
+        "base is missing after this plan",
+        "bases are missing after this plan",
+    )?;
+    let text = text + ". OpenIO rejects all changes until every base has services";
     let hint = "`meta0 rebalance --missing place` without limits and --hold-base gives them some";
-    Some(Note::with_hint("missing", text, hint))
+    (!plan.is_empty()).then(|| Note::with_hint("missing", text, hint))
 }
 
 /// A note if there is work to do, but the limits on moves allow none of it. Then some moves have to be
@@ -165,16 +161,12 @@ pub(crate) fn refill_note(
     rules: &RuleArgs,
     naming: Naming<'_>,
 ) -> Result<Option<Note>, Failure> {
-    if emptied.is_empty() {
-        return Ok(None);
-    }
     let drained = naming.services("", &rules.drained(naming)?)?;
     let mut names = Vec::new();
     for name in emptied {
         let services = naming.services("", slice::from_ref(name))?;
         let mut left = services.iter().filter(|service| drained.binary_search(service).is_err());
-        let is_open = |service: &Service| service.is_available() && !service.is_put_locked();
-        if left.any(|&service| naming.cluster.service(service).is_some_and(is_open)) {
+        if left.any(|&service| naming.cluster.service(service).is_some_and(takes_replicas)) {
             names.push(name.as_str());
         }
     }

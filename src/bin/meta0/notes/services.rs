@@ -10,8 +10,8 @@ use crate::notes::Note;
 use crate::notes::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, location_mistakes,
 };
-use crate::report::named_levels;
-use crate::words::{agree, first_names, plural, sorted_names};
+use crate::topology::{has_level, take_domains, with_changed};
+use crate::words::{agree, caps_text, first_names, plural, sorted_names};
 
 /// The notes about a list of services.
 pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
@@ -100,7 +100,7 @@ fn single_domain(cluster: &Topology, rules: Rules) -> Option<String> {
     let mut levels = levels.filter(|&level| level < Level::Volume);
     let level = levels.find(|&level| cluster.domains(level).len() == 1)?;
     let name = cluster.domains(level)[0].name();
-    if named_levels(cluster).any(|named| named == level) {
+    if has_level(cluster, level) {
         return Some(format!("every service is in {level} {name}, whose loss stops every base"));
     }
     let is_asked = !rules.is_cluster_level();
@@ -190,9 +190,7 @@ fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
     }
     // The degradation applies to another level then.
     let other = other.at_most(level, rules.cap(level)).ok()?;
-    let caps =
-        Level::ALL.into_iter().filter_map(|it| Some(format!("{it}={}", other.get_at_most(it)?)));
-    Some((other, format!("--level {name} --at-most {}", caps.collect::<Vec<_>>().join(","))))
+    Some((other, format!("--level {name} --at-most {}", caps_text(|it| other.get_at_most(it)))))
 }
 
 /// The cap that keeps a service from getting more.
@@ -214,33 +212,6 @@ fn limit(cluster: &Topology, rules: Rules, shares: &Shares, service: ServiceInde
 
 /// Whether the shares differ from those without weights.
 fn have_effect(cluster: &Topology, rules: Rules, shares: &Shares) -> bool {
-    let alike = |service: &Service| service.clone().with_weight(NonZeroU16::MIN);
-    let alike = Topology::new(cluster.services().iter().map(alike)).ok();
-    let alike = alike.and_then(|alike| Shares::new(&alike, Digits::MAX, rules).ok());
-    alike.is_none_or(|alike| alike.services() != shares.services())
-}
-
-/// Takes the domains out of `some` that it fills, and returns their names, the coarsest first. Only
-/// services that `counts` accepts count, and only domains with at least `least` of them.
-pub(crate) fn take_domains<'a>(
-    cluster: &'a Topology,
-    some: &mut BTreeSet<ServiceIndex>,
-    counts: impl Fn(&ServiceIndex) -> bool,
-    least: usize,
-) -> Vec<&'a str> {
-    let mut names = Vec::new();
-    for domain in Level::ALL.iter().flat_map(|&level| cluster.domains(level)) {
-        let members = cluster.members(domain).iter().copied().filter(&counts);
-        // The domain of services without this level has no name.
-        if domain.name() != "-"
-            && members.clone().all(|it| some.contains(&it))
-            && members.clone().count() >= least
-        {
-            for service in members {
-                some.remove(&service);
-            }
-            names.push(domain.name());
-        }
-    }
-    names
+    let equal = with_changed(cluster, cluster.by_location(), |it| it.with_weight(NonZeroU16::MIN));
+    Shares::new(&equal, Digits::MAX, rules).ok().is_none_or(|it| it.services() != shares.services())
 }

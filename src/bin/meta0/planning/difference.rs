@@ -12,6 +12,7 @@ use crate::notes::Note;
 use crate::planning::files::{NO_FILE_WRITTEN, PlanFiles};
 use crate::report::{Cell, PlanCounts, Report, Table, Verdict, WIDE};
 use crate::terminal::STRONG;
+use crate::topology::find_service;
 use crate::words::{if_any, plural};
 
 /// The number of rows of a table with more than [`WIDE`] rows, without --all.
@@ -93,7 +94,7 @@ impl Difference<'_> {
 
     fn note(&self, name: &str) -> &'static str {
         let Some(cluster) = self.cluster else { return "" };
-        match cluster.find(name).and_then(|service| cluster.service(service)) {
+        match find_service(cluster, name) {
             None => "unknown",
             Some(service) if !service.is_up() => "down",
             Some(_) => "",

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use meta0::{ApplyError, Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
+use meta0::{Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
 use serde::Serialize;
 
 use crate::args::{DEFAULT_NAMESPACE, InputArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, reject_overwrites};
 use crate::planning::journal::replaced_plan_note;
-use crate::words::{agree, first_bases, plural, quoted_path};
+use crate::words::{agree, first_bases, if_any, plural, quoted_path};
 
 /// The text if no output file is requested.
 pub(crate) const NO_FILE_WRITTEN: &str =
@@ -29,7 +29,7 @@ pub(crate) struct PlanFiles<'a> {
     /// The arguments that name the namespace of the plan.
     rules: Option<&'a RuleArgs>,
     /// The pages of the report.
-    pub(crate) page: Option<&'a PageArgs>,
+    page: Option<&'a PageArgs>,
 }
 
 impl<'a> PlanFiles<'a> {
@@ -79,7 +79,7 @@ impl<'a> PlanFiles<'a> {
     ) -> Result<Staged<'a>, Failure> {
         let mut staged = Staged::default();
         if self.partial {
-            let object = plan.partial_json(before).map_err(|error| mismatch(&error))?;
+            let object = plan.partial_json(before)?;
             let object = object.as_deref().unwrap_or("{}");
             staged.add("mapping", self.mapping, |out| out.write_all(object.as_bytes()))?;
         } else {
@@ -114,7 +114,7 @@ impl<'a> PlanFiles<'a> {
         if args.steps {
             staged.notes.extend(without_steps(plan, (before, cluster))?);
             let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE));
-            let steps = steps.map_err(|error| mismatch(&error))?;
+            let steps = steps?;
             staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
         } else {
             let named = namespace.map(|name| plan.clone().with_namespace(name));
@@ -153,37 +153,26 @@ pub(crate) struct WrittenFile {
 
 /// A line about the bases that lose their last replica, if there are any.
 pub(crate) fn emptied_note(bases: &[Base]) -> Option<String> {
-    let some = first_bases(bases);
+    let (some, count) = (first_bases(bases), plural(bases.len(), "base"));
+    let reason = "old services: a mapping can't empty a base";
     match bases.len() {
         0 => None,
-        1 => Some(format!(
-            "base {some} loses its last replica, but OpenIO keeps its old services: a mapping can't \
-             empty a base"
-        )),
-        count => Some(format!(
-            "{} lose their last replica, but OpenIO keeps their old services: a mapping can't empty a \
-             base ({some})",
-            plural(count, "base"),
+        1 => Some(format!("base {some} loses its last replica, but OpenIO keeps its {reason}")),
+        _ => Some(format!(
+            "{count} lose their last replica, but OpenIO keeps their {reason} ({some})"
         )),
     }
 }
 
-/// The failure for a plan that doesn't fit its mapping.
-pub(crate) fn mismatch(error: &ApplyError) -> Failure {
-    Failure::because("the plan does not fit the mapping", error)
-}
-
 /// Notes about the bases without steps. Fails if a service that is to receive replicas is down.
 fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
-    let all = plan.bases_without_steps(before, cluster).map_err(|error| mismatch(&error))?;
+    let all = plan.bases_without_steps(before, cluster)?;
     let is_down = |(_, reason): &&(Base, WithoutSteps)| matches!(reason, WithoutSteps::Down { .. });
     let down: Vec<_> = all.iter().filter(is_down).collect();
     if let Some((base, reason)) = down.first() {
         let base = base.first_prefix();
-        let bases = match down.len() {
-            1 => String::new(),
-            count => format!(" ({} in total)", plural(count, "base")),
-        };
+        let bases =
+            if_any(down.len() - 1, |_| format!(" ({} in total)", plural(down.len(), "base")));
         return Err(Failure::new(format!("--steps: base {base} {reason}{bases}"))
             .hint("make a new plan with `meta0 rebalance` and the current services"));
     }

@@ -13,8 +13,7 @@ use meta0::{
 
 pub(crate) use self::difference::Difference;
 pub(crate) use self::files::{
-    NO_FILE_WRITTEN, PlanFiles, WrittenFile, cluster_of_names, emptied_note, mismatch,
-    no_steps_notes,
+    NO_FILE_WRITTEN, PlanFiles, WrittenFile, cluster_of_names, emptied_note, no_steps_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
@@ -157,7 +156,7 @@ impl<'a> PlanContext<'a> {
                 )
             },
         );
-        let (is, after) = result.map_err(|error| mismatch(&error))?;
+        let (is, after) = result?;
         let checks = [Some(&was), Some(&is)];
         let transition =
             Transition { rules, plan: &plan, before, after: (&after, &target), checks, replan };

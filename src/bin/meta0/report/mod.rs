@@ -353,11 +353,3 @@ pub(crate) fn distinct_levels(state: &CheckReport) -> impl Iterator<Item = Level
         is_distinct
     })
 }
-
-/// The levels that the locations of a cluster have.
-pub(crate) fn named_levels(topology: &Topology) -> impl Iterator<Item = Level> {
-    let has = |&level: &Level| {
-        topology.services().iter().any(|service| service.location().token(level).is_some())
-    };
-    Level::ALL.into_iter().filter(has)
-}

@@ -11,9 +11,9 @@ use serde::Serialize;
 
 use crate::args::RuleArgs;
 use crate::input::Placement;
-use crate::report::named_levels;
 use crate::safety::{stopped, worst_loss};
 use crate::terminal::BAD;
+use crate::topology::{is_up, named_levels};
 use crate::words::{agree, escaped, grouped, plural};
 
 /// The rules in words.
@@ -205,9 +205,7 @@ impl ReducedBases {
         if check.breaches() == 0 {
             return Self { wanted, reduced };
         }
-        let service = |name: &str| cluster.service(cluster.find(name)?);
-        let is_down = |name: &&str| !service(name).is_some_and(Service::is_up);
-        let down: BTreeSet<_> = mapping.names().filter(is_down).collect();
+        let down: BTreeSet<_> = mapping.names().filter(|name| !is_up(cluster, name)).collect();
         if down.is_empty() && check.count(BreachKind::Short) == 0 {
             return Self { wanted, reduced };
         }

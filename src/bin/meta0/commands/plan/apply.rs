@@ -6,7 +6,7 @@ use crate::args::{FormatArgs, Hidden, ListArgs, WaveArgs, at_least};
 use crate::commands::plan::{PlanFileArgs, finish};
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::planning::{PlanFiles, cluster_of_names, mismatch};
+use crate::planning::{PlanFiles, cluster_of_names};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -52,8 +52,8 @@ pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     if waves > all {
         return Err(Failure::new(format!("--waves {waves}: the plan has only {all}")));
     }
-    let (first, _) = plan.split_at(&before, waves).map_err(|error| mismatch(&error))?;
-    let after = before.apply(&first).map_err(|error| mismatch(&error))?;
+    let (first, _) = plan.split_at(&before, waves)?;
+    let after = before.apply(&first)?;
     let up = cluster_of_names(&before, &after)?;
     let staged = files.stage(&first, (&before, &up), &after)?;
     let title = &format!("{waves} of {all} wave{}", if all == 1 { "" } else { "s" });

@@ -92,11 +92,8 @@ pub(super) struct PlanFileArgs {
 }
 
 fn show_namespace(option: Arg) -> Arg {
-    if matches!(option.get_long(), Some("namespace" | "proxy")) {
-        option.hide(false)
-    } else {
-        option
-    }
+    let is_used = matches!(option.get_long(), Some("namespace" | "proxy"));
+    if is_used { option.hide(false) } else { option }
 }
 
 impl PlanFileArgs {

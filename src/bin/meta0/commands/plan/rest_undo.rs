@@ -12,9 +12,10 @@ use crate::commands::plan::{
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Output, reject_shared_stdin};
-use crate::planning::{PlanFiles, cluster_of_names, interrupted_note, mismatch, no_steps_notes};
+use crate::planning::{PlanFiles, cluster_of_names, interrupted_note, no_steps_notes};
 use crate::report::Verdict;
-use crate::words::{agree, first_bases, first_names};
+use crate::topology::{find_service, takes_replicas};
+use crate::words::{agree, first_bases, first_names, some_bases};
 
 pub(super) const REST_HELP: &str = "\
 Example: continue an interrupted plan with the current services:
@@ -104,7 +105,7 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
         }
         None => whole,
     };
-    let after = now.apply(&plan).map_err(|error| mismatch(&error))?;
+    let after = now.apply(&plan)?;
     let up = cluster.clone().map_or_else(|| cluster_of_names(&now, &after), Ok)?;
     let harmed = match (progress.is_elsewhere_changed(), old.goal()) {
         (Some(false), _) | (_, None) => Vec::new(),
@@ -117,9 +118,9 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
         plan
     } else {
         notes.extend(left_out_note(&harmed, "the rest of the plan would break a rule there"));
-        plan.without_bases(&now, &harmed).map_err(|error| mismatch(&error))?
+        plan.without_bases(&now, &harmed)?
     };
-    let after = now.apply(&plan).map_err(|error| mismatch(&error))?;
+    let after = now.apply(&plan)?;
     let plan = plan.with_namespace(old.namespace().unwrap_or_default());
     let plan = files.waves.arrange(plan, (&now, &up));
     let mut staged = files.stage(&plan, (&now, &up), &after)?;
@@ -151,12 +152,8 @@ fn harmed_bases(rules: Rules, mappings: [&PrefixMapping; 2], cluster: &Topology)
 /// A note about bases that an undo takes back to a state that breaks a rule. This can be the state
 /// before the plan, or the result of changes by others.
 fn harmed_note(bases: &[Base]) -> Option<String> {
-    let keep = agree(
-        bases.len(),
-        "base keeps a rule now, but breaks it after the way back",
-        "bases keep a rule now, but break it after the way back",
-    );
-    (!bases.is_empty()).then(|| format!("{keep} ({})", first_bases(bases)))
+    let one = "base keeps a rule now, but breaks it after the way back";
+    some_bases(bases, one, "bases keep a rule now, but break it after the way back")
 }
 
 impl RestUndoArgs {
@@ -187,7 +184,7 @@ fn left_out_note(bases: &[Base], reason: &str) -> Option<String> {
 
 /// Notes about the bases that the current services don't allow to change.
 fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
-    let all = plan.bases_without_steps(now, cluster).map_err(|error| mismatch(&error))?;
+    let all = plan.bases_without_steps(now, cluster)?;
     let intended: Vec<_> = plan.starting_empty().collect();
     let today = plan.clone().starting_on(now, cluster);
     let dead = today.starting_empty().filter(|base| intended.binary_search(base).is_err());
@@ -219,10 +216,7 @@ fn changed_by_others(foreign: &[Base], diff_hint: &str) -> String {
 
 /// A note about replicas that go to services that are locked or have score 0.
 fn locked_targets(plan: &Plan, cluster: &Topology) -> Option<String> {
-    let is_locked = |name: &str| {
-        let service = cluster.find(name).and_then(|service| cluster.service(service));
-        service.is_some_and(|it| !it.is_available() || it.is_put_locked())
-    };
+    let is_locked = |name: &str| find_service(cluster, name).is_some_and(|it| !takes_replicas(it));
     let (go, names) = targets(plan, is_locked)?;
     Some(format!(
         "{go} to locked services or ones with score 0 ({names}). Unlock them, or make a new plan"

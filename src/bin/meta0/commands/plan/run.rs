@@ -1,10 +1,11 @@
 //! `meta0 plan run`: carries out a plan on a running namespace.
 
+use std::fmt::Display;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint, value_parser};
-use meta0::{Base, Plan, Preview, Run, RunError, RunOptions, RunReport, Step, StepKind};
+use meta0::{Plan, Preview, Run, RunError, RunOptions, RunReport, Step, StepKind};
 use percent_encoding::percent_decode_str;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,7 @@ use crate::output::{interrupt, is_quiet, print_text, print_with};
 use crate::planning::Journal;
 use crate::report::{Report, Verdict};
 use crate::terminal::wrap;
-use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
+use crate::words::{agree, escaped, first_names, grouped, if_any, plural, some_bases};
 
 const HELP: &str = "\
 Example: look at what it would do, then do it:
@@ -193,11 +194,10 @@ fn namespace_of(file: &Input, plan: &Plan, given: Option<&String>) -> Result<Str
         None => file.read_plan_as::<Steps>()?.and_then(Steps::namespace).filter(counts),
     };
     match (in_file, given) {
-        (Some(own), Some(given)) if own != *given => Err(Failure::new(format!(
-            "{file} is for the namespace {}, not {}",
-            escaped(&own),
-            escaped(given)
-        ))),
+        (Some(own), Some(given)) if own != *given => {
+            let (own, given) = (escaped(&own), escaped(given));
+            Err(Failure::new(format!("{file} is for the namespace {own}, not {given}")))
+        }
         (own, given) => own.or_else(|| given.cloned()).ok_or_else(|| {
             Failure::new(format!("{file} doesn't name its namespace")).hint("add --namespace NS")
         }),
@@ -275,30 +275,26 @@ impl Reporter<'_> {
 
     /// The failure for a run that did not begin.
     fn refusal(&self, error: &RunError) -> Failure {
-        let text = match error {
-            RunError::Proxy { proxy, message } => {
-                format!("{}: {message}", self.namespace.proxies[*proxy])
-            }
-            RunError::WaveOrder { wave } => format!("wave {} has to come first", grouped(wave + 1)),
-            error => error.to_string(),
-        };
-        let failure = Failure::new(format!("{text}. Nothing was changed"));
+        let failure = |text: &dyn Display| Failure::new(format!("{text}. Nothing was changed"));
         let anew = "run it with --settle if it was interrupted. Then `meta0 plan rest` plans what is \
                     left, and `meta0 plan undo` the way back";
+        let Namespace { name, proxies, .. } = self.namespace;
         match error {
-            RunError::Proxy { .. } => failure.hint(format!(
-                "check that this is a proxy of the namespace {}",
-                self.namespace.name
-            )),
+            RunError::Proxy { proxy, message } => {
+                failure(&format!("{}: {message}", proxies[*proxy]))
+                    .hint(format!("check that this is a proxy of the namespace {name}"))
+            }
             RunError::OtherDigits { namespace, .. } => {
-                failure.hint(format!("make a new plan with --digits {namespace}"))
+                failure(error).hint(format!("make a new plan with --digits {namespace}"))
             }
-            RunError::OtherMapping { foreign } if foreign.is_empty() => {
-                failure.hint(format!("--allow-changed goes on with this plan. Otherwise, {anew}"))
+            RunError::OtherMapping { foreign } if foreign.is_empty() => failure(error)
+                .hint(format!("--allow-changed goes on with this plan. Otherwise, {anew}")),
+            RunError::OtherMapping { .. } => failure(error).hint(anew),
+            RunError::WaveOrder { wave } => {
+                let text = format!("wave {} has to come first", grouped(wave + 1));
+                failure(&text).hint(format!("use --wave {}", wave + 1))
             }
-            RunError::OtherMapping { .. } => failure.hint(anew),
-            RunError::WaveOrder { wave } => failure.hint(format!("use --wave {}", wave + 1)),
-            _ => failure,
+            _ => failure(error),
         }
     }
 
@@ -322,55 +318,35 @@ impl Reporter<'_> {
     }
 
     fn risks(&self, preview: &Preview) -> Vec<Note> {
-        let bases_note = |about, bases: &[Base], [one, several]: [&str; 2], more: &str| {
-            let text =
-                format!("{} ({}){more}", agree(bases.len(), one, several), first_bases(bases));
-            (!bases.is_empty()).then(|| Note::new(about, text))
-        };
         let down = agree(preview.down.len(), "service is", "services are");
-        let down = format!("{down} down: {}", first_names(&preview.down));
+        let down = Note::new("down", format!("{down} down: {}", first_names(&preview.down)));
+        let mut notes = Vec::from_iter((!preview.down.is_empty()).then_some(down));
+        let mut add = |about, bases: Option<String>, more: &str| {
+            notes.extend(bases.map(|bases| Note::new(about, bases + more)));
+        };
+        let bases = some_bases(&preview.restored, "base has no quorum", "bases have no quorum");
+        add(
+            LAST_COPIES,
+            bases,
+            ". Each is restored from a replica that may lack the latest writes",
+        );
+        let (one, several) = ("dead base starts empty", "dead bases start empty");
+        add(LAST_COPIES, some_bases(&preview.starting_empty, one, several), "");
+        let (one, several) = ("base returns to its old copies", "bases return to their old copies");
+        let risk = ". Clients will not see what was written since the empty start. Stop them first, or \
+                    save the old files: a request during the link can overwrite these";
+        add(LAST_COPIES, some_bases(&preview.returning, one, several), risk);
+        let bases = some_bases(&preview.blocked, "base can't change", "bases can't change");
+        add("blocked", bases, " with the services that are up");
+        let bases = some_bases(&preview.foreign, "base is left out", "bases are left out");
+        add("foreign", bases, ", since somebody else made changes there");
+        if self.namespace.is_from_conf {
+            let text = "only the proxy of sds.conf is flushed: clients of others can get errors";
+            notes.push(Note::with_hint("proxies", text, "name every proxy with --proxy"));
+        }
         let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
-        let notes = [
-            (!preview.down.is_empty()).then(|| Note::new("down", down)),
-            bases_note(
-                LAST_COPIES,
-                &preview.restored,
-                ["base has no quorum", "bases have no quorum"],
-                ". Each is restored from a replica that may lack the latest writes",
-            ),
-            bases_note(
-                LAST_COPIES,
-                &preview.starting_empty,
-                ["dead base starts empty", "dead bases start empty"],
-                "",
-            ),
-            bases_note(
-                LAST_COPIES,
-                &preview.returning,
-                ["base returns to its old copies", "bases return to their old copies"],
-                ". Clients will not see what was written since the empty start. Stop them first, or \
-                 save the old files: a request during the link can overwrite these",
-            ),
-            bases_note(
-                "blocked",
-                &preview.blocked,
-                ["base can't change", "bases can't change"],
-                " with the services that are up",
-            ),
-            bases_note(
-                "foreign",
-                &preview.foreign,
-                ["base is left out", "bases are left out"],
-                ", since somebody else made changes there",
-            ),
-            self.namespace.is_from_conf.then(|| {
-                let text =
-                    "only the proxy of sds.conf is flushed: clients of others can get errors";
-                Note::with_hint("proxies", text, "name every proxy with --proxy")
-            }),
-            self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept)),
-        ];
-        notes.into_iter().flatten().collect()
+        notes.extend(self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept)));
+        notes
     }
 
     /// Prints the preview on standard error. With `--quiet`, only a question has it, and otherwise
@@ -451,32 +427,18 @@ impl Reporter<'_> {
     }
 
     fn problems(&self, report: &RunReport) -> Vec<Note> {
-        let again = "correct this, and repeat the command";
-        let mut notes: Vec<_> = report
-            .failure
-            .iter()
-            .map(|it| Note::with_hint("failure", format!("the run gave up: {it}"), again))
-            .collect();
+        let failure = report.failure.as_ref().map(|it| format!("the run gave up: {it}"));
+        let hint = "correct this, and repeat the command";
+        let mut notes = Vec::from_iter(failure.map(|text| Note::with_hint("failure", text, hint)));
         notes.extend(stuck_notes(report));
-        let half: Vec<_> =
-            report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
-        if !half.is_empty() {
-            let text = format!(
-                "{} half changed ({})",
-                agree(half.len(), "base is", "bases are"),
-                first_bases(&half)
-            );
-            notes.push(Note::with_hint(
-                "half_changed",
-                text,
-                "keep the plan file: only a run of it finishes them",
-            ));
-        }
+        let half = report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base);
+        let half =
+            some_bases(&Vec::from_iter(half), "base is half changed", "bases are half changed");
+        let hint = "keep the plan file: only a run of it finishes them";
+        notes.extend(half.map(|text| Note::with_hint("half_changed", text, hint)));
         notes.extend(report.unflushed.iter().map(|&proxy| {
-            let text = format!(
-                "{} was not flushed, so its clients can get errors",
-                self.namespace.proxies[proxy]
-            );
+            let proxy = &self.namespace.proxies[proxy];
+            let text = format!("{proxy} was not flushed, so its clients can get errors");
             Note::with_hint("unflushed", text, "restart this proxy, or repeat the command")
         }));
         notes

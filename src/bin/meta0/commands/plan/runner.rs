@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::Value;
 
 use crate::failure::Failure;
-use crate::output::print;
+use crate::output::print_with;
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -26,6 +26,7 @@ pub(super) fn run(_: &RunnerArgs) -> Result<Verdict, Failure> {
     let program = env::current_exe().ok();
     let program = Value::from(program.as_ref().and_then(|path| path.to_str()).unwrap_or("meta0"));
     let line = format!("PROGRAM = {program}");
-    print(include_str!("carry-out.py").replacen("PROGRAM = \"meta0\"", &line, 1).as_bytes())?;
+    let script = include_str!("carry-out.py").replacen("PROGRAM = \"meta0\"", &line, 1);
+    print_with(|out| out.write_all(script.as_bytes()))?;
     Ok(Verdict::DONE)
 }

@@ -8,7 +8,6 @@ use crate::args::{ClusterArgs, FormatArgs, Locations};
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 use crate::output::reject_shared_stdin;
-use crate::planning::mismatch;
 use crate::report::{Report, Verdict};
 use crate::safety::{ToleranceDrop, new_losses};
 use crate::words::{grouped, if_any};
@@ -93,7 +92,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
             failure.hint("somebody edited them, or other services are up now. `meta0 plan rest` writes new ones")
         })?),
     };
-    let after = mapping.apply(&plan).map_err(|error| mismatch(&error))?;
+    let after = mapping.apply(&plan)?;
     let rules = plan.goal().map(Goal::rules).unwrap_or_default();
     let losses = new_losses(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
     let verdict = if losses.is_empty() { Verdict::OK } else { Verdict::OK_BUT };

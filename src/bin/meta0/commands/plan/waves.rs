@@ -8,7 +8,7 @@ use crate::args::{FormatArgs, Hidden, ListArgs};
 use crate::commands::plan::{Json, PlanFileArgs};
 use crate::failure::Failure;
 use crate::output::write_folder;
-use crate::planning::{WrittenFile, emptied_note, mismatch};
+use crate::planning::{WrittenFile, emptied_note};
 use crate::report::{PlanCounts, Report, Verdict};
 use crate::words::escaped;
 
@@ -42,7 +42,7 @@ pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
     let (plan, before) = args.file.read_to_apply()?;
     let dir = escaped(&args.dir.to_string_lossy());
     let (mut files, mut texts) = (Vec::new(), Vec::new());
-    let waves = plan.wave_partials(&before).map_err(|error| mismatch(&error))?;
+    let waves = plan.wave_partials(&before)?;
     for (number, wave) in waves.enumerate() {
         let name = format!("wave-{:04}", number + 1);
         for (kind, path, partial) in [

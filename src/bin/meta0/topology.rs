@@ -1,0 +1,93 @@
+//! Queries on a cluster and changed copies of it, which several commands need.
+
+use std::collections::BTreeSet;
+
+use meta0::{Level, Location, Service, ServiceIndex, Topology};
+
+/// The service with this address or ID.
+pub(crate) fn find_service<'a>(cluster: &'a Topology, name: &str) -> Option<&'a Service> {
+    cluster.service(cluster.find(name)?)
+}
+
+/// Whether a service is listed and up.
+pub(crate) fn is_up(cluster: &Topology, name: &str) -> bool {
+    find_service(cluster, name).is_some_and(Service::is_up)
+}
+
+pub(crate) fn are_all_up(cluster: &Topology) -> bool {
+    cluster.services().iter().all(Service::is_up)
+}
+
+/// Whether a service can get new replicas.
+pub(crate) fn takes_replicas(service: &Service) -> bool {
+    service.is_available() && !service.is_put_locked()
+}
+
+/// Whether some location has this level.
+pub(crate) fn has_level(cluster: &Topology, level: Level) -> bool {
+    cluster.services().iter().any(|service| service.location().token(level).is_some())
+}
+
+/// The levels that the locations have, the coarsest first.
+pub(crate) fn named_levels(cluster: &Topology) -> impl Iterator<Item = Level> {
+    Level::ALL.into_iter().filter(|&level| has_level(cluster, level))
+}
+
+/// The cluster with some services changed. `change` must keep their addresses and IDs.
+pub(crate) fn with_changed(
+    cluster: &Topology,
+    services: &[ServiceIndex],
+    change: impl Fn(Service) -> Service,
+) -> Topology {
+    let mut all = cluster.services().to_vec();
+    for service in services {
+        all[service.index()] = change(all[service.index()].clone());
+    }
+    Topology::new(all).expect("the names are those of a valid topology")
+}
+
+/// The cluster in which these services are up.
+pub(crate) fn with_up(cluster: &Topology, services: &[ServiceIndex]) -> Topology {
+    if are_all_up(cluster) {
+        cluster.clone()
+    } else {
+        with_changed(cluster, services, |it| it.with_up(true))
+    }
+}
+
+/// A service at another location, without its slots.
+pub(crate) fn relocated(service: &Service, location: Location) -> Service {
+    let moved = Service::new(service.address(), location)
+        .with_score(service.score())
+        .with_up(service.is_up())
+        .with_put_locked(service.is_put_locked())
+        .with_weight(service.weight());
+    service.id().into_iter().fold(moved, Service::with_id)
+}
+
+/// Finds the domains whose services are all in `some`, the coarsest first. Removes these services
+/// from `some`, and returns the names of the domains.
+///
+/// Services that `counts` rejects are ignored. A domain needs at least `least` other services.
+pub(crate) fn take_domains<'a>(
+    cluster: &'a Topology,
+    some: &mut BTreeSet<ServiceIndex>,
+    counts: impl Fn(&ServiceIndex) -> bool,
+    least: usize,
+) -> Vec<&'a str> {
+    let mut names = Vec::new();
+    for domain in Level::ALL.iter().flat_map(|&level| cluster.domains(level)) {
+        let members = cluster.members(domain).iter().copied().filter(&counts);
+        // The domain of services without this level has no name.
+        if domain.name() != "-"
+            && members.clone().all(|it| some.contains(&it))
+            && members.clone().count() >= least
+        {
+            for service in members {
+                some.remove(&service);
+            }
+            names.push(domain.name());
+        }
+    }
+    names
+}
