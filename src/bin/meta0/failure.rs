@@ -43,17 +43,17 @@ impl Failure {
         Self { status: 2, problems, rejected_name: None }
     }
 
-    /// The same, with an error and its sources after `what`.
+    /// A failure with status 2 whose text is `what`, an error and its sources.
     pub(crate) fn because(what: impl Display, error: &dyn Error) -> Self {
         Self::new(format!("{what}: {}", with_sources(error)))
     }
 
-    /// A result that is not possible, or a wrong claim: status 1.
+    /// Like [`Self::because`], but with status 1: a result is impossible, or a claim is wrong.
     pub(crate) fn unmet(what: impl Display, error: &dyn Error) -> Self {
         Self { status: 1, ..Self::because(what, error) }
     }
 
-    /// The end after a signal.
+    /// The failure after a signal.
     pub(crate) fn interrupted(signal: usize, message: &str) -> Self {
         // The status that shells report for a program that a signal ended.
         let status = u8::try_from(128 + signal).unwrap_or(u8::MAX);
@@ -95,7 +95,7 @@ impl Failure {
         self
     }
 
-    /// Names the option that the errors are about. An argument has no name.
+    /// Puts an option or a file name before each error, unless it is empty.
     pub(crate) fn prefixed(mut self, option: &str) -> Self {
         if !option.is_empty() {
             for problem in &mut self.problems {
@@ -114,8 +114,8 @@ impl Failure {
         ExitCode::from(self.status)
     }
 
-    /// An error of an operation of the library, after `what`. `drained` are the services that the
-    /// operation doesn't use.
+    /// The failure for an error of the library. Its text begins with `what`. `drained` are the
+    /// services that the operation can't use.
     pub(crate) fn refused<'a>(
         what: &str,
         error: impl Into<AnyError>,
@@ -133,8 +133,7 @@ impl Failure {
         }
     }
 
-    /// Rules that a cluster can't satisfy without its drained services. The hint says what would
-    /// help.
+    /// The failure for rules that the cluster can't satisfy, with a hint that says what would help.
     fn unsatisfiable<'a>(
         error: &Unsatisfiable,
         cluster: &Topology,

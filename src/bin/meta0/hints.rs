@@ -180,7 +180,7 @@ const WORDS: [(&str, &str); 9] = [
     (
         "restore",
         "`meta0 plan undo` undoes a plan and copies the databases back; `openio directory restore` \
-         only uploads a mapping",
+         copies nothing, and uploads a mapping only with --I-know-what-I-am-doing",
     ),
     ("warmup", "`meta0 plan run` carries out a plan and starts the elections"),
     (

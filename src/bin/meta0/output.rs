@@ -1,7 +1,8 @@
-//! Writes files completely or not at all.
+//! Writes files and standard output, and checks that no output replaces an input.
 //!
-//! [`Staged::add`] writes to a temporary file beside the output, and [`Staged::commit`] renames it at
-//! the end of a run. Pipes and devices can't be replaced, so they are written at once.
+//! Files are written completely or not at all. [`Staged::add`] writes to a temporary file beside
+//! the output, and [`Staged::commit`] renames it at the end of a run. Pipes and devices can't be
+//! replaced, so they are written at once.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -53,7 +54,7 @@ pub(crate) struct Staged<'a> {
     files: Vec<(&'static str, &'a Output, Temporary)>,
     /// The bases that lose their last replica. A mapping file can't express this.
     pub(crate) unsaid: Vec<Base>,
-    /// What to know about the files.
+    /// Lines about the files, for the report.
     pub(crate) notes: Vec<String>,
     /// The command to run next, as a line of the text.
     pub(crate) next: Option<String>,
@@ -68,7 +69,7 @@ impl<'a> Staged<'a> {
         content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), Failure> {
         let Some(output) = output else { return Ok(()) };
-        // A page consists of thousands of small parts.
+        // A page is written in thousands of small pieces, so it needs a buffer.
         let content = |out: &mut dyn Write| {
             let mut out = BufWriter::new(out);
             content(&mut out)?;
@@ -184,7 +185,7 @@ pub(crate) fn print_with(
 
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
-/// Prints no reports from here on, as `--quiet` demands.
+/// Suppresses all reports, for `--quiet`.
 pub(crate) fn be_quiet() {
     IS_QUIET.store(true, Ordering::Relaxed);
 }
@@ -219,9 +220,9 @@ pub(crate) fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
 
 /// The number of the signal that was received, or 0.
 ///
-/// An interrupt ends a program at once, which would leave its temporary files behind. So as soon as
-/// there is one, an interrupt is only stored, and no file is renamed after it. A second interrupt
-/// ends the program at once.
+/// By default, an interrupt ends the program at once and leaves its temporary files behind. So from
+/// the first temporary file on, an interrupt is only recorded, and no file is renamed after it. A
+/// second interrupt ends the program at once.
 static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(|| {
     let (signal, is_second) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
     for (number, value) in [(SIGINT, 2), (SIGTERM, 15)] {
@@ -234,7 +235,7 @@ static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(|| {
     signal
 });
 
-/// Stores interrupts from here on. Call it before you create a temporary file.
+/// Records interrupts from here on. Call it before you create a temporary file.
 pub(crate) fn watch_interrupts() {
     LazyLock::force(&SIGNAL);
 }
@@ -324,7 +325,7 @@ pub(crate) fn reject_overwrites(
     Ok(())
 }
 
-/// The target of a path. Two paths of one file have equal places.
+/// What a path refers to. Two paths of one file have equal targets, since links are followed.
 #[derive(Debug, PartialEq, Eq)]
 enum Target {
     /// A regular file.
@@ -358,8 +359,7 @@ impl Target {
         is_file.then_some(Self::File(stream))
     }
 
-    /// `None` if the folder doesn't exist. Then the file can't be written, and the error comes from
-    /// there.
+    /// `None` if the folder doesn't exist. Writing the file reports this error later.
     fn from_path(path: &Path) -> Option<Self> {
         // A pipe must not be opened here: if it is closed again, its writer fails.
         if path.is_file()

@@ -75,8 +75,8 @@ pub(crate) struct PlayedRound {
     pub(crate) outcome: Outcome,
     /// The differences from the expected result.
     missed: Vec<String>,
-    /// A level of which fewer domains can be lost than before, although no service is down, and how
-    /// many it was before.
+    /// A level at which the cluster survives fewer losses than before the round, and the earlier
+    /// number. `None` if a service is down.
     #[serde(skip)]
     weaker: Option<(Level, u32)>,
 }

@@ -1,8 +1,9 @@
-//! Finds losses that the cluster survives before a plan, but not after it, and rules that prevent
-//! this.
+//! Finds out whether a plan makes the cluster less safe, and which rules would prevent this. There
+//! are two ways: the cluster survives fewer losses ([`Losses`]), or bases move closer together
+//! ([`Crowding`]).
 //!
-//! The rules can require less than the current mapping has, and a minimal plan doesn't preserve more
-//! than they require. To say what stricter rules cost, the program plans with them too.
+//! The current mapping can be safer than its rules require, and a minimal plan keeps only what they
+//! require. To say what stricter rules cost, the program plans with them too.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -17,18 +18,18 @@ use crate::input::Placement;
 use crate::topology::{are_all_up, with_up};
 use crate::words::{agree, caps_text, grouped, plural};
 
-/// The maximum number of steps of a search for the worst loss. The first steps find a loss that
-/// stops bases, the others only a worse one.
+/// The maximum number of steps of a search for the worst loss. A loss that stops bases is found
+/// early, and further steps only find a worse one.
 pub(crate) const SEARCH_STEPS: u64 = 4_000_000;
 
-/// A plan, and how to make it with other rules.
+/// A plan with the cluster before and after it.
 #[derive(Clone, Copy)]
 pub(crate) struct Transition<'a> {
     pub(crate) rules: Rules,
     pub(crate) plan: &'a Plan,
     pub(crate) before: Placement<'a>,
     pub(crate) after: Placement<'a>,
-    /// The checks of both, if they are known.
+    /// The checks before and after the plan, if they are known.
     pub(crate) checks: [Option<&'a CheckReport>; 2],
     /// Makes the plan with other rules. The error is a sentence.
     pub(crate) replan: &'a dyn Fn(Rules) -> Result<Plan, String>,
@@ -39,7 +40,7 @@ pub(crate) struct Transition<'a> {
 pub(crate) struct Losses {
     /// The coarsest level first. There is at least one.
     levels: Vec<ToleranceDrop>,
-    /// Why no caps prevent the first one.
+    /// Why no caps prevent the first of these losses.
     obstacle: Option<String>,
     kept_by: Option<Prevention>,
     /// Whether some services are down. They count as up here.
@@ -47,7 +48,7 @@ pub(crate) struct Losses {
     is_damaged: bool,
 }
 
-/// The cluster survives the loss of fewer domains of a level than before.
+/// A level at which the cluster survives fewer losses after a plan than before.
 #[derive(Debug, Serialize)]
 pub(crate) struct ToleranceDrop {
     level: Level,
@@ -64,7 +65,7 @@ pub(crate) struct ToleranceDrop {
 /// Rules that prevent the losses.
 #[derive(Debug, Serialize)]
 struct Prevention {
-    /// The coarsest level for which they do so.
+    /// The coarsest level at which the rules prevent them.
     level: Level,
     rules: Rules,
     moves: usize,
@@ -83,7 +84,7 @@ impl Losses {
         let finest = levels.last()?.level;
         let is_damaged = before.1.services().iter().any(|service| !service.is_up());
         let mut losses = Self { levels, obstacle: None, kept_by: None, is_damaged };
-        // Where a cluster has too few sites, it may still have hosts enough.
+        // If no cap can prevent the loss for sites, one may still do so for racks or hosts.
         for level in Level::ALL.into_iter().filter(|&level| level <= finest) {
             match transition.prevention_from(level, &checks, &losses.levels) {
                 Ok(prevention) => {
@@ -114,7 +115,7 @@ impl Losses {
     }
 }
 
-/// The levels of which fewer domains can be lost after a plan than before, the coarsest first.
+/// The levels at which the cluster survives fewer losses after a plan, the coarsest first.
 pub(crate) fn new_losses(
     rules: Rules,
     before: Placement<'_>,
@@ -177,8 +178,8 @@ impl Transition<'_> {
         lost: &[ToleranceDrop],
     ) -> Result<Prevention, String> {
         let levels = Level::ALL.into_iter().filter(|&level| level >= coarsest);
-        // With fewer replicas than before, a base survives fewer losses under any caps. The first
-        // loss still has to be prevented.
+        // If the plan removes replicas, no cap can keep every tolerance. So the wanted numbers are
+        // lowered, except for the loss that the report names.
         let most = u32::from(self.rules.replicas() - self.rules.quorum());
         let first = lost.iter().find(|loss| loss.level >= coarsest).map(|loss| loss.level);
         let wanted = |level| {
@@ -270,11 +271,12 @@ impl Prevention {
 
 /// Checks a mapping as if all services were up.
 ///
-/// People often rebalance when a service is down. Its bases may survive no further loss, so a plan
-/// could lower the tolerance of all other bases without a difference in the check. So services that
-/// are down count as up here, and bases with unlisted services or none are replaced by others.
+/// Users often rebalance while a service is down. The cluster may then survive no further loss,
+/// before or after the plan, and a plain check would miss that the plan harms other bases. So
+/// services that are down count as up here. Bases with unlisted services, or with none, are
+/// ignored.
 ///
-/// `known` is the check with the real services. It is the result if nothing is damaged.
+/// `known` is the plain check. It is the result if nothing is damaged.
 pub(crate) fn check_undamaged<'a>(
     (mapping, cluster): Placement<'_>,
     rules: Rules,
@@ -310,8 +312,8 @@ pub(crate) fn spread_undamaged<'a>(
     )
 }
 
-/// Adds caps with which the loss of one domain leaves a replica to every base, at the levels where
-/// it does so `before`.
+/// Adds caps that keep the replicas of a base from all being in one domain, at the levels where no
+/// base is so confined `before`.
 pub(crate) fn data_keeping_rules(rules: Rules, before: &Spread) -> Rules {
     // A cap at one level holds for the finer ones too.
     let level = Level::ALL.into_iter().find(|&level| before.confined(level) == 0);
@@ -320,8 +322,8 @@ pub(crate) fn data_keeping_rules(rules: Rules, before: &Spread) -> Rules {
     level.filter(is_open).and_then(|level| rules.at_most(level, cap).ok()).unwrap_or(rules)
 }
 
-/// The mapping in which each base without services, or with unlisted ones, has the services of the
-/// first other base. `None` if there is no other.
+/// A mapping in which damaged bases can't affect a check: each gets the services of an intact base.
+/// A base is damaged if it has no services or an unlisted one. `None` if no base is intact.
 fn patched((mapping, cluster): Placement<'_>) -> Option<PrefixMapping> {
     let unlisted: Vec<_> = mapping.names().filter(|name| cluster.find(name).is_none()).collect();
     let (whole, broken): (Vec<_>, Vec<_>) = mapping.digits().bases().partition(|&base| {
@@ -346,7 +348,7 @@ pub(crate) struct Spreads {
 /// What a plan does to the spread of bases, if it makes it worse.
 #[derive(Debug, Serialize)]
 pub(crate) struct Crowding {
-    /// The number of bases with more replicas in a domain than its even cap, and than before.
+    /// The number of bases that are crowded after the plan, and more so than before.
     bases: usize,
     /// The finest level at which some bases have all replicas in one domain, and none had before.
     confined: Option<Confined>,
@@ -409,13 +411,13 @@ impl Crowding {
         confined.into_iter().chain(crowded).collect()
     }
 
-    /// The option that prevents this and its price, or why there is none.
+    /// The option that prevents the crowding and its cost, or why there is none.
     pub(crate) fn hint(&self) -> &str {
         &self.hint
     }
 }
 
-/// The moves of a plan. If they are limited, those of the complete plan.
+/// The number of moves of a plan. For a limited plan, the minimum for a complete one.
 fn all_moves(plan: &Plan) -> usize {
     plan.lower_bound().unwrap_or(0).max(plan.moves())
 }

@@ -1,4 +1,4 @@
-//! Output on terminals only: a progress line for long runs, and lines wrapped between words.
+//! Output for terminals: styles, a progress line for long runs, and lines wrapped between words.
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
@@ -58,10 +58,10 @@ pub(crate) fn end_progress() {
     }
 }
 
-/// The maximum column where the text after a title begins, as in `survives  no loss of a site`.
+/// The last column at which the text of a fact can begin, as in `survives  no loss of a site`.
 const TEXT_COLUMN: usize = 11;
 
-/// A space at which no line is wrapped. Reports have no other, since they escape it in names.
+/// A space at which no line is wrapped. Names can't contain it, since reports escape it.
 const NO_BREAK: &str = "\u{a0}";
 
 /// Wraps the lines of a report if the stream is a terminal.

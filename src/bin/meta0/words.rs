@@ -65,7 +65,7 @@ pub(crate) fn first_names(
     first_n(4, names.into_iter())
 }
 
-/// The same, with up to `most` names. Control characters are escaped.
+/// Up to `most` names of a list, and the number of the others. Control characters are escaped.
 pub(crate) fn first_n(most: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
     let more = names.len().saturating_sub(most);
     let name = |name| escaped(&format!("{name}"));
@@ -114,7 +114,7 @@ pub(crate) fn quoted(word: impl AsRef<OsStr>) -> String {
     format!("$'{}'", word.as_encoded_bytes().escape_ascii())
 }
 
-/// A path for a shell, which no command takes for an option.
+/// Quotes a path for a shell. A leading dash gets `./`, so that it doesn't look like an option.
 pub(crate) fn quoted_path(path: &Path) -> String {
     let is_like_option = path.as_os_str().as_encoded_bytes().starts_with(b"-");
     if is_like_option { quoted(Path::new(".").join(path)) } else { quoted(path) }

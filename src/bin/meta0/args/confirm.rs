@@ -1,9 +1,8 @@
-//! Checks for valid input that looks like a mistake.
+//! Checks for valid input that looks like a mistake, and the options that confirm it.
 //!
-//! The library plans for any valid input. A truncated dump, a truncated list of services, a
-//! forgotten `--digits` or `--replicas` are valid too, and a plan for them can lose data. Commands
-//! that can write a plan reject such input unless an option confirms it. Commands that only report
-//! print the same text first.
+//! The library plans for any valid input, even for a truncated dump or with a forgotten `--digits`.
+//! Such a plan can lose data. So commands that can write a plan reject this input unless an option
+//! confirms it. Other commands print a warning.
 
 use clap::{Args, ValueEnum};
 use meta0::{Base, Digits, Level, Naming, PrefixMapping, Rules, Topology, generate_prefixes};
@@ -17,9 +16,9 @@ use crate::words::{first_bases, first_names, grouped, plural, some_bases, sorted
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
-    "ns.meta1_digits of the namespace (`openio cluster show`, or /etc/oio/sds.conf.d/)";
+    "ns.meta1_digits of the namespace (`openio cluster local conf`, or /etc/oio/sds.conf.d/)";
 
-// The answers that confirm an input that looks like a mistake.
+// The options that confirm input that looks like a mistake.
 #[derive(Debug, Clone, Copy, Default, Args)]
 #[command(next_help_heading = "Input that looks like a mistake")]
 pub(crate) struct ConfirmArgs {
@@ -85,7 +84,7 @@ pub(crate) struct Inspector<'a> {
     pub(crate) confirm: ConfirmArgs,
     pub(crate) rules: &'a RuleArgs,
     pub(crate) cluster: &'a Topology,
-    /// The mapping, with the addresses of the cluster.
+    /// The mapping, in which service IDs are replaced by addresses.
     pub(crate) mapping: &'a PrefixMapping,
     /// Services that the user named, as [`Naming::all`] returns them. They can be unknown.
     pub(crate) named: &'a [String],
@@ -196,7 +195,8 @@ impl Inspector<'_> {
         Some(Note::with_hint("missing", text, hint))
     }
 
-    /// `coarser` is the result of [`PrefixMapping::coarser_digits`].
+    /// Checks whether the mapping fits fewer digits. `coarser` is from
+    /// [`PrefixMapping::coarser_digits`].
     fn check_digits(&self, coarser: Option<Digits>) -> Option<Note> {
         let coarser = coarser?;
         let digits = self.rules.digits();
@@ -299,8 +299,7 @@ pub(crate) fn require_level(cluster: &Topology, level: Level) -> Result<(), Fail
     Err(Failure::new(format!("no location has a {level}")).hint(missing_level_hint(level)))
 }
 
-/// The smaller number of digits with which a mapping would lack no base: it has exactly the first
-/// prefix of each.
+/// A smaller number of digits with which the mapping is complete, if there is one.
 fn complete_digits(mapping: &PrefixMapping) -> Option<Digits> {
     let present = mapping.iter().filter(|(_, services)| services.len() > 0);
     let present = present.map(|(base, _)| base.first_prefix());

@@ -35,13 +35,14 @@ impl InputArgs {
         [self.cluster.input(), ("--mapping", self.mapping.as_ref()), self.rules.input()]
     }
 
-    /// Reads the rules file, and fetches from the namespace what no file is named for.
+    /// Reads the rules file. Then fetches the services and the mapping, unless files are named for
+    /// them.
     pub(crate) fn open(&mut self) -> Result<(), Failure> {
         self.rules.read_file()?;
         self.fetch()
     }
 
-    /// The same, after the rules file was read.
+    /// The second half of [`Self::open`], for a command that reads the rules file itself.
     pub(crate) fn fetch(&mut self) -> Result<(), Failure> {
         self.rules.fetch(Some(self.cluster.services_mut()), Some(&mut self.mapping))?;
         self.cluster.services().map(drop)
@@ -51,7 +52,7 @@ impl InputArgs {
         self.mapping.as_ref().ok_or_else(|| missing_input("--mapping"))
     }
 
-    /// Reads the cluster, with its weights, and the mapping, with the addresses of the cluster.
+    /// Reads the cluster with its weights, and the mapping. Service IDs become addresses.
     pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
         let (cluster, mapping) = self.cluster.read_with(self.mapping()?, self.rules.digits())?;
         let topology = self.rules.weigh(&cluster, Some(&mapping))?;
@@ -59,8 +60,7 @@ impl InputArgs {
         Ok((Cluster { topology, gone, ..cluster }, mapping))
     }
 
-    /// Reads the cluster and its mapping. A command that can write a plan rejects the doubts, and the
-    /// report of others begins with them.
+    /// Reads the cluster and its mapping, and checks whether they look like a mistake.
     pub(crate) fn inspect(
         &self,
         leavers: &[String],
@@ -220,7 +220,7 @@ impl FromStr for Locations {
     }
 }
 
-/// The failure for an input that is neither a file nor from a namespace.
+/// The error if the user names neither a file nor a namespace for an input.
 pub(crate) fn missing_input(option: &str) -> Failure {
     Failure::new(format!("{option} <FILE> is missing"))
         .hint("name this file, or a running namespace with --namespace NS and --proxy HOST:PORT")

@@ -1,7 +1,8 @@
-//! The arguments that several commands share.
+//! The arguments that several commands share, their place in the help, and the parsers of their
+//! values.
 //!
-//! Doc comments of arguments are the texts of the help. Options that OpenIO has too have the same
-//! names.
+//! The doc comment of an argument is its help text. An option that OpenIO also has keeps OpenIO's
+//! name.
 
 mod confirm;
 mod input;
@@ -100,7 +101,7 @@ fn levels() -> [PossibleValue; 4] {
 /// The value of `--level`: the domains that get equal loads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LoadLevel {
-    /// None: weights count in the whole cluster.
+    /// No domains: each service gets a load by its weight.
     Cluster,
     Domains(Level),
 }
@@ -132,8 +133,8 @@ pub(crate) fn at_least(
     }
 }
 
-/// Parses the name of services and their weight. With --weight-from, the weight is in the unit of
-/// the list, and can be larger than the maximum.
+/// Parses `SERVICE=N`. The weight has no maximum here, since with --weight-from it is in the unit
+/// of the list.
 pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), String> {
     let parts = text.rsplit_once('=').map(|(name, number)| (name.trim(), number.trim()));
     match parts.map(|(name, number)| (name, number.parse())) {
@@ -171,7 +172,7 @@ pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
     Ok(caps)
 }
 
-/// Reads the path of a rules file. `-` is a file here, not standard input, which is for the
+/// Parses the path of a rules file. `-` is a file name here: standard input is reserved for the
 /// services and the mapping.
 pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
     PathBufValueParser::new().map(Input::File)

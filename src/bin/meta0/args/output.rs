@@ -9,7 +9,7 @@ use crate::input::Placement;
 use crate::output::{Named, Output};
 use crate::safety::{check_undamaged, data_keeping_rules, spread_undamaged, tolerating_rules};
 
-/// The namespace of steps, if the user names none.
+/// The namespace in the steps of a plan file, if the user names none.
 pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
 
 #[derive(Debug, Clone, Copy, Args)]
@@ -97,8 +97,8 @@ pub(crate) struct PlanArgs {
 }
 
 impl PlanArgs {
-    /// The rules. With `--keep-tolerance`, they have caps with which the cluster survives as much as
-    /// before, and keeps its data in the same losses.
+    /// The rules for the plan. `--keep-tolerance` adds caps, so that the cluster keeps its quorums
+    /// and its data in the same losses as before.
     pub(crate) fn keep(&self, rules: Rules, before: Placement<'_>) -> Result<Rules, Failure> {
         if !self.keep_tolerance {
             return Ok(rules);
@@ -113,7 +113,7 @@ impl PlanArgs {
         )
     }
 
-    /// Adds to a failure that the caps of `--keep-tolerance` may be its reason.
+    /// Hints that the caps of `--keep-tolerance` may be the reason why there is no plan.
     pub(crate) fn refused(&self, failure: Failure) -> Failure {
         if self.keep_tolerance && failure.is_unmet() {
             return failure.hint(

@@ -36,7 +36,7 @@ pub(crate) struct RuleArgs {
     #[arg(skip)]
     pub(crate) loaded: Option<RulesSource>,
 
-    /// The level of the command line, without that of the file.
+    /// The --level of the command line. The rules file doesn't set this.
     #[arg(skip)]
     pub(crate) typed_level: Option<Level>,
 
@@ -120,25 +120,24 @@ impl RuleArgs {
         self.tolerance.unwrap_or_default()
     }
 
-    /// Where the names of an option are from, for errors: the option, and perhaps the rules file.
+    /// The origin of the names of an option, for errors: the option, the rules file, or both.
     fn origin(&self, option: &'static str) -> String {
         let mut origins = self.loaded.iter().flat_map(|loaded| &loaded.origins);
         let found = origins.find(|(other, _)| *other == option);
         found.map_or_else(|| option.to_owned(), |(_, origin)| origin.clone())
     }
 
-    /// The names of `--drain`, as the library accepts them.
+    /// The exact names of the services of `--drain`.
     pub(crate) fn drained(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
         self.exact_names(naming, "--drain", &self.drain)
     }
 
-    /// The same for `--hold`.
+    /// The exact names of the services of `--hold`.
     pub(crate) fn held(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
         self.exact_names(naming, "--hold", &self.hold)
     }
 
-    /// Converts the names of an option to those that the library accepts, without those that have
-    /// gone.
+    /// Converts the names of an option to exact ones. Obsolete names are left out.
     fn exact_names(
         &self,
         naming: Naming<'_>,
@@ -149,15 +148,15 @@ impl RuleArgs {
         Ok(naming.all(&self.origin(option), &names)?)
     }
 
-    /// Whether only the rules file has this name, and the cluster no longer has it. A host that
-    /// has left the list must not stop the repair of its bases.
+    /// Whether a name is in the rules file only, and no longer in the cluster. Such a name is
+    /// ignored, so that a removed host doesn't block the repair of its bases.
     fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
         naming.mapping.is_some()
             && self.loaded.as_ref().is_some_and(|loaded| loaded.names.contains(name))
             && naming.is_gone(name)
     }
 
-    /// A note about the names in the rules file that have gone.
+    /// A note about the obsolete names in the rules file.
     pub(crate) fn gone_note(&self, naming: Naming<'_>) -> Option<Note> {
         let RulesSource { file, names, .. } = self.loaded.as_ref()?;
         let gone: Vec<_> = names.iter().filter(|name| self.is_gone(naming, name)).collect();
@@ -198,8 +197,8 @@ impl RuleArgs {
             .hold_bases(held))
     }
 
-    /// The cluster with drained services unavailable and held services put-locked, for operations
-    /// that have no options for them. `mapping` has further services that can be named.
+    /// Makes drained services unavailable and held ones put-locked, for operations that have no
+    /// options for them. The unknown services of `mapping` can be named too.
     pub(crate) fn restrict(
         &self,
         cluster: &Topology,
@@ -242,7 +241,7 @@ impl RuleArgs {
         let names: BTreeSet<_> =
             loaded.drained.iter().chain(&loaded.held).chain(weights.keys()).cloned().collect();
         let names = &names - &typed.cloned().collect::<BTreeSet<_>>();
-        // The proxies of the file are those of its own namespace.
+        // If the command line names another namespace, the proxies of the file don't apply.
         let namespace = fill("namespace", &mut self.live.namespace, loaded.namespace);
         let has_proxies = namespace.is_none() && self.live.proxy.is_empty();
         if has_proxies {
@@ -323,8 +322,8 @@ impl RuleArgs {
         file
     }
 
-    /// The services of a cluster with their weights. `mapping` has further services that can be
-    /// named.
+    /// The cluster with the weights of these rules. The unknown services of `mapping` can be named
+    /// too.
     pub(crate) fn weigh(
         &self,
         cluster: &Cluster,
@@ -342,13 +341,14 @@ impl RuleArgs {
         })
     }
 
-    /// The rules file with these arguments, without the names that have gone.
+    /// The rules file with these arguments, without obsolete names.
     pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
         let mut rules = self.clone();
         rules.drain.retain(|name| !self.is_gone(naming, name));
         rules.hold.retain(|name| !self.is_gone(naming, name));
         rules.weight.retain(|(name, _)| !self.is_gone(naming, name));
-        // A file has no order. Of the weights for the ID and the address of a service, the last counts.
+        // A service can have one weight by ID and one by address. The last counts, but a file has
+        // no order, so both get the same key.
         for (name, _) in &mut rules.weight {
             let service = find_service(naming.cluster, name);
             if let Some(service) = service.filter(|_| naming.cluster.in_location(name).is_empty()) {
@@ -373,8 +373,8 @@ impl RuleArgs {
         Ok(namespace)
     }
 
-    /// Fetches those of the services and the mapping that a command needs and has no file for, if a
-    /// namespace is named.
+    /// Fetches the services and the mapping from the namespace, if one is named. An input is
+    /// skipped if the command doesn't need it (`None`), or if it already has a file.
     pub(crate) fn fetch(
         &mut self,
         services: Option<&mut Option<Input>>,
@@ -402,7 +402,7 @@ impl RuleArgs {
     }
 }
 
-/// Fails if a service is both drained and held. Both lists ascend.
+/// Fails if a service is both drained and held. `held` is in ascending order.
 pub(crate) fn reject_held_and_drained(
     cluster: &Topology,
     drained: &[ServiceIndex],
@@ -427,7 +427,7 @@ fn default_file() -> Option<PathBuf> {
 pub(crate) struct RulesSource {
     file: String,
     overridden: Vec<&'static str>,
-    /// For each option with names from the file, where its names are from.
+    /// The result of [`RuleArgs::origin`] for each option that has names in the file.
     #[serde(skip)]
     origins: Vec<(&'static str, String)>,
     /// The services and locations that the file names, and the command line doesn't.
@@ -450,8 +450,8 @@ impl fmt::Display for RulesSource {
     }
 }
 
-/// Sets an option that is not given to the value of the file. If both are given and differ, returns
-/// the key.
+/// Sets an option to the value of the file, unless the command line gives it. Returns `key` if the
+/// command line overrides a different value.
 fn fill<T: PartialEq>(
     key: &'static str,
     option: &mut Option<T>,

@@ -122,7 +122,7 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     Report::new("audit", verdict, text).notes(notes).print(&json, format, false)
 }
 
-/// Looks at all bases, and shows the progress.
+/// Reads the state of all bases, and shows the progress.
 fn survey(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure> {
     terminal::end_progress();
     let mut bar = ProgressBar::new("base");

@@ -135,8 +135,8 @@ fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Fai
     Ok(namespace)
 }
 
-/// A note if the mapping survives less than one of OpenIO's own bootstrap, which keeps every quorum
-/// if as many domains fail as the replicas allow.
+/// A note if the mapping survives fewer losses than its replicas allow. OpenIO's own bootstrap
+/// survives that many.
 fn degradation_note(placement: Placement<'_>, rules: Rules, state: &CheckReport) -> Option<Note> {
     let (level, losses) = (rules.get_level(), u32::from(rules.replicas() - rules.quorum()));
     let is_named = has_level(placement.1, level);

@@ -263,7 +263,7 @@ fn print(text: &str, to_stderr: bool) -> Result<(), Failure> {
     if is_quiet() { Ok(()) } else { print_text(text, to_stderr) }
 }
 
-/// A text without colours, and without the bar that begins the figures of a plugin.
+/// Removes colours, and the `|` that Nagios takes for the start of the performance data.
 fn plain(text: &str) -> String {
     strip_str(text).to_string().replace('|', "/")
 }
@@ -273,7 +273,7 @@ fn print_unknown(failure: &Failure) -> Result<Verdict, Failure> {
     Ok(Verdict::NOT_OK.with_status(UNKNOWN))
 }
 
-/// Prints the lines of a Nagios plugin. The verdict has its status.
+/// Prints the lines of a Nagios plugin. Returns a verdict with the plugin's exit status.
 fn print_status(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
     let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);

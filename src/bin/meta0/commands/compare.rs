@@ -138,8 +138,8 @@ struct Risks {
 }
 
 impl Risks {
-    /// Those of the coarsest level that has several domains. If the risk changes only at a finer
-    /// level, those of this level.
+    /// The risks at the coarsest level at which they differ. If they differ nowhere, those at the
+    /// coarsest level with several domains.
     fn new(now: Placement<'_>, to: Placement<'_>) -> Self {
         let at = |level| Self { now: Risk::new(now, level, 1), to: Risk::new(to, level, 1) };
         let levels = named_levels(now.1).filter(|&level| now.1.domains(level).len() > 1);
@@ -166,7 +166,7 @@ impl Compared<'_> {
         survived_losses(self.comparison, self.to.cluster)
     }
 
-    /// Status 0 with each verdict: the command answers a question.
+    /// Both verdicts have exit status 0, since the command only answers a question.
     fn verdict(&self) -> Verdict {
         let is_worse = self.changes().iter().any(|change| change.is_worse);
         let is_ok = !is_worse && self.comparison.to().report().is_clean();
@@ -276,7 +276,7 @@ fn costs(comparison: &Comparison) -> Vec<String> {
     costs
 }
 
-/// A level at which the cluster survives other losses with the new rules.
+/// How the new rules change the survived losses at one level.
 #[derive(Debug)]
 struct Survival {
     text: String,
@@ -285,8 +285,8 @@ struct Survival {
     is_worse: bool,
 }
 
-/// The losses that the cluster survives with the new rules, a line for each level where the old
-/// rules differ, or where the current mapping survives more.
+/// An entry for each level at which the new rules guarantee more or less than the old ones, or at
+/// which the mapping survives less than now.
 fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival> {
     let (by_rules, by_mapping) = ("the new rules guarantee", "the cluster survives");
     let mut losses = Vec::new();
@@ -300,7 +300,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
         };
         let now = comparison.now().tolerated(level).unwrap_or(0);
         let (survived, subject, source, other) = match comparison.from() {
-            // Beside held services, a plan may not reach what the rules guarantee.
+            // With held services, a plan may not reach what the rules guarantee.
             Some(_) if old != new => (new.min(then), by_rules, "old rules", old),
             None if then != now => (then, by_mapping, "now", now),
             _ if then < now => (then, by_mapping, "now", now),

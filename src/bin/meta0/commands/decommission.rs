@@ -84,7 +84,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let leavers = naming.all("", &args.leavers)?;
     let mut drained = rule_args.drained(naming)?;
     let held = rule_args.held(naming)?;
-    // Without --base, the services get no replicas, even if they keep dead bases.
+    // Without --base, the leaving services count as drained, even if they keep dead bases.
     drained.extend(leavers.iter().filter(|_| args.base.is_none()).cloned());
     let emptied = naming.services("", &[&leavers[..], &drained].concat())?;
     reject_held_and_drained(topology, &emptied, &naming.services("", &held)?)?;
@@ -182,8 +182,8 @@ fn reject_held(plan: &Plan, held: &[Base]) -> Result<(), Failure> {
     }
 }
 
-/// The bases to move, or `None` for all bases of the services, and the dead bases that keep their
-/// services. Input that looks like a mistake is an error.
+/// Returns the bases to move, or `None` for all bases of the services, and the checks of the input.
+/// Fails if the input looks like a mistake.
 fn bases_to_move(
     args: &DecommissionArgs,
     (before, cluster): Placement<'_>,

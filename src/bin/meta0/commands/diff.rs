@@ -93,8 +93,8 @@ impl DiffArgs {
     }
 }
 
-/// A doubt if only one of two mappings names services by ID. Then a change can copy a service to
-/// itself.
+/// A warning if only one of two mappings names services by ID. A change can then copy a replica
+/// from a service to itself.
 fn ids_note(old: &PrefixMapping, new: &PrefixMapping) -> Option<Note> {
     let is_id = |name: &&str| !name.contains(':');
     let (name, id) = match [old, new].map(|mapping| mapping.names().find(is_id)) {

@@ -112,7 +112,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     }
 }
 
-/// The base that a text stands for: by its digits, a prefix, or a container ID.
+/// Parses a base from its digits, one of its prefixes, or a container ID.
 fn base_of(text: &str, digits: Digits) -> Option<Base> {
     let is_length = [digits.get().into(), 4, ID_DIGITS].contains(&text.len());
     let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -217,8 +217,8 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
     Table::new([">services", "in", "reason", ">1 move", ">2 or more"]).rows(rows)
 }
 
-/// The names of the domains that these services fill, apart from services that have the base. Empty
-/// if there are more than [`DOMAINS`].
+/// The domains that consist of these services. Services that hold the base are ignored. Empty if
+/// there are more than [`DOMAINS`].
 fn domains_of(others: &[&Alternative], explained: &ExplainedBase, topology: &Topology) -> String {
     let all: BTreeSet<_> = explained.alternatives().iter().map(Alternative::service).collect();
     let mut left: BTreeSet<_> = others.iter().map(|other| other.service()).collect();

@@ -47,14 +47,14 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let (cluster, mapping) = args.input.cluster.read_with(args.input.mapping()?, rules.digits())?;
     let inspection =
         inspect(*confirm, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
-    // These errors name options, and those of the library name keys.
+    // Checks the rules here, so that errors name the options and not the keys of a rules file.
     rules.get()?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
     let mut warnings = inspection.warnings;
     let mistakes = location_mistakes(&cluster.topology).into_iter();
     warnings.extend(mistakes.map(|text| Note::new("location", text)));
     let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
-    // Nothing joins in the first round.
+    // The first round adds no services.
     let rounds = iter::once(("now".to_owned(), Vec::new())).chain(steps).map(|(name, add)| {
         let mut round = RoundFile::default();
         (round.name, round.add, round.rebalance) = (name, add, Some(RoundRebalance::All(true)));

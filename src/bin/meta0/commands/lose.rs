@@ -27,7 +27,7 @@ use crate::terminal::{BAD, STRONG};
 use crate::topology::with_up;
 use crate::words::{agree, grouped, if_any, natural, plural, sorted_names};
 
-/// The help of `--level`, which has another meaning here besides that of the rule.
+/// The help of `--level`. In this command, the option also chooses the domains that fail.
 const LEVEL: &str =
     "Level of --any and --temporary [default: host], and of equal loads after the repair";
 
@@ -440,13 +440,13 @@ fn worst_head(verdict: Verdict, losses: &WorstLosses) -> String {
     head + &already + &distribution(losses, &lost)
 }
 
-/// The number of possible losses, and how many bases most of them hurt at most.
+/// The number of possible losses, and three percentiles of the bases that they hurt.
 fn distribution(losses: &WorstLosses, lost: &str) -> String {
     let all: u64 = losses.distribution().iter().map(|(_, count)| count).sum();
     if all <= 1 || losses.at_most() == 0 {
         return String::new();
     }
-    // The smallest number of bases that this percentage of all losses doesn't exceed.
+    // A percentile of the number of hurt bases.
     let at_most = |percent: u128| {
         let mut seen = 0;
         let mut reached = losses.distribution().iter().skip_while(|(_, count)| {

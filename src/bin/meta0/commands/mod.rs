@@ -29,7 +29,7 @@ use crate::failure::Failure;
 use crate::report::Verdict;
 use crate::terminal::{BAD, STRONG};
 
-/// Without yellow, which is hard to read on white.
+/// The colours of the help. There is no yellow, which is hard to read on white.
 const STYLES: Styles = Styles::styled().error(BAD).invalid(BAD).valid(STRONG);
 
 const MAIN_HELP: &str = "\
@@ -125,7 +125,7 @@ fn commands() -> impl Iterator<Item = Definition> {
     .into_iter()
 }
 
-/// The program with one command, or with all. To define all options takes half as long as a plan.
+/// The definition of one command, or of all. Defining all options takes half as long as a plan.
 fn program(only: Option<&str>) -> Command {
     let commands = commands().filter(|it| only.is_none_or(|name| it.name == name));
     Cli::command().subcommands(commands.map(|it| (it.add_options)(Command::new(it.name))))

@@ -138,7 +138,7 @@ fn changes(way: &Way, old: Rules) -> String {
     let changed = keys.filter(|&(key, value)| key != "level" && old_keys.get(key) != Some(value));
     let option = |(key, value): (&String, &Value)| {
         let value = match value {
-            // Such a cap has no effect, but replaces that of a rules file.
+            // This cap allows everything. It only overrides the caps of a rules file.
             Value::Object(caps) if caps.is_empty() => format!("{}={}", Level::Site, new.replicas()),
             Value::Object(_) => caps_text(|level| new.get_at_most(level)),
             value => value.to_string(),

@@ -104,7 +104,8 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     report.deliver(files, cluster, args.plan.report)
 }
 
-/// Fails if no service is up at a new address: with a wrong one, bases would lose a replica.
+/// Fails unless a service is up at each new address. With a wrong address, bases would lose a
+/// replica.
 fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), Failure> {
     for (old, new) in pairs {
         let problem = match find_service(cluster, new) {

@@ -34,7 +34,7 @@ pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
 pub(crate) enum Input {
     Stdin,
     File(PathBuf),
-    /// The text of a key in another file, or of the answer of a proxy.
+    /// A text from a scenario file or from a proxy.
     Text {
         name: String,
         text: String,
@@ -127,8 +127,8 @@ impl Input {
         self.finish_mapping(self.read_plain_mapping(digits)?, digits, topology)
     }
 
-    /// The part of [`Self::read_mapping`] that needs no services. `None` if this is not a regular file,
-    /// or if it is invalid or unusual.
+    /// The first half of [`Self::read_mapping`], which needs no services. `None` if the input is
+    /// not a regular file, is invalid, or has white space around names.
     pub(crate) fn read_plain_mapping(
         &self,
         digits: Digits,
@@ -138,7 +138,7 @@ impl Input {
         Ok(mapping.filter(|mapping| !is_padded(mapping)))
     }
 
-    /// The other part. `plain` is the result of the first.
+    /// The second half of [`Self::read_mapping`]. `plain` is the result of the first.
     pub(crate) fn finish_mapping(
         &self,
         plain: Option<PrefixMapping>,
@@ -212,8 +212,8 @@ impl Input {
         self.open(kind).and_then(Decoder::read_all).map_err(|error| self.unreadable(kind, error))
     }
 
-    /// The failure for a text that is not of a kind. It says what the text is instead, or else what
-    /// the parser says.
+    /// The failure for a text that is not of the expected kind. If the text is recognized, the
+    /// failure says what it is. Otherwise it has the parser's error.
     fn invalid(&self, kind: Kind, text: &str, error: &dyn Error) -> Failure {
         match not_json::recognize(text).or_else(|| kind.mistaken_for(text)) {
             Some(mistake) => self.wrong_kind(&mistake, kind),
@@ -236,7 +236,7 @@ impl Input {
     /// The failure for a file that is something else.
     fn wrong_kind(&self, mistake: &WrongContent, wanted: Kind) -> Failure {
         let shown = match &mistake.first_line {
-            // A single bracket says nothing.
+            // A single bracket doesn't help the user to recognize the file.
             line if ["", "{", "["].contains(&&**line) => String::new(),
             line => format!(" (first line: {line})"),
         };
@@ -264,8 +264,8 @@ impl Input {
     }
 }
 
-/// The cluster with hosts, if each location is only the name of the host in its address, as in old
-/// installations. The port is then the volume.
+/// Converts the locations of old installations, which are bare host names. Each becomes a host,
+/// with the port as the volume. `None` if some location is not such a name.
 fn by_host_names(cluster: &Topology) -> Option<Topology> {
     let (mut hosts, mut names) = (BTreeMap::new(), BTreeMap::new());
     let located = |service: &Service| {

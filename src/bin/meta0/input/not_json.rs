@@ -3,7 +3,7 @@
 use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 
-/// The number of lines from which a text is recognized.
+/// The number of lines that are read to recognize a text.
 const LINES: usize = 3;
 
 /// The maximum number of lines above a document.
@@ -18,19 +18,18 @@ const FAILURES: [&str; 8] =
 /// The maximum number of characters that are shown of a line.
 const SHOWN: usize = 60;
 
-/// What a file is instead of the expected kind.
+/// The description of a file that is not of the expected kind.
 #[derive(Debug, thiserror::Error)]
 #[error("{what}")]
 pub(crate) struct WrongContent {
-    /// `is empty` or the like.
+    /// The words after the name of the file, such as `is empty`.
     pub(crate) what: String,
     pub(crate) first_line: String,
     pub(crate) advice: Option<&'static str>,
 }
 
 impl WrongContent {
-    /// `what` follows the name of the file in the message. `text` can be empty if there is none to
-    /// show.
+    /// `text` is the content of the file. It can be empty if there is nothing to show.
     pub(crate) fn new(what: impl Into<String>, text: &str) -> Self {
         Self { what: what.into(), first_line: shortened(text), advice: None }
     }
@@ -89,7 +88,7 @@ impl JsonState {
     }
 }
 
-/// Recognizes a text. `None` if it is JSON, or if its error is best described by the JSON parser.
+/// Describes a text that is not JSON. `None` if it is JSON, or if the parser's error says more.
 pub(crate) fn recognize(text: &str) -> Option<WrongContent> {
     const AGAIN: &str = "the command that wrote it may have failed";
     let line = |place: usize| text[..place].split(line_end(text)).count();

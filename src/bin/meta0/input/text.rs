@@ -1,4 +1,4 @@
-//! The kinds of input files, and how to recognize them.
+//! The kinds of input files, and the decoding of their text up to a maximum size.
 
 use std::collections::BTreeMap;
 use std::io::{self, Chain, Cursor, Read, Take};
@@ -18,9 +18,9 @@ pub(crate) struct Kind {
     ///
     /// It is twice the size of the largest file in UTF-8, since UTF-16 takes twice the space.
     pub(crate) megabytes: u64,
-    /// A hint where to get such a file.
+    /// A hint that says where to get such a file.
     pub(crate) source: &'static str,
-    /// A hint how to use such a file.
+    /// A hint that says which option or command takes such a file.
     taken_by: &'static str,
 }
 
@@ -101,7 +101,7 @@ impl Kind {
     }
 }
 
-/// The number of bytes from which a file is recognized.
+/// The number of bytes that are read to recognize a file.
 const START: usize = 64 << 10;
 
 /// A text whose start has been read.
@@ -160,7 +160,8 @@ impl Decoder {
         })
     }
 
-    /// Reads the text in pieces. This doesn't check the maximum size, so the size has to be known.
+    /// A reader of the text. It doesn't check the maximum size, so use it only if [`Self::open`]
+    /// got the size.
     pub(crate) fn pieces(self) -> Pieces {
         Cursor::new(self.start).chain(self.rest)
     }
@@ -264,7 +265,7 @@ mod tests {
         }
     }
 
-    /// What is said of an endless input, and how much of it was read.
+    /// The error for an endless input, and the number of bytes that were read.
     fn endless(text: &'static [u8], size: u64) -> (Option<String>, usize) {
         let count = Rc::new(Cell::new(0));
         let input = Box::new(Endless(text, Rc::clone(&count)));

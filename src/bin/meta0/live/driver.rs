@@ -1,4 +1,5 @@
-//! Lets a run work on a namespace, and asks the user before it changes anything.
+//! Drives a [`Run`] on a namespace: sends its requests, asks the user before the first change,
+//! shows the progress, and describes what is left.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,10 +17,10 @@ use crate::output::{interrupt, is_quiet, print_text, watch_interrupts};
 use crate::terminal;
 use crate::words::{agree, first_bases, first_names, grouped, plural};
 
-/// The longest time between two looks for an interrupt.
+/// The maximum time between two checks for an interrupt.
 const TICK: Duration = Duration::from_millis(100);
 
-/// Gives a run its answers and the time.
+/// Sends the requests of a run, and passes it the answers and the time.
 pub(crate) struct Driver {
     pub(crate) run: Run,
     proxies: Proxies,
@@ -36,7 +37,7 @@ impl Driver {
         Self { run, proxies: Proxies::new(proxies, jobs.into(), timeout), start: Instant::now() }
     }
 
-    /// Sends requests until the run has something to say. Calls `watch` whenever it waits.
+    /// Sends requests until the run has a preview or ends. Calls `watch` whenever it waits.
     pub(crate) fn until_event(&mut self, mut watch: impl FnMut(&mut Run)) -> Event {
         loop {
             match self.run.next(self.start.elapsed()) {
@@ -53,7 +54,7 @@ impl Driver {
         }
     }
 
-    /// Goes on after the preview, until the end, an interrupt or the time limit.
+    /// Continues after the preview, until the end, an interrupt or the time limit.
     pub(crate) fn carry_out(&mut self, limit: Option<Duration>) -> Result<RunReport, RunError> {
         terminal::end_progress();
         watch_interrupts();
@@ -61,7 +62,8 @@ impl Driver {
         loop {
             let event = self.until_event(|run| {
                 let progress = run.progress();
-                // Each run makes some progress, and the last one also checks the earlier changes.
+                // The limit applies only after the first change, so that each run makes progress.
+                // It doesn't apply after the last one, so that the final checks run.
                 let is_late = limit.is_some_and(|limit| bar.start.elapsed() >= limit)
                     && (1..progress.changes).contains(&progress.begun);
                 if !bar.is_stopping && (is_late || interrupt().is_some()) {
@@ -77,8 +79,8 @@ impl Driver {
     }
 }
 
-/// Shows what a run will do. On a terminal, fails unless the user agrees or has said `yes`. `show`
-/// is told whether a question follows.
+/// Shows what a run will do. On a terminal, then asks the user, unless `yes` is set. `show` is told
+/// whether this question follows.
 pub(crate) fn confirm(
     yes: bool,
     show: impl FnOnce(bool) -> Result<(), Failure>,
@@ -157,7 +159,7 @@ impl Drop for ProgressBar {
     }
 }
 
-/// The progress in words. With the time that it took, also the remaining time.
+/// The progress in words. If `elapsed` is given, the remaining time is estimated too.
 fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String {
     let RunProgress { changes, done, parts, parts_done, .. } = progress;
     let done = format!("{} of {} done", grouped(done.min(changes)), plural(changes, unit));
@@ -224,7 +226,7 @@ fn advice(reason: &Hindrance) -> &'static str {
     }
 }
 
-/// Notes about what is left over, although the bases are as planned.
+/// Notes about old copies that remain, and about slow copies.
 pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let mut by_reason = BTreeMap::<_, (Vec<_>, usize)>::new();
     for OldCopies { service, reason, bases, .. } in &report.old_copies {

@@ -1,4 +1,5 @@
-//! A running namespace. Nothing outside this folder uses the network.
+//! A running namespace: the arguments that name it, its input, and the upload of its first mapping.
+//! Nothing outside this folder uses the network.
 
 mod driver;
 mod proxies;
@@ -20,10 +21,10 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::words::escaped;
 
-/// The number of times that a first mapping is sent.
+/// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
 
-/// The time after which a link has ended, whatever its answer was.
+/// The time after which meta0 has finished a link request, even if its answer was an error.
 const LINK_TIME: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Default, Args)]
@@ -70,7 +71,7 @@ impl NamespaceArgs {
 #[derive(Debug, Clone)]
 pub(crate) struct Namespace {
     pub(crate) name: String,
-    /// At least one.
+    /// There is at least one.
     pub(crate) proxies: Vec<Proxy>,
     /// Whether the proxy is that of `sds.conf`.
     pub(crate) is_from_conf: bool,
@@ -123,8 +124,8 @@ impl Namespace {
         RunOptions::new(&self.name).proxies(self.proxies.len())
     }
 
-    /// Sends a request that changes nothing to one proxy after the other, until it succeeds.
-    /// Returns the body of the answer.
+    /// Sends a read-only request to each proxy in turn, until one succeeds. Returns the body of the
+    /// answer.
     fn read(&self, what: &str, request: &Request) -> Result<Vec<u8>, Failure> {
         let mut reasons = Vec::new();
         for proxy in &self.proxies {
@@ -162,7 +163,7 @@ impl Namespace {
         self.input("list of services", &request.into())
     }
 
-    /// `None` before the first mapping.
+    /// The mapping. `None` if the namespace has none yet.
     pub(crate) fn mapping(&self) -> Result<Option<Input>, Failure> {
         let input = self.input("mapping", &Request::List { digits: Digits::MAX })?;
         let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
@@ -193,12 +194,14 @@ impl Namespace {
                 Answer::Done => "meta0 doesn't list it".to_owned(),
                 answer => format!("{proxy}: {answer}"),
             };
-            // A link can still be under way, and only the master of meta0 is sure to have it.
+            // The link may still be running, or only the master of meta0 may have it. So look
+            // twice.
             for pause in [Duration::ZERO, LINK_TIME] {
                 thread::sleep(pause);
                 let listed = self.mapping()?.map(|it| it.read_mapping(mapping.digits(), None));
                 if listed.transpose()?.is_some_and(|listed| listed == *mapping) {
-                    // A proxy that misses this asks meta0 again after its first failed request.
+                    // Errors are harmless: a proxy that misses the flush asks meta0 after its next
+                    // failed request.
                     self.proxies.iter().for_each(|it| _ = it.ask(&Request::Flush, &self.name));
                     return Ok(());
                 }

@@ -10,7 +10,7 @@ use meta0::{Answer, Call, JsonError, PrefixMapping, Request};
 use ureq::http::{self, Response, Uri};
 use ureq::{Agent, Body, Error};
 
-/// The maximum size of a mapping in bytes, as for a file, and of any other answer.
+/// The maximum sizes in bytes of a mapping and of any other answer.
 const MAPPING_SIZE: u64 = 200_000_000;
 const ANSWER_SIZE: u64 = 4_000_000;
 

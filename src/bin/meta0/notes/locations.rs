@@ -11,10 +11,10 @@ use meta0::{Domain, Level, Location, Rules, Service, Topology};
 use crate::topology::{are_all_up, relocated, takes_replicas};
 use crate::words::{first_names, if_any, plural};
 
-/// The minimum number of hosts of a site whose name another site can misspell.
+/// A site needs this many hosts before a similar name counts as its misspelling.
 const MANY_HOSTS: usize = 3;
 
-/// The minimum length of a name with a wrong character.
+/// A shorter name counts as a misspelling only if it differs in letter case.
 const LONG_NAME: usize = 3;
 
 /// All likely mistakes in the locations.
@@ -25,7 +25,7 @@ pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<String> {
         .collect()
 }
 
-/// An address without a port, or with something else in it. `OpenIO` reaches no service by it.
+/// Finds addresses without a port or with stray characters. OpenIO can't reach such a service.
 pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
     let is_wrong = |address: &&str| {
         address.parse::<IpAddr>().is_ok() || address.contains([',', ';', '/', ' '])
@@ -36,7 +36,8 @@ pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
     Some(format!("{first} is not an address like 10.0.0.1:6111{more}"))
 }
 
-/// The machines that share a location, if the cluster could satisfy the rules otherwise.
+/// Finds machines with the same location, if that is the only reason why the rules can't be
+/// satisfied.
 pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<String> {
     let shared = shared_location(cluster)?;
     let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
@@ -54,7 +55,7 @@ pub(crate) fn unlock_hint() -> String {
     format!("put-locked services get no replicas: {UNLOCK}")
 }
 
-/// The hint for services with score 0. `OpenIO`'s lists show no other difference.
+/// The hint for services with score 0. In OpenIO's lists, locked services look the same.
 pub(crate) const UNLOCK_SOME: &str =
     "locked services have score 0 too: `openio cluster unlock meta1 ADDR` unlocks one";
 
@@ -65,7 +66,7 @@ pub(crate) fn are_all_locked(cluster: &Topology) -> bool {
     !services.is_empty() && are_all_up(cluster) && !services.iter().any(takes_replicas)
 }
 
-/// An IP address in several hosts: replicas on different hosts can be on one machine.
+/// Finds an IP address in several hosts. Replicas on different hosts can then be on one machine.
 fn machine_in_several_hosts(cluster: &Topology) -> Option<String> {
     let hosts = group_by_key(machines(cluster, Level::Host).map(|(host, machine)| (machine, host)));
     let mut split = hosts.iter().filter(|(_, hosts)| hosts.len() > 1);
@@ -82,7 +83,7 @@ fn machine_in_several_hosts(cluster: &Topology) -> Option<String> {
     ))
 }
 
-/// Several machines with the same location: together they can hold only one replica of a base.
+/// Finds machines with the same location. Together they can hold only one replica of a base.
 fn shared_location(cluster: &Topology) -> Option<String> {
     let places = group_by_key(machines(cluster, Level::Volume));
     let (&place, machines) = places.iter().rev().max_by_key(|(_, machines)| machines.len())?;
@@ -97,8 +98,8 @@ fn shared_location(cluster: &Topology) -> Option<String> {
     })
 }
 
-/// Locations that end with the host instead of the volume: each machine has its own location, and
-/// several machines count as one host.
+/// Finds locations that end with the host instead of the volume. Each machine then has its own
+/// location, and several machines count as one host.
 fn missing_volume(cluster: &Topology) -> Option<String> {
     let is_full = |service: &Service| service.location().tokens().count() == Level::ALL.len();
     if cluster.services().iter().any(is_full) {
@@ -124,7 +125,7 @@ fn missing_volume(cluster: &Topology) -> Option<String> {
     })
 }
 
-/// Services without a site or rack, if others have one.
+/// Finds services without a site or rack, if others have one.
 fn missing_level(cluster: &Topology) -> Option<String> {
     let locations = || cluster.services().iter().map(Service::location);
     let tokens = |location: &&Location| location.tokens().count();
@@ -140,7 +141,7 @@ fn missing_level(cluster: &Topology) -> Option<String> {
     ))
 }
 
-/// A site with one host and almost the same name as a large site.
+/// Finds a site with one host and almost the same name as a large site.
 fn misspelled_site(cluster: &Topology) -> Option<String> {
     let hosts = |site: &Domain| {
         let hosts = cluster.members(site).iter().map(|&at| cluster.domain_of(Level::Host, at));
@@ -158,8 +159,8 @@ fn misspelled_site(cluster: &Topology) -> Option<String> {
     ))
 }
 
-/// Whether two names differ only in letter case, or in one character or the order of two. Names that
-/// differ only in their digits number different sites.
+/// Whether two names differ only in letter case, in one character, or in the order of two. Names
+/// that differ only in digits, like `dc1` and `dc2`, are no misspelling.
 fn is_misspelled(name: &str, other: &str) -> bool {
     let [name, other] = [name, other].map(str::to_lowercase);
     let letters = |name: &str| name.replace(|letter: char| letter.is_ascii_digit(), "");

@@ -1,4 +1,5 @@
-//! A note of a report or an error: one line, and what to do about it.
+//! Notes: lines of a report or an error, each with an optional hint. `services.rs` and
+//! `locations.rs` make those about a list of services, and `plan.rs` those about a plan.
 
 pub(crate) mod locations;
 pub(crate) mod plan;
@@ -38,12 +39,12 @@ impl Note {
         Self { hint: Some(hint.into()), ..Self::new(about, text) }
     }
 
-    /// Whether to decide about this before anything else. The text has it at the start of a report.
+    /// Whether the note is about a risk for data. The text has such notes in its head.
     pub(crate) fn is_urgent(&self) -> bool {
         [LAST_COPIES, REMOVALS].contains(&self.about)
     }
 
-    /// The text as a line that begins with a word, such as `error`, and the hint below it.
+    /// The note as a line that begins with a label, such as `error`, and the hint below it.
     pub(crate) fn after(&self, word: &str) -> String {
         let hint = self.hint.iter();
         let hint = hint.map(|hint| format!("{STRONG}hint:{STRONG:#} {}\n", escaped(hint)));

@@ -1,4 +1,4 @@
-//! What people should know about a plan before they carry it out.
+//! Notes about a plan: what users should know before they carry it out.
 
 use std::collections::BTreeSet;
 use std::{iter, slice};
@@ -34,8 +34,8 @@ pub(crate) fn plan_notes(
     notes.into_iter().flatten().collect()
 }
 
-/// A note if a plan removes replicas. `was` is the check before it. Without `--replicas`, the default
-/// may undo a rise of the replicas that is not finished.
+/// A note if a plan removes replicas. `was` is the check before it. A user who is adding replicas
+/// and forgets `--replicas` would remove them again, so the note then has a hint.
 pub(crate) fn removals_note(
     transition: &Transition<'_>,
     was: &CheckReport,
@@ -83,8 +83,9 @@ fn empty_starts_note(plan: &Plan) -> Option<Note> {
     Some(Note::new("dead", format!("{start}. {their} old copies keep the data")))
 }
 
-/// A loss that the cluster survives before and after the plan, but not between two waves. This
-/// happens while bases get more replicas: one with 4 replicas survives no more than one with 3.
+/// A note if the cluster survives less between two waves than before and after the plan. This
+/// happens while bases get more replicas: a base with 4 replicas survives no more losses than one
+/// with 3.
 fn waves_note(transition: &Transition<'_>, checks: [&CheckReport; 2]) -> Option<Note> {
     let Transition { rules, plan, before: (mapping, cluster), .. } = *transition;
     if !plan.changes().any(|change| change.from.is_none()) {
@@ -120,9 +121,9 @@ pub(crate) fn missing_note(plan: &Plan, after: &PrefixMapping) -> Option<Note> {
     (!plan.is_empty()).then(|| Note::with_hint("missing", text, hint))
 }
 
-/// A note if there is work to do, but the limits on moves allow none of it. Then some moves have to be
-/// made together, so that no load gets worse or a dead base gets all its services. `replan` makes the
-/// same plan with other options.
+/// A note if the limits on moves are too low for any move. Some moves are only possible together:
+/// otherwise a load gets worse, or a dead base gets only some of its services. `replan` makes the
+/// same plan with other options, to find limits that are enough.
 pub(crate) fn limit_note(
     plan: &Plan,
     options: &RebalanceOptions,
@@ -179,8 +180,8 @@ pub(crate) fn refill_note(
     }))
 }
 
-/// A note if a new service took over the weight of the one that it replaces. Later commands don't know
-/// that.
+/// A note if a new service inherits the weight of the one that it replaces. Later commands need
+/// this weight as an option.
 pub(crate) fn weight_note(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<Note>, Failure> {
     let Some([_, new]) = &rules.replaced else { return Ok(None) };
     if rules.get().map(|it| it.get_level() == Level::Volume && !it.is_cluster_level())? {
@@ -197,7 +198,7 @@ pub(crate) fn weight_note(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option
     let services = services.iter().filter_map(|&service| naming.cluster.service(service));
     let services: Vec<_> = services.filter(|service| service.weight().get() > 1).collect();
     Ok((!services.is_empty() && rules.weight_from.is_none()).then(|| {
-        // A planned service has no address, and others can share a location.
+        // A planned service has no address, so it is named by its location.
         let option = |it: &&Service| {
             let location = it.location().to_string();
             let name = if it.is_imagined() { &location } else { it.address() };
@@ -209,8 +210,8 @@ pub(crate) fn weight_note(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option
     }))
 }
 
-/// A note about services whose load rises by more than half, and to more than 1.5 times the mean
-/// load before the plan. It gives the reason. A rise of all loads by more replicas doesn't count.
+/// A note about services whose load rises by more than half, and to more than 1.5 times the old
+/// mean load. Both limits are scaled up if the plan adds replicas.
 fn load_rise_note(transition: &Transition<'_>, [was, is]: [&CheckReport; 2]) -> Option<Note> {
     let load_of = |state: &CheckReport, name: &str| {
         let loads = state.loads();
@@ -234,7 +235,7 @@ fn load_rise_note(transition: &Transition<'_>, [was, is]: [&CheckReport; 2]) -> 
     };
     let (name, before, after) = (most.name(), load_of(was, most.name()), most.load());
     let available = transition.after.1.available() as u64;
-    // A load far above the new mean has another reason.
+    // Fewer services explain only a load near the new mean.
     let is_usual = u128::from(2 * most.load()) * u128::from(available) < u128::from(3 * new);
     let fewer = || format!("{holders} services had bases before, {available} can after");
     let (why, hint) = match high_load_cause(transition, most) {
@@ -247,8 +248,8 @@ fn load_rise_note(transition: &Transition<'_>, [was, is]: [&CheckReport; 2]) -> 
     Some(Note { hint, ..Note::new("load", text) })
 }
 
-/// The reason for a high load, and a hint: the service has a large weight, or it is one of few in a
-/// domain, and domains get equal loads.
+/// The reason for a high load, with a hint. Either the service has a large weight, or domains get
+/// equal loads and its domain has few services.
 fn high_load_cause(
     transition: &Transition<'_>,
     load: &ServiceLoad,
@@ -259,7 +260,7 @@ fn high_load_cause(
     }
     let (service, level) = (load.service()?, rules.get_level());
     let by_service = rules.level(Level::Volume);
-    // With another level, a rule can protect less.
+    // `--level volume` is no help if it is in effect already, or if it would weaken a cap.
     if level == Level::Volume
         || rules.is_cluster_level()
         || by_service.cap(level) > rules.cap(level)

@@ -1,4 +1,4 @@
-//! The notes of a report: facts about the services that no rule covers, one line each.
+//! Notes about the list of services: their states, their locations and their shares.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU16;
@@ -37,8 +37,8 @@ pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     notes
 }
 
-/// The services that a mapping names and the list lacks. `expected` are names of such services that
-/// the user gave.
+/// A note about services that hold replicas and are missing from the list. Those in `expected` are
+/// left out, since the user named them.
 pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) -> Option<Note> {
     let unknown = state.loads().iter().filter(|load| load.service().is_none() && load.load() > 0);
     let unknown: Vec<_> =
@@ -107,7 +107,7 @@ fn single_domain(cluster: &Topology, rules: Rules) -> Option<String> {
     is_asked.then(|| format!("no location has a {level}, so this level is the whole cluster"))
 }
 
-/// The ratio of loads, in percent, from which there is a note: without weights, and with them.
+/// The minimum ratio of two loads that gets a note, in percent: without weights, and with them.
 const NOTABLE: [u128; 2] = [200, 125];
 
 /// The services with the highest and the lowest load for their weight.
@@ -129,7 +129,7 @@ impl Extremes {
         let heights = || cluster.by_location().iter().filter_map(height);
         let (most, high) = heights().rev().max_by_key(|(height, _)| *height)?;
         let (least, low) = heights().min_by_key(|(height, _)| *height)?;
-        // Heights are rounded down, so an exact ratio can be slightly too small.
+        // The relative loads are rounded down, so the ratio is rounded to the nearest percent.
         Some(Self { high, low, percent: (200 * most / least.max(1)).div_ceil(2) })
     }
 
@@ -177,7 +177,7 @@ fn unequal_loads(cluster: &Topology, rules: Rules) -> Option<Note> {
     Some(Note { hint, ..Note::new(about, format!("{effect}: {cause}")) })
 }
 
-/// Rules with the same caps that divide the load among services, and the options for them.
+/// Rules that keep the caps but divide the load among services, and the options that set them.
 fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
     let (other, name) = if has_weights {
         (rules.cluster_level(), "cluster")
@@ -188,7 +188,7 @@ fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
     if other.cap(level) <= rules.cap(level) {
         return Some((other, format!("--level {name}")));
     }
-    // The degradation applies to another level then.
+    // With another level, --degradation no longer sets this cap, so --at-most has to.
     let other = other.at_most(level, rules.cap(level)).ok()?;
     Some((other, format!("--level {name} --at-most {}", caps_text(|it| other.get_at_most(it)))))
 }

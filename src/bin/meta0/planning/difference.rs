@@ -15,7 +15,7 @@ use crate::terminal::STRONG;
 use crate::topology::find_service;
 use crate::words::{if_any, plural};
 
-/// The number of rows of a table with more than [`WIDE`] rows, without --all.
+/// Without --all, a table with more than [`WIDE`] rows is cut to this many.
 const MOST_CHANGED: usize = 10;
 
 /// Two mappings, and the plan from one to the other.

@@ -55,8 +55,8 @@ impl<'a> PlanFiles<'a> {
         Self { rules, ..self }
     }
 
-    /// Fails if two outputs, or an output and an input, are the same file, or if the plan would
-    /// replace one that was interrupted.
+    /// Fails if an output is the same file as an input or another output, or if it would replace an
+    /// interrupted plan.
     pub(crate) fn beside(self, inputs: &[Named<'_, Input>]) -> Result<Self, Failure> {
         reject_overwrites(inputs, &self.outputs())?;
         if let Some(note) = self.waves.plan.as_ref().and_then(replaced_plan_note) {

@@ -22,7 +22,7 @@ use crate::words::quoted_path;
 /// The first word of a journal. Its second line is [`BEGUN`] or [`CLEAN`].
 const FORMAT: &str = "meta0-journal/2";
 
-/// The first word of a journal with a line for each event of each step in the plan file.
+/// The first word of a journal of an earlier release. It has a line for each event of each step.
 const OLD_FORMAT: &str = "meta0-journal/1";
 
 const BEGUN: &str = "begun";
@@ -77,8 +77,8 @@ impl Journal {
         self.write(BEGUN)
     }
 
-    /// Records the end of a run that left no base half changed. Those of an earlier run are only
-    /// known to be finished if this one has seen all bases.
+    /// Records the end of a run that left no base half changed. After an interrupted run, the
+    /// journal becomes clean only if this run has seen all bases.
     pub(crate) fn end(&mut self, has_seen_all: bool) -> Result<(), Failure> {
         if has_seen_all || !self.was_interrupted { self.write(CLEAN) } else { Ok(()) }
     }
@@ -121,13 +121,13 @@ pub(crate) fn interrupted_note(plan: &Input) -> Option<Note> {
     journal_note(path, "")
 }
 
-/// The same for a file that would be replaced.
+/// Like [`interrupted_note`], for a plan file that a command would replace.
 pub(super) fn replaced_plan_note(plan: &Output) -> Option<Note> {
     let Output::File(path) = plan else { return None };
     journal_note(path, "give --plan another file. Then ")
 }
 
-/// `first` is what to do before the bases are repaired.
+/// The note for an interrupted plan. Its hint begins with `first`.
 fn journal_note(path: &Path, first: &str) -> Option<Note> {
     let journal = journal_path(path);
     let text = fs::read_to_string(&journal).ok()?;

@@ -40,13 +40,12 @@ pub(crate) struct PlanContext<'a> {
     pub(crate) input: &'a InputArgs,
     pub(crate) args: &'a PlanArgs,
     pub(crate) files: PlanFiles<'a>,
-    /// The services to drain, besides those that the plan names as drained. They have the names
-    /// that the library knows.
+    /// The exact names of the services that the command empties, besides those of --drain.
     pub(crate) leavers: Vec<String>,
     pub(crate) cluster: Cluster,
     pub(crate) mapping: PrefixMapping,
     pub(crate) stopped: StoppedBases,
-    /// The rules can be stricter than the given ones.
+    /// Their rules can be stricter than those of the arguments.
     pub(crate) options: RebalanceOptions,
 }
 
@@ -56,7 +55,7 @@ pub(crate) struct Planned<'a> {
     pub(crate) options: &'a RebalanceOptions,
     /// Makes the same plan with other rules. The error is a sentence.
     pub(crate) replan: &'a dyn Fn(Rules) -> Result<Plan, String>,
-    /// Whether limits or held bases can keep the plan from repairing everything.
+    /// As [`PlanContext::is_restricted`]. A decommission is always restricted.
     pub(crate) is_restricted: bool,
     pub(crate) notes: Vec<Note>,
 }
@@ -80,7 +79,7 @@ impl<'a> PlanContext<'a> {
         Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options })
     }
 
-    /// Whether limits on moves, or services or bases that keep their replicas, can leave problems.
+    /// Whether limits on moves, holds or put-locks can keep a plan from repairing everything.
     pub(crate) fn is_restricted(&self) -> bool {
         self.options.get_max_moves().is_some()
             || self.options.get_max_moves_per_base().is_some()

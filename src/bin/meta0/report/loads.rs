@@ -13,10 +13,10 @@ use crate::report::{Checks, WIDE};
 use crate::terminal::{BAD, GOOD, PLAIN};
 use crate::words::{agree, grouped, natural, plural};
 
-/// The maximum number of rows that are all shown in a large cluster.
+/// In a large cluster, a table with more rows is shortened.
 const SHORT: usize = 8;
 
-/// The number of rows of a longer table. Only rows with problems are shown.
+/// The maximum number of rows of a shortened table. It has only rows with problems.
 const WORST: usize = 5;
 
 /// The minimum number of equal rows that the text shows as one.
@@ -45,7 +45,7 @@ impl<'a> Row<'a> {
     /// The row of a service, from its loads before and after a plan.
     fn for_service(checks: Checks<'_>, loads: [Option<&'a ServiceLoad>; 2]) -> Option<Self> {
         let [before, after] = loads;
-        // The service as it is, and as it is after the plan.
+        // A service can be in only one of the two checks.
         let (now, then) = (before.or(after)?, after.or(before)?);
         let load = |load: Option<&ServiceLoad>| load.map_or(0, ServiceLoad::load);
         Some(Self {
@@ -62,7 +62,7 @@ impl<'a> Row<'a> {
                 Some(_) if !now.is_up() => "down",
                 Some(_) if !then.is_up() => "lost",
                 Some(_) if !now.is_available() => "unavailable",
-                // Services that are available after the plan have a share.
+                // An available service with an empty band is drained by the plan.
                 Some(_) if then.band().is_some_and(|band| band.ceil == 0) => "drained",
                 Some(_) => "",
             },
@@ -75,7 +75,8 @@ impl<'a> Row<'a> {
         values(self) == values(other)
     }
 
-    /// Whether the load is in this band, before a plan too, and there is nothing else to show.
+    /// Whether the row has this band, its load is in it before and after the plan, and it has no
+    /// note or weight.
     fn is_settled_in(&self, band: Band) -> bool {
         self.band == Some(band)
             && self.misplaced() + self.unavailable_before == 0
@@ -274,8 +275,8 @@ impl<'a> Loads<'a> {
     }
 }
 
-/// The lines for some rows, each with the number of rows that it stands for. At least `least` equal
-/// services are one line, below the others. Services with a note keep their names.
+/// Merges groups of at least `least` equal services into one line each, below the other rows.
+/// Returns each line with its number of rows. Services with a note are never merged.
 fn merged<'a, 'b>(rows: &[&'a Row<'b>], least: usize) -> Vec<(&'a Row<'b>, usize)> {
     let (mut single, mut groups) = (Vec::new(), Vec::<(&Row<'_>, usize)>::new());
     for &row in rows {

@@ -13,7 +13,7 @@ use crate::notes::Note;
 use crate::report::Checks;
 use crate::words::{first_names, natural, quoted, sorted_names};
 
-/// Prints as `host par1.r01.h07 is down`.
+/// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
 pub(super) struct Outage {
     /// The largest domains that are down, then single services. Each name begins with its kind.
@@ -59,7 +59,8 @@ impl Outage {
         Some(Self { names, unlisted })
     }
 
-    /// What repairs the mapping. A rebalance rejects an input with `warnings`.
+    /// The hint with the command that repairs the mapping. A rebalance rejects input with
+    /// `warnings`, so the hint deals with these first.
     pub(super) fn hint(&self, state: &CheckReport, warnings: &[Note]) -> String {
         let is_one = self.names.len() + self.unlisted.len() == 1;
         let (them, they_stay) = if is_one { ("it", "it stays") } else { ("them", "they stay") };
@@ -95,8 +96,8 @@ impl fmt::Display for Outage {
     }
 }
 
-/// The services with replicas that the list lacks. They have no location, so several on an IP
-/// address that the list lacks too are named as a host.
+/// The services that hold replicas and are missing from the list. If the list lacks their whole IP
+/// address, several of them are named as one host.
 fn unlisted(topology: &Topology, state: &CheckReport) -> Vec<String> {
     let ip = |address: &str| address.parse().ok().map(|address: SocketAddr| address.ip());
     let listed: BTreeSet<_> =

@@ -101,7 +101,7 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
     }
 }
 
-/// The losses that leave a replica to every base, and the bases that the others can destroy.
+/// Says which losses leave every base a replica, and how many bases the other losses can destroy.
 pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> String {
     let (safe, fatal): (Vec<_>, Vec<_>) =
         named_levels(topology).partition(|&it| spread.confined(it) == 0);
@@ -169,7 +169,7 @@ pub(crate) fn counted(state: &CheckReport, kind: BreachKind) -> String {
     plural(state.count(kind), if kind.is_per_replica() { "replica" } else { "base" })
 }
 
-/// The minimum number of moves, as far as a plan has a proof of it.
+/// What the proof of a plan says about the minimum number of moves. `None` without a proof.
 pub(crate) fn minimum(plan: &Plan) -> Option<String> {
     let bound = plan.lower_bound()?;
     Some(if plan.is_minimal() {
@@ -199,7 +199,7 @@ pub(crate) struct ReducedBases {
 }
 
 impl ReducedBases {
-    /// `check` is a check of the mapping with the rules that want this number of replicas.
+    /// `wanted` is the number of replicas in the rules, and `check` is the check of the mapping.
     pub(crate) fn new((mapping, cluster): Placement<'_>, wanted: u16, check: &CheckReport) -> Self {
         let mut reduced = BTreeMap::new();
         if check.breaches() == 0 {

@@ -12,7 +12,7 @@ use crate::words::{escaped, if_any};
 /// The minimum and maximum length of a bar, in characters.
 const BAR: std::ops::RangeInclusive<usize> = 8..=24;
 
-/// The length of a line that bars should keep: the width of a narrow terminal.
+/// The width of a narrow terminal. Bars are shortened to fit into it.
 const LINE: usize = 80;
 
 /// A text in a table. Control characters are escaped.
@@ -133,7 +133,7 @@ impl fmt::Display for Table {
                 let (before, after) = if is_right { (padding, 0) } else { (0, padding) };
                 gap += before;
                 if !text.is_empty() {
-                    // The width of a format argument has a maximum, names have none.
+                    // Not `{:gap$}`: such a width has a maximum, and a name can be longer.
                     write!(f, "{}{style}{text}{style:#}", " ".repeat(gap))?;
                     gap = 0;
                 }

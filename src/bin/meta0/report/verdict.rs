@@ -17,7 +17,7 @@ pub(crate) struct Verdict {
     ok: bool,
     #[serde(rename = "verdict")]
     name: &'static str,
-    /// The name of the word, if `verdict` only says that a question was answered.
+    /// The name of the original verdict, after [`Self::as_finding`].
     #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<&'static str>,
     #[serde(skip)]
@@ -35,7 +35,7 @@ impl Verdict {
     /// The result is valid and balanced, but the cluster survives less than before, or there are
     /// problems that the user excluded.
     pub(crate) const OK_BUT: Self = Self::new(true, "ok_but", "OK, BUT", BAD);
-    /// The question is answered, and a loss can stop bases or has left them short of replicas.
+    /// A loss can stop bases, or has already left them short of replicas.
     pub(crate) const AT_RISK: Self = Self::new(true, "at_risk", "AT RISK", BAD);
     /// The mapping has problems.
     pub(crate) const NOT_OK: Self = Self::new(false, "not_ok", "NOT OK", BAD);
@@ -52,8 +52,8 @@ impl Verdict {
         Self { ok, name, finding: None, word, style, status: None }
     }
 
-    /// The same word as the answer to a question. Programs get the verdict `done`, and the word as
-    /// `finding`.
+    /// The verdict of a command that only answers a question. Its JSON has the verdict `done`, and
+    /// this verdict as `finding`.
     pub(crate) const fn as_finding(self) -> Self {
         Self { name: Self::DONE.name, finding: Some(self.name), ..self }
     }
@@ -91,7 +91,7 @@ impl Verdict {
         }
     }
 
-    /// The same word, with which only [`Self::OK`] has status 0.
+    /// The verdict for `--strict`: only [`Self::OK`] has exit status 0.
     pub(crate) fn strict(self) -> Self {
         Self { ok: self == Self::OK, ..self }
     }

@@ -1,4 +1,4 @@
-//! `meta0 plan`: the commands for plan files.
+//! `meta0 plan`: the commands for plan files, and the input and output that they share.
 
 mod apply;
 mod rest_undo;
@@ -101,7 +101,8 @@ impl PlanFileArgs {
         [("PLAN", Some(&self.plan)), ("--mapping", self.mapping.as_ref())]
     }
 
-    /// Without a file of the mapping, fetches it from the namespace, and `services` too.
+    /// Fetches the mapping and `services` from the namespace, unless a file is named for the
+    /// mapping.
     pub(super) fn fetch(&mut self, services: Option<&mut Option<Input>>) -> Result<(), Failure> {
         if self.mapping.is_some() {
             return Ok(());
@@ -138,8 +139,8 @@ impl PlanFileArgs {
     }
 }
 
-/// The services whose IDs a plan has, so that a mapping can name them by ID or address. `None` if
-/// it has none.
+/// The services that a plan knows by both ID and address, so that a mapping can use either name.
+/// `None` if there are none.
 pub(super) fn known_services(plan: &Plan) -> Option<Topology> {
     let service = |(id, address)| Service::new(address, Location::of_host(address)).with_id(id);
     let services: Vec<_> = plan.replaced_names().map(service).collect();
@@ -177,8 +178,8 @@ pub(super) fn reject_other_cluster<'a>(
 ) -> Result<(), Failure> {
     let names: BTreeSet<_> = names.collect();
     let is_known = |name: Option<&str>| name.is_some_and(|name| names.contains(name));
-    // A mapping can lack services that only receive replicas, and a list those that only lose some.
-    // So changes with one service don't count.
+    // Only moves count. The file may lack the service of an addition or a removal for a good
+    // reason.
     let has_both = |change: &Change<'_>| change.from.is_some() && change.to.is_some();
     let mut moves = plan.changes().filter(has_both).peekable();
     if moves.peek().is_none() || moves.any(|it| is_known(it.from) || is_known(it.to)) {
@@ -188,7 +189,7 @@ pub(super) fn reject_other_cluster<'a>(
         .hint("the plan is probably for another cluster: use files of the same cluster"))
 }
 
-/// A hint how to see all changes since the plan was made.
+/// A hint with the command that lists all changes since the plan was made.
 pub(super) fn diff_hint(plan: &Plan, now: &Input) -> String {
     let now = match now {
         Input::File(path) => quoted_path(path),
@@ -201,7 +202,7 @@ pub(super) fn diff_hint(plan: &Plan, now: &Input) -> String {
     )
 }
 
-/// What the commands that write files report.
+/// The keys of the JSON for the commands that write files.
 #[derive(Debug, Serialize)]
 pub(super) struct Json<'a> {
     #[serde(flatten)]
@@ -212,8 +213,8 @@ pub(super) struct Json<'a> {
     pub(super) foreign: &'a [Base],
 }
 
-/// Reports a plan that a command made from another one, and its files. Then renames these. `title`
-/// is what the plan is, such as `way back`, and `foreign` are the bases that somebody else changed.
+/// Reports a plan that is derived from another one, and commits its files. `title` describes the
+/// plan, as in `way back`. `foreign` are the bases that somebody else changed.
 pub(super) fn finish(
     command: &'static str,
     title: &str,

@@ -149,8 +149,8 @@ fn harmed_bases(rules: Rules, mappings: [&PrefixMapping; 2], cluster: &Topology)
     harmed.into_iter().collect()
 }
 
-/// A note about bases that an undo takes back to a state that breaks a rule. This can be the state
-/// before the plan, or the result of changes by others.
+/// A note about bases that break a rule after an undo. Either they broke it before the plan, or
+/// somebody else changed them.
 fn harmed_note(bases: &[Base]) -> Option<String> {
     let one = "base keeps a rule now, but breaks it after the way back";
     some_bases(bases, one, "bases keep a rule now, but break it after the way back")
@@ -195,7 +195,7 @@ fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<Strin
             down.insert(*base, service.as_str());
         }
     }
-    // A server that only changed its address may be down, but not gone.
+    // A change of address may go to a service that is down, but not to one that the list lacks.
     let targets = plan.changes().filter_map(|change| Some((change.base, change.to?)));
     down.extend(targets.filter(|(_, name)| cluster.find(name).is_none()));
     let bases: Vec<_> = down.keys().copied().collect();
@@ -231,7 +231,8 @@ fn empty_targets(plan: &Plan, now: &PrefixMapping) -> Option<String> {
     ))
 }
 
-/// The number of replicas that go to some services, as `2 replicas go`, and the names of these.
+/// Counts the replicas that go to the services that `counts` accepts. Returns a phrase such as `2
+/// replicas go`, and the names of these services.
 fn targets(plan: &Plan, counts: impl Fn(&str) -> bool) -> Option<(String, String)> {
     let targets = plan.changes().filter_map(|change| change.to).filter(|name| counts(name));
     let targets: Vec<_> = targets.collect();

@@ -133,12 +133,12 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     let plan = file.read_large_plan()?;
     let mut rules = RuleArgs { file: args.rules.clone(), ..RuleArgs::default() };
     rules.live = args.live.clone();
-    // With a proxy on the command line, only a rules file that is named there too counts.
+    // With --proxy, the rules file of `META0_RULES` is ignored.
     if args.rules.is_some() || args.live.proxy.is_empty() {
         rules.read_file()?;
     }
     let live = rules.live;
-    // The name in a plan file is no reason to contact a namespace.
+    // The user has to name the namespace or a proxy. A plan file alone never causes a request.
     live.require("plan run")?;
     let name = Some(namespace_of(&file, &plan, live.namespace.as_ref())?);
     let namespace = NamespaceArgs { namespace: name, ..live }.find("plan run")?;
@@ -161,7 +161,7 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     let report = driver.carry_out(args.limit).map_err(|error| subject.refusal(&error))?;
     let is_half_changed = report.stuck.iter().any(|stuck| stuck.half_changed);
     if !is_half_changed && report.failure.is_none() {
-        // If this fails, the journal only goes on protecting the plan file.
+        // An error is harmless: the journal then still marks the plan as interrupted.
         _ = journal.end(!report.stopped && args.wave.is_none());
     }
     let verdict = subject.print(&preview, &report, driver.start.elapsed())?;
@@ -185,9 +185,9 @@ impl RunArgs {
     }
 }
 
-/// The namespace that is given, or that of the plan or of its steps. They have to agree.
+/// The name of the namespace, from the arguments, the plan or its steps. Fails if they differ.
 fn namespace_of(file: &Input, plan: &Plan, given: Option<&String>) -> Result<String, Failure> {
-    // Steps have a default, which the user may never have seen.
+    // The default name in steps is not the user's choice, so a given name overrides it.
     let counts = |name: &String| name != DEFAULT_NAMESPACE || given.is_none();
     let in_file = match plan.namespace() {
         Some(name) => Some(name.to_owned()),
@@ -245,7 +245,7 @@ fn first_step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<StepR
 
 const COMMAND: &str = "plan run";
 
-/// The run that a report is about.
+/// Prints the preview, the errors and the result of a run.
 struct Reporter<'a> {
     args: &'a RunArgs,
     namespace: &'a Namespace,
@@ -349,8 +349,8 @@ impl Reporter<'_> {
         notes
     }
 
-    /// Prints the preview on standard error. With `--quiet`, only a question has it, and otherwise
-    /// only the risks for data are printed.
+    /// Prints the preview on standard error. With `--quiet` and no question to follow, prints only
+    /// the risks for data.
     fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
         let text = if is_quiet() && !asks {
             to_text(self.risks(preview).iter().filter(|note| note.is_urgent()))

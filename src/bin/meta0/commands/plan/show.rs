@@ -63,7 +63,7 @@ fn text(plan: &Plan, most: usize) -> String {
         ("to", format!("mapping {:016x}", plan.digest_afterwards())),
         ("digits", plan.digits().to_string()),
     ];
-    // Only the summary has the origin of a plan without a goal, and a custom strategy.
+    // Only the summary says what made a plan without a goal, and names a custom strategy.
     let summary = serde_json::to_value(plan.summary()).unwrap_or_default();
     let word = |key: &str| summary[key].as_str().unwrap_or_default();
     match plan.goal() {
@@ -141,7 +141,7 @@ fn weights(plan: &Plan, most: usize) -> Vec<String> {
     texts.chain([if_any(more, |more| plural(more, "more weight") + MORE)]).collect()
 }
 
-/// What is special about the changes of a plan. A value can be empty.
+/// The lines about replaced IDs, copies and dead bases. A value can be empty.
 fn change_lines(plan: &Plan, most: usize) -> [(&'static str, String); 3] {
     let renamed = plan.replaced_names().map(|(name, address)| format!("{name} is {address}"));
     let copies = if plan.has_copies() { "" } else { "none: services only get new addresses" };

@@ -37,7 +37,7 @@ pub(crate) struct VerifyArgs {
     report: FormatArgs,
 }
 
-/// Shows the only rules that have an effect here: a plan file has all others.
+/// Shows the options for weights in the help. The plan file has all other rules.
 fn show_weights(option: Arg) -> Arg {
     match option.get_long() {
         Some("rules") => option.hide(false).help("Rules file with the weights of the services"),

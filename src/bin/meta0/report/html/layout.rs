@@ -97,7 +97,7 @@ pub(crate) struct Scale {
     height: u32,
     /// The space between blocks and around them.
     gap: u32,
-    /// The height of the name of a block, by the number of blocks around it.
+    /// The height of the name of a block at each depth.
     lines: [u32; 4],
 }
 
@@ -231,7 +231,7 @@ mod tests {
         service.prop_recursive(4, 200, 12, |parts| vec(parts, 1..12).prop_map(block))
     }
 
-    /// Whether all that is in a block has a place of its own there.
+    /// Whether all parts of a block are inside it, and no two overlap.
     fn has_room(placed: &Block<'_>) -> bool {
         let ends = |part: &Block<'_>| [part.x + part.width, part.y + part.height];
         let is_apart = |a: &Block<'_>, b: &Block<'_>| {

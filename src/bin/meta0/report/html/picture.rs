@@ -67,7 +67,7 @@ impl Shape {
         blocks.iter().map(|block| Self::new(block, harms, scale, 0, [0, 0])).collect()
     }
 
-    /// `depth` is the number of blocks around this one, and `origin` the position of the next.
+    /// `depth` is the number of blocks around this one, and `origin` is the position of its parent.
     fn new(
         block: &Block<'_>,
         harms: &LossEffects,
@@ -183,7 +183,7 @@ pub(crate) fn title(content: Content<'_>, harms: &LossEffects) -> String {
         Content::Unknown => return "services that are not in the list".to_owned(),
     };
     match hurt(content, harms) {
-        // This is true for most services, so their titles don't say it.
+        // The loss of most services stops no base, so their titles don't mention it.
         LossEffect { without_quorum: 0, .. } if matches!(content, Content::Service(_)) => title,
         hurt => format!("{title}. {}", loss(hurt)),
     }
