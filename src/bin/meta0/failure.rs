@@ -49,7 +49,7 @@ impl Failure {
     }
 
     /// Like [`Self::because`], but with status 1: a result is impossible, or a claim is wrong.
-    pub(crate) fn unmet(what: impl Display, error: &dyn Error) -> Self {
+    pub(crate) fn impossible(what: impl Display, error: &dyn Error) -> Self {
         Self { status: 1, ..Self::because(what, error) }
     }
 
@@ -66,7 +66,7 @@ impl Failure {
     }
 
     /// Whether the status is 1.
-    pub(crate) const fn is_unmet(&self) -> bool {
+    pub(crate) const fn is_impossible(&self) -> bool {
         self.status == 1
     }
 
@@ -88,7 +88,7 @@ impl Failure {
     }
 
     /// Puts a fact before the first error.
-    pub(crate) fn after(mut self, fact: impl Display) -> Self {
+    pub(crate) fn with_fact(mut self, fact: impl Display) -> Self {
         if let Some(problem) = self.problems.first_mut() {
             problem.text.insert_str(0, &format!("{fact}, but "));
         }
@@ -108,7 +108,7 @@ impl Failure {
     /// Prints the errors on standard error, and returns the exit status.
     pub(crate) fn print(&self) -> ExitCode {
         terminal::end_progress();
-        let text = self.problems.iter().map(|problem| problem.after("error")).collect();
+        let text = self.problems.iter().map(|problem| problem.labelled("error")).collect();
         // If this fails, the error can't be reported anywhere.
         let _ = anstream::stderr().lock().write_all(wrap(text, true).as_bytes());
         ExitCode::from(self.status)
@@ -116,7 +116,7 @@ impl Failure {
 
     /// The failure for an error of the library. Its text begins with `what`. `drained` are the
     /// services that the operation can't use.
-    pub(crate) fn refused<'a>(
+    pub(crate) fn from_library<'a>(
         what: &str,
         error: impl Into<AnyError>,
         cluster: &Topology,
@@ -139,7 +139,7 @@ impl Failure {
         cluster: &Topology,
         drained: impl IntoIterator<Item = &'a String>,
     ) -> Self {
-        let failure = Self::unmet("the rules can't be satisfied", error);
+        let failure = Self::impossible("the rules can't be satisfied", error);
         if error.capacity == 0 {
             return failure.hint(if are_all_locked(cluster) {
                 format!("{ALL_LOCKED}. {UNLOCK}")

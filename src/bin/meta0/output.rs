@@ -53,7 +53,7 @@ type Temporary = Option<(NamedTempFile, PathBuf)>;
 pub(crate) struct Staged<'a> {
     files: Vec<(&'static str, &'a Output, Temporary)>,
     /// The bases that lose their last replica. A mapping file can't express this.
-    pub(crate) unsaid: Vec<Base>,
+    pub(crate) emptied: Vec<Base>,
     /// Lines about the files, for the report.
     pub(crate) notes: Vec<String>,
     /// The command to run next, as a line of the text.

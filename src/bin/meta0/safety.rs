@@ -326,12 +326,12 @@ pub(crate) fn data_keeping_rules(rules: Rules, before: &Spread) -> Rules {
 /// A base is damaged if it has no services or an unlisted one. `None` if no base is intact.
 fn patched((mapping, cluster): Placement<'_>) -> Option<PrefixMapping> {
     let unlisted: Vec<_> = mapping.names().filter(|name| cluster.find(name).is_none()).collect();
-    let (whole, broken): (Vec<_>, Vec<_>) = mapping.digits().bases().partition(|&base| {
+    let (intact, broken): (Vec<_>, Vec<_>) = mapping.digits().bases().partition(|&base| {
         let mut services = mapping.services_of(base);
         services.len() > 0 && services.all(|name| !unlisted.contains(&name))
     });
     let mut patched = mapping.clone();
-    let services = mapping.services_of(*whole.first()?);
+    let services = mapping.services_of(*intact.first()?);
     for base in broken {
         patched.assign_services(base, services.clone()).ok()?;
     }

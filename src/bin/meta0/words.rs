@@ -80,7 +80,7 @@ pub(crate) fn caps_text<T: Display>(cap_at: impl Fn(Level) -> Option<T>) -> Stri
 }
 
 /// A key that sorts names as people do: `h9` before `h10`, and the parts of a location in turn.
-pub(crate) fn natural(name: &str) -> Vec<u8> {
+pub(crate) fn natural_key(name: &str) -> Vec<u8> {
     let mut key = Vec::with_capacity(name.len() + 8);
     for run in name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
         match run {
@@ -96,10 +96,10 @@ pub(crate) fn natural(name: &str) -> Vec<u8> {
     key
 }
 
-/// Names in the order of [`natural`].
+/// Names in the order of [`natural_key`].
 pub(crate) fn sorted_names<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> Vec<T> {
     let mut names = Vec::from_iter(names);
-    names.sort_by_cached_key(|name| natural(name.as_ref()));
+    names.sort_by_cached_key(|name| natural_key(name.as_ref()));
     names
 }
 
@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn numbers_in_names_sort_by_value() {
         let sorted = ["r1.h2", "r1.h09", "r1.h10", "r1.ha", "r1-b.h1", "r2.h1", "r10.h1"];
-        assert!(sorted.is_sorted_by_key(|name| natural(name)));
+        assert!(sorted.is_sorted_by_key(|name| natural_key(name)));
     }
 
     #[test]

@@ -56,8 +56,9 @@ impl InputArgs {
     pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
         let (cluster, mapping) = self.cluster.read_with(self.mapping()?, self.rules.digits())?;
         let topology = self.rules.weigh(&cluster, Some(&mapping))?;
-        let gone = self.rules.gone_note(Naming { cluster: &topology, mapping: Some(&mapping) });
-        Ok((Cluster { topology, gone, ..cluster }, mapping))
+        let obsolete =
+            self.rules.obsolete_note(Naming { cluster: &topology, mapping: Some(&mapping) });
+        Ok((Cluster { topology, obsolete, ..cluster }, mapping))
     }
 
     /// Reads the cluster and its mapping, and checks whether they look like a mistake.

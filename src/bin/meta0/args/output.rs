@@ -99,7 +99,11 @@ pub(crate) struct PlanArgs {
 impl PlanArgs {
     /// The rules for the plan. `--keep-tolerance` adds caps, so that the cluster keeps its quorums
     /// and its data in the same losses as before.
-    pub(crate) fn keep(&self, rules: Rules, before: Placement<'_>) -> Result<Rules, Failure> {
+    pub(crate) fn effective_rules(
+        &self,
+        rules: Rules,
+        before: Placement<'_>,
+    ) -> Result<Rules, Failure> {
         if !self.keep_tolerance {
             return Ok(rules);
         }
@@ -114,8 +118,8 @@ impl PlanArgs {
     }
 
     /// Hints that the caps of `--keep-tolerance` may be the reason why there is no plan.
-    pub(crate) fn refused(&self, failure: Failure) -> Failure {
-        if self.keep_tolerance && failure.is_unmet() {
+    pub(crate) fn explain_failure(&self, failure: Failure) -> Failure {
+        if self.keep_tolerance && failure.is_impossible() {
             return failure.hint(
                 "leave out --keep-tolerance: the report then says what can be lost after the plan",
             );

@@ -13,7 +13,7 @@ use serde::Serialize;
 
 use crate::args::{LoadLevel, at_most, file, load_level, name, replicas, weight};
 use crate::failure::Failure;
-use crate::input::{Cluster, Input, Kind, Placement, bases};
+use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
 use crate::notes::Note;
 use crate::output::{Named, SOURCE};
@@ -144,25 +144,27 @@ impl RuleArgs {
         option: &'static str,
         names: &[String],
     ) -> Result<Vec<String>, Failure> {
-        let names: Vec<_> = names.iter().filter(|it| !self.is_gone(naming, it)).cloned().collect();
+        let names: Vec<_> =
+            names.iter().filter(|it| !self.is_obsolete(naming, it)).cloned().collect();
         Ok(naming.all(&self.origin(option), &names)?)
     }
 
     /// Whether a name is in the rules file only, and no longer in the cluster. Such a name is
     /// ignored, so that a removed host doesn't block the repair of its bases.
-    fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
+    fn is_obsolete(&self, naming: Naming<'_>, name: &str) -> bool {
         naming.mapping.is_some()
             && self.loaded.as_ref().is_some_and(|loaded| loaded.names.contains(name))
             && naming.is_gone(name)
     }
 
     /// A note about the obsolete names in the rules file.
-    pub(crate) fn gone_note(&self, naming: Naming<'_>) -> Option<Note> {
+    pub(crate) fn obsolete_note(&self, naming: Naming<'_>) -> Option<Note> {
         let RulesSource { file, names, .. } = self.loaded.as_ref()?;
-        let gone: Vec<_> = names.iter().filter(|name| self.is_gone(naming, name)).collect();
-        let text = format!("{file} names {}, which the list of services lacks", first_names(&gone));
+        let obsolete: Vec<_> = names.iter().filter(|name| self.is_obsolete(naming, name)).collect();
+        let text =
+            format!("{file} names {}, which the list of services lacks", first_names(&obsolete));
         let hint = "such a name has no effect. Remove it from the file if it has gone for good";
-        (!gone.is_empty()).then(|| Note::with_hint("gone", text, hint))
+        (!obsolete.is_empty()).then(|| Note::with_hint("gone", text, hint))
     }
 
     /// The bases of `--hold-base`, in ascending order.
@@ -171,7 +173,7 @@ impl RuleArgs {
     }
 
     /// The rules, if they are valid.
-    pub(crate) fn get(&self) -> Result<Rules, Failure> {
+    pub(crate) fn to_rules(&self) -> Result<Rules, Failure> {
         self.to_file().rules().map_err(|error| {
             let option = error.key().replace('_', "-");
             Failure::because(format_args!("--{option}"), &error)
@@ -221,7 +223,7 @@ impl RuleArgs {
     /// Adds the rules of a file. An option overrides the same key of the file. Services and bases
     /// are added to those of the file.
     fn add(&mut self, file: &Input) -> Result<(), Failure> {
-        let loaded: RulesFile = file.read_object(Kind::RULES)?;
+        let loaded: RulesFile = file.read_object(FileKind::RULES)?;
         let whole = loaded.weight.into_iter().map(|(name, weight)| (name, weight.into()));
         let weights: BTreeMap<_, _> = whole.chain(loaded.decimal_weight).collect();
         let cluster_level = loaded.cluster_level.then_some(LoadLevel::Cluster);
@@ -344,9 +346,9 @@ impl RuleArgs {
     /// The rules file with these arguments, without obsolete names.
     pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
         let mut rules = self.clone();
-        rules.drain.retain(|name| !self.is_gone(naming, name));
-        rules.hold.retain(|name| !self.is_gone(naming, name));
-        rules.weight.retain(|(name, _)| !self.is_gone(naming, name));
+        rules.drain.retain(|name| !self.is_obsolete(naming, name));
+        rules.hold.retain(|name| !self.is_obsolete(naming, name));
+        rules.weight.retain(|(name, _)| !self.is_obsolete(naming, name));
         // A service can have one weight by ID and one by address. The last counts, but a file has
         // no order, so both get the same key.
         for (name, _) in &mut rules.weight {

@@ -91,7 +91,7 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     let Preview { audit, down, changes, .. } = survey(&mut driver, &namespace)?;
     let audit = audit.unwrap_or_default();
     let findings = findings(&audit, &down);
-    let problems: String = findings.iter().map(|note| note.after("problem")).collect();
+    let problems: String = findings.iter().map(|note| note.labelled("problem")).collect();
     let summary = summary(&audit, &namespace.name);
     let format = args.report.format;
     let json = Json { namespace: &namespace.name, down: &down, audit: &audit, repair: None };

@@ -77,7 +77,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let cluster = args.cluster.read()?;
     let cluster = Cluster { topology: args.rules.weigh(&cluster, None)?, ..cluster };
     let topology = &args.rules.restrict(&cluster.topology, None)?;
-    let rules = args.rules.get()?;
+    let rules = args.rules.to_rules()?;
     let options = BootstrapOptions::new(rules).seed(args.seed);
     let mapping = PrefixMapping::bootstrap(topology, args.rules.digits(), &options);
     // Put-locked services get no replicas in a new mapping, so the check expects none there.
@@ -85,9 +85,9 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let target = topology.drained(&locked);
     let mapping = mapping.map_err(|error| {
         if locked.is_empty() || !topology.remedies(rules).is_empty() {
-            return Failure::refused("no mapping", error, &target, []);
+            return Failure::from_library("no mapping", error, &target, []);
         }
-        let failure = Failure::refused("no mapping", error, topology, []);
+        let failure = Failure::from_library("no mapping", error, topology, []);
         if cluster.topology.put_locked().next().is_some() {
             failure.hint(unlock_hint())
         } else {

@@ -162,7 +162,7 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let rule_args = &args.input.rules;
     let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let topology = &rule_args.restrict(&cluster.topology, Some(&mapping))?;
-    let rules = rule_args.get()?;
+    let rules = rule_args.to_rules()?;
     let options = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
     let state = mapping.check(topology, &options);
     let verdict = match state.is_clean() {

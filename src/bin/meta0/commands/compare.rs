@@ -67,7 +67,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let mut inputs = args.input.inputs().to_vec();
     inputs.push(("--from-rules", Some(&args.from_rules)));
     reject_overwrites(&inputs, &args.page.outputs())?;
-    let rules = [from.get()?, args.input.rules.get()?];
+    let rules = [from.to_rules()?, args.input.rules.to_rules()?];
     // The cluster is read without the new weights, which the old rules must not get.
     let to = args.input.rules.clone();
     (args.input.rules.weight, args.input.rules.weight_from) = (Vec::new(), None);
@@ -78,7 +78,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let new = to.options(rules[1], (&mapping, new_cluster), &inspection.kept)?;
     let comparison = &mapping
         .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
-        .map_err(|error| Failure::refused("no answer", error, new_cluster, new.get_drain()))?;
+        .map_err(|error| Failure::from_library("no answer", error, new_cluster, new.get_drain()))?;
     let after = mapping.apply(comparison.to().plan())?;
     let compared = Compared {
         comparison,

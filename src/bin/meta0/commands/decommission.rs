@@ -77,7 +77,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     let rule_args = &args.input.rules;
     let files = PlanFiles::from_args(&args.plan, &args.input)?;
-    let rules = rule_args.get()?;
+    let rules = rule_args.to_rules()?;
     let (cluster, before) = args.input.read()?;
     let topology = &cluster.topology;
     let naming = Naming { cluster: topology, mapping: Some(&before) };
@@ -91,7 +91,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let named = [&leavers[..], &drained, &held].concat();
     let (mut leaving, Inspection { kept: mut left, stopped, .. }) =
         bases_to_move(&args, (&before, topology), &leavers, &named)?;
-    let rules = args.plan.keep(rules, (&before, topology))?;
+    let rules = args.plan.effective_rules(rules, (&before, topology))?;
     let plan = |(mapping, cluster): Placement<'_>, rules, bases: &Option<Vec<Base>>| {
         let options = DecommissionOptions::new(rules)
             .tolerance(rule_args.tolerance())
@@ -104,7 +104,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let unlock = |service: Service| service.with_put_locked(false);
     let refused = |error, leaving: &_| {
         let has_room = !matches!(error, DecommissionError::NowhereToGo { .. });
-        let failure = args.plan.refused(refused(error, topology, &drained));
+        let failure = args.plan.explain_failure(refused(error, topology, &drained));
         let options = RebalanceOptions::new(rules).drain(&leavers).drain(&drained).hold(&held);
         if has_room {
             failure
@@ -166,8 +166,8 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
 
 fn refused(error: DecommissionError, cluster: &Topology, drained: &[String]) -> Failure {
     match error {
-        DecommissionError::NowhereToGo { .. } => Failure::unmet("no plan", &error),
-        error => Failure::refused("no plan", error, cluster, drained),
+        DecommissionError::NowhereToGo { .. } => Failure::impossible("no plan", &error),
+        error => Failure::from_library("no plan", error, cluster, drained),
     }
 }
 

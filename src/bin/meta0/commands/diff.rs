@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::notes::Note;
 use crate::output::{Named, Output, reject_shared_stdin};
-use crate::planning::{Difference, PlanFiles, cluster_of_names};
+use crate::planning::{Difference, PlanFiles, assumed_cluster};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -109,9 +109,9 @@ fn ids_note(old: &PrefixMapping, new: &PrefixMapping) -> Option<Note> {
 pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     let files = PlanFiles::new(&args.old, args.output.as_ref(), true, &args.waves);
-    let files = files.named_by(Some(&args.rules)).beside(&args.inputs())?;
+    let files = files.named_by(Some(&args.rules)).checked_against(&args.inputs())?;
     let (old, mut new, cluster) = args.read()?;
-    let up = cluster.clone().map_or_else(|| cluster_of_names(&old, &new), Ok)?;
+    let up = cluster.clone().map_or_else(|| assumed_cluster(&old, &new), Ok)?;
     let mut plan = old.diff(&new).map_err(|error| Failure::because("no plan", &error))?;
     let (confirm, rules) = (args.confirm, &args.rules);
     let inspector = Inspector { confirm, rules, cluster: &up, mapping: &old, named: &[] };

@@ -44,7 +44,7 @@ struct Json<'a> {
 pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     args.rules.live.require("dump")?;
-    args.rules.get()?;
+    args.rules.to_rules()?;
     let (mut services, mut mapping) = (None, None);
     args.rules.fetch(Some(&mut services), Some(&mut mapping))?;
     args.rules.live.proxy.clear();

@@ -72,12 +72,13 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     let rule_args = &args.input.rules;
     let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let topology = &cluster.topology;
-    let options = rule_args.options(rule_args.get()?, (&mapping, topology), &inspection.kept)?;
-    let refused = |error| Failure::refused("no answer", error, topology, options.get_drain());
+    let options =
+        rule_args.options(rule_args.to_rules()?, (&mapping, topology), &inspection.kept)?;
+    let refused = |error| Failure::from_library("no answer", error, topology, options.get_drain());
     let (ReportArgs { format, all }, warnings) = (args.report, &inspection.warnings);
     let container = args.container.as_deref();
     let what = container.or(args.what.as_deref()).unwrap_or_default();
-    if let Some(base) = base_of(what, mapping.digits()) {
+    if let Some(base) = parse_base(what, mapping.digits()) {
         // A site can have the name of a base, such as `cafe`.
         if !topology.select(what).is_empty() || mapping.names().any(|other| other == what) {
             return Err(Failure::new(format!("{what:?} is both a base and a service or location"))
@@ -91,8 +92,8 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
                 &format!("on {}", services.join(", "))
             };
             match refused(error) {
-                failure if failure.is_unmet() => {
-                    failure.after(format_args!("base {} is {on}", base.first_prefix()))
+                failure if failure.is_impossible() => {
+                    failure.with_fact(format_args!("base {} is {on}", base.first_prefix()))
                 }
                 failure => failure,
             }
@@ -113,7 +114,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
 }
 
 /// Parses a base from its digits, one of its prefixes, or a container ID.
-fn base_of(text: &str, digits: Digits) -> Option<Base> {
+fn parse_base(text: &str, digits: Digits) -> Option<Base> {
     let is_length = [digits.get().into(), 4, ID_DIGITS].contains(&text.len());
     let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
     let prefix: Prefix = format!("{text:0<4}").get(..4)?.parse().ok()?;
@@ -208,7 +209,7 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
         };
         [
             Cell::new(others.len()),
-            Cell::new(domains_of(&others, explained, topology)),
+            Cell::new(filled_domains(&others, explained, topology)),
             obstacle.map_or_else(|| Cell::new("none: the base could be here"), Cell::new),
             count(|cost| matches!(cost, Cost::OneMove { .. })),
             count(|cost| matches!(cost, Cost::TwoMovesOrMore)),
@@ -219,7 +220,11 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
 
 /// The domains that consist of these services. Services that hold the base are ignored. Empty if
 /// there are more than [`DOMAINS`].
-fn domains_of(others: &[&Alternative], explained: &ExplainedBase, topology: &Topology) -> String {
+fn filled_domains(
+    others: &[&Alternative],
+    explained: &ExplainedBase,
+    topology: &Topology,
+) -> String {
     let all: BTreeSet<_> = explained.alternatives().iter().map(Alternative::service).collect();
     let mut left: BTreeSet<_> = others.iter().map(|other| other.service()).collect();
     let names = take_domains(topology, &mut left, |service| all.contains(service), 1);

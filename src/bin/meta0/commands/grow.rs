@@ -48,7 +48,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let inspection =
         inspect(*confirm, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
     // Checks the rules here, so that errors name the options and not the keys of a rules file.
-    rules.get()?;
+    rules.to_rules()?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
     let mut warnings = inspection.warnings;
     let mistakes = location_mistakes(&cluster.topology).into_iter();

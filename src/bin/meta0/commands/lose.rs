@@ -25,7 +25,7 @@ use crate::safety::{Losses, Transition};
 use crate::stopped::StoppedBases;
 use crate::terminal::{BAD, STRONG};
 use crate::topology::with_up;
-use crate::words::{agree, grouped, if_any, natural, plural, sorted_names};
+use crate::words::{agree, grouped, if_any, natural_key, plural, sorted_names};
 
 /// The help of `--level`. In this command, the option also chooses the domains that fail.
 const LEVEL: &str =
@@ -137,7 +137,7 @@ impl LoseArgs {
             let domains = plural(domains, level);
             return Err(Failure::new(format!("--any {count}: the cluster has only {domains}")));
         }
-        let options = CheckOptions::new(self.input.rules.get()?);
+        let options = CheckOptions::new(self.input.rules.to_rules()?);
         let check = self.page.is_requested().then(|| mapping.check(topology, &options));
         let losses =
             mapping.worst_losses(topology, &WorstOptions::new(level, count).harm(self.harm));
@@ -160,7 +160,7 @@ impl LoseArgs {
         warnings: &[Note],
     ) -> Result<Verdict, Failure> {
         let rule_args = &self.input.rules;
-        let (mut held, rules) = (rule_args.held_bases(mapping.digits())?, rule_args.get()?);
+        let (mut held, rules) = (rule_args.held_bases(mapping.digits())?, rule_args.to_rules()?);
         let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
         // Services that are already down count as if they failed now.
         let down = services.iter().filter(|it| !topology.services()[it.index()].is_up()).count();
@@ -291,7 +291,7 @@ impl LoseArgs {
             self.loss(
                 (mapping, topology),
                 &named,
-                LossOptions::new(self.input.rules.get()?).temporary(),
+                LossOptions::new(self.input.rules.to_rules()?).temporary(),
             )
         };
         let loss = (!self.what.is_empty()).then(find_loss).transpose()?;
@@ -319,7 +319,7 @@ impl LoseArgs {
     ) -> Result<Loss, Failure> {
         mapping
             .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
-            .map_err(|error| Failure::unmet("no repair is possible", &error))
+            .map_err(|error| Failure::impossible("no repair is possible", &error))
     }
 }
 
@@ -469,7 +469,7 @@ fn losses_table(title: &str, losses: &[DomainsLost]) -> Table {
     let mut losses: Vec<_> = losses.iter().collect();
     for equal in losses.chunk_by_mut(|a, b| a.hurt() == b.hurt()) {
         equal.sort_by_cached_key(|lost| {
-            sorted_names(lost.domains()).into_iter().map(natural).collect::<Vec<_>>()
+            sorted_names(lost.domains()).into_iter().map(natural_key).collect::<Vec<_>>()
         });
     }
     let row =

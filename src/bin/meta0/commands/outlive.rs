@@ -47,7 +47,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
-    let rules = rule_args.get()?;
+    let rules = rule_args.to_rules()?;
     let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let cluster = &cluster.topology;
     require_level(cluster, level)?;

@@ -40,7 +40,7 @@ pub(crate) struct RulesArgs {
 pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     // Reports invalid rules and bases now, not when the file is used.
-    args.rules.get()?;
+    args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
     let mut file = Staged::default();
     file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;

@@ -10,7 +10,7 @@ use crate::args::{
     inspect, order,
 };
 use crate::failure::Failure;
-use crate::input::{Input, Kind};
+use crate::input::{FileKind, Input};
 use crate::notes::Note;
 use crate::output::{reject_overwrites, write_folder};
 use crate::report::Verdict;
@@ -118,7 +118,7 @@ fn plan_files(played: &PlayedRounds) -> Vec<(String, String)> {
 /// mistake in its mapping.
 fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Inspection), Failure> {
     let (input, without_location) = (&args.file, args.location.missing());
-    let file: ScenarioFile = input.read_object(Kind::SCENARIO)?;
+    let file: ScenarioFile = input.read_object(FileKind::SCENARIO)?;
     let folder = match input {
         Input::File(path) => path.parent().unwrap_or(Path::new("")),
         _ => Path::new(""),

@@ -20,7 +20,7 @@ use meta0::{
 use serde::de::{DeserializeOwned, Error as _};
 
 use self::not_json::WrongContent;
-pub(crate) use self::text::Kind;
+pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};
 use crate::failure::{Failure, RejectedName};
 use crate::notes::Note;
@@ -68,7 +68,7 @@ pub(crate) struct Cluster {
     /// The text of the list, which has the numbers for --weight-from.
     pub(crate) list: String,
     /// A note about names of the rules file that the list lacks.
-    pub(crate) gone: Option<Note>,
+    pub(crate) obsolete: Option<Note>,
 }
 
 impl Input {
@@ -81,7 +81,7 @@ impl Input {
         &self,
         without_location: MissingLocation,
     ) -> Result<Cluster, Failure> {
-        const KIND: Kind = Kind::SERVICES;
+        const KIND: FileKind = FileKind::SERVICES;
         let text = self.read(KIND)?;
         let services = meta0::read_services(&text, without_location).map_err(|error| {
             let failure = Failure::because(self, &error);
@@ -113,9 +113,9 @@ impl Input {
         let (passed_over, without_score) = (services.passed_over(), services.without_score());
         let topology = Topology::new(services).map_err(|error| Failure::because(self, &error))?;
         let hosts =
-            (without_location == MissingLocation::UseHost).then(|| by_host_names(&topology));
+            (without_location == MissingLocation::UseHost).then(|| with_host_locations(&topology));
         let topology = hosts.flatten().unwrap_or(topology);
-        Ok(Cluster { topology, passed_over, without_score, list: text, gone: None })
+        Ok(Cluster { topology, passed_over, without_score, list: text, obsolete: None })
     }
 
     /// Reads a mapping. With a topology, IDs of its services become addresses.
@@ -134,7 +134,7 @@ impl Input {
         digits: Digits,
     ) -> Result<Option<PrefixMapping>, Failure> {
         let mapping =
-            self.read_in_pieces(Kind::MAPPING, |it| PrefixMapping::read_json(it, digits))?;
+            self.read_in_pieces(FileKind::MAPPING, |it| PrefixMapping::read_json(it, digits))?;
         Ok(mapping.filter(|mapping| !is_padded(mapping)))
     }
 
@@ -149,16 +149,16 @@ impl Input {
             let with_ids = topology.filter(|it| it.services().iter().any(|it| it.id().is_some()));
             return Ok(with_ids.map(|topology| mapping.resolve(topology)).unwrap_or(mapping));
         }
-        let text = self.read(Kind::MAPPING)?;
+        let text = self.read(FileKind::MAPPING)?;
         parse_mapping(&text, digits, topology).map_err(|error| match error {
             JsonError::Siblings { .. } => Failure::because(self, &error)
                 .hint("--digits has to be ns.meta1_digits of the namespace"),
-            _ => self.invalid(Kind::MAPPING, &text, &error),
+            _ => self.invalid(FileKind::MAPPING, &text, &error),
         })
     }
 
     pub(crate) fn read_plan(&self) -> Result<Plan, Failure> {
-        match self.read_in_pieces(Kind::PLAN, Plan::read_json)? {
+        match self.read_in_pieces(FileKind::PLAN, Plan::read_json)? {
             Some(plan) => Ok(plan),
             None => self.read_plan_and_text().map(|(plan, _)| plan),
         }
@@ -171,20 +171,22 @@ impl Input {
 
     /// Reads some keys of a plan file, without the text in memory. `None` if they are invalid.
     pub(crate) fn read_plan_as<T: DeserializeOwned>(&self) -> Result<Option<T>, Failure> {
-        self.read_in_pieces(Kind::PLAN, |pieces| serde_json::from_reader(BufReader::new(pieces)))
+        self.read_in_pieces(FileKind::PLAN, |pieces| {
+            serde_json::from_reader(BufReader::new(pieces))
+        })
     }
 
     /// Reads a plan file, and also returns its text, which has the steps.
     pub(crate) fn read_plan_and_text(&self) -> Result<(Plan, String), Failure> {
-        let text = self.read(Kind::PLAN)?;
+        let text = self.read(FileKind::PLAN)?;
         let plan =
-            Plan::from_json(&text).map_err(|error| self.invalid(Kind::PLAN, &text, &error))?;
+            Plan::from_json(&text).map_err(|error| self.invalid(FileKind::PLAN, &text, &error))?;
         Ok((plan, text))
     }
 
     /// Reads a file that is an object. `Deserialize` alone would also accept an array with the
     /// values of the fields.
-    pub(crate) fn read_object<T: DeserializeOwned>(&self, kind: Kind) -> Result<T, Failure> {
+    pub(crate) fn read_object<T: DeserializeOwned>(&self, kind: FileKind) -> Result<T, Failure> {
         let text = self.read(kind)?;
         let object = if text.trim_ascii_start().starts_with('[') {
             Err(serde_json::Error::custom("this is an array: expected an object"))
@@ -198,7 +200,7 @@ impl Input {
     /// its content is invalid: the error needs the whole text.
     fn read_in_pieces<T, E>(
         &self,
-        kind: Kind,
+        kind: FileKind,
         read: impl FnOnce(Pieces) -> Result<T, E>,
     ) -> Result<Option<T>, Failure> {
         if !matches!(self, Self::File(path) if path.is_file()) {
@@ -208,20 +210,20 @@ impl Input {
         Ok(read(decoder.pieces()).ok())
     }
 
-    fn read(&self, kind: Kind) -> Result<String, Failure> {
+    fn read(&self, kind: FileKind) -> Result<String, Failure> {
         self.open(kind).and_then(Decoder::read_all).map_err(|error| self.unreadable(kind, error))
     }
 
     /// The failure for a text that is not of the expected kind. If the text is recognized, the
     /// failure says what it is. Otherwise it has the parser's error.
-    fn invalid(&self, kind: Kind, text: &str, error: &dyn Error) -> Failure {
+    fn invalid(&self, kind: FileKind, text: &str, error: &dyn Error) -> Failure {
         match not_json::recognize(text).or_else(|| kind.mistaken_for(text)) {
             Some(mistake) => self.wrong_kind(&mistake, kind),
             None => Failure::because(self, error).hint(kind.source),
         }
     }
 
-    fn open(&self, kind: Kind) -> Result<Decoder, ReadError> {
+    fn open(&self, kind: FileKind) -> Result<Decoder, ReadError> {
         match self {
             Self::Stdin => Decoder::open(Box::new(io::stdin().lock()), 0, kind),
             Self::Text { text, .. } => Decoder::open(Box::new(Cursor::new(text.clone())), 0, kind),
@@ -234,7 +236,7 @@ impl Input {
     }
 
     /// The failure for a file that is something else.
-    fn wrong_kind(&self, mistake: &WrongContent, wanted: Kind) -> Failure {
+    fn wrong_kind(&self, mistake: &WrongContent, wanted: FileKind) -> Failure {
         let shown = match &mistake.first_line {
             // A single bracket doesn't help the user to recognize the file.
             line if ["", "{", "["].contains(&&**line) => String::new(),
@@ -245,7 +247,7 @@ impl Input {
             .hint(format!("{advice}{}", wanted.source))
     }
 
-    fn unreadable(&self, kind: Kind, error: ReadError) -> Failure {
+    fn unreadable(&self, kind: FileKind, error: ReadError) -> Failure {
         let error = match error {
             ReadError::WrongContent(content) => return self.wrong_kind(&content, kind),
             ReadError::Io(error) => error,
@@ -266,7 +268,7 @@ impl Input {
 
 /// Converts the locations of old installations, which are bare host names. Each becomes a host,
 /// with the port as the volume. `None` if some location is not such a name.
-fn by_host_names(cluster: &Topology) -> Option<Topology> {
+fn with_host_locations(cluster: &Topology) -> Option<Topology> {
     let (mut hosts, mut names) = (BTreeMap::new(), BTreeMap::new());
     let located = |service: &Service| {
         let (host, port) = service.address().rsplit_once(':')?;

@@ -12,7 +12,7 @@ use crate::input::not_json::{JsonState, WrongContent};
 type Keys<'a> = BTreeMap<String, &'a RawValue>;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Kind {
+pub(crate) struct FileKind {
     pub(crate) name: &'static str,
     /// The maximum size of a file, in MB. `meta0 --help` lists these numbers.
     ///
@@ -21,44 +21,44 @@ pub(crate) struct Kind {
     /// A hint that says where to get such a file.
     pub(crate) source: &'static str,
     /// A hint that says which option or command takes such a file.
-    taken_by: &'static str,
+    usage: &'static str,
 }
 
-impl Kind {
+impl FileKind {
     pub(crate) const SERVICES: Self = Self {
         name: "a list of services",
         // 65,535 services of 750 bytes.
         megabytes: 100,
         source: "`openio cluster list meta1 -f json` prints such a list",
-        taken_by: "use it with --services",
+        usage: "use it with --services",
     };
     pub(crate) const MAPPING: Self = Self {
         name: "a mapping",
         // 65,536 prefixes of 30 addresses, or of 15 long ones on a line each.
         megabytes: 200,
         source: "`openio directory dump` prints such a mapping",
-        taken_by: "use it with --mapping",
+        usage: "use it with --mapping",
     };
     pub(crate) const RULES: Self = Self {
         name: "a rules file",
         // The names of all services and bases.
         megabytes: 10,
         source: "`meta0 rules` prints such a file",
-        taken_by: "use it with --rules",
+        usage: "use it with --rules",
     };
     pub(crate) const SCENARIO: Self = Self {
         name: "a scenario",
         // Services and a mapping.
         megabytes: 300,
         source: "`meta0 scenario --help` has the keys and an example",
-        taken_by: "use it with `meta0 scenario`",
+        usage: "use it with `meta0 scenario`",
     };
     pub(crate) const PLAN: Self = Self {
         name: "a plan",
         // Five replicas of each base move, with 1.6 KB of steps each.
         megabytes: 1000,
         source: "`meta0 rebalance --plan FILE` writes such a plan",
-        taken_by: "use it with `meta0 plan`",
+        usage: "use it with `meta0 plan`",
     };
 
     /// Recognizes a JSON document that is not of this kind.
@@ -73,7 +73,7 @@ impl Kind {
             return Some(WrongContent::new("is an error message of a server", text));
         }
         let found = Self::detect(text, &keys).filter(|found| *found != self)?;
-        Some(WrongContent::new(format!("is {}", found.name), text).advice(found.taken_by))
+        Some(WrongContent::new(format!("is {}", found.name), text).advice(found.usage))
     }
 
     fn detect(text: &str, keys: &Keys<'_>) -> Option<Self> {
@@ -106,7 +106,7 @@ const START: usize = 64 << 10;
 
 /// A text whose start has been read.
 pub(crate) struct Decoder {
-    kind: Kind,
+    kind: FileKind,
     /// The bytes that were read, in UTF-8 without a byte order mark.
     start: Vec<u8>,
     /// The other bytes. The limit is one byte above the maximum size, so that larger files are
@@ -128,11 +128,11 @@ pub(crate) enum ReadError {
 impl Decoder {
     /// Reads the start of an input. If that can't be the start of JSON, the text ends there, and
     /// the rest is not read. `size` is the size of the file, or 0 if it is unknown.
-    pub(crate) fn open(input: Box<dyn Read>, size: u64, kind: Kind) -> Result<Self, ReadError> {
+    pub(crate) fn open(input: Box<dyn Read>, size: u64, kind: FileKind) -> Result<Self, ReadError> {
         let limit = kind.megabytes * 1_000_000;
         let mut text = Self { kind, start: Vec::new(), rest: input.take(limit + 1) };
         text.rest.by_ref().take(START as u64).read_to_end(&mut text.start)?;
-        if let Some(mistake) = no_text(&text.start) {
+        if let Some(mistake) = detect_non_text(&text.start) {
             return Err(ReadError::WrongContent(mistake));
         }
         let unit = utf16(&text.start);
@@ -208,7 +208,7 @@ fn utf16(start: &[u8]) -> Option<Unit> {
 }
 
 /// Recognizes files that are not text in UTF-8 or UTF-16.
-fn no_text(start: &[u8]) -> Option<WrongContent> {
+fn detect_non_text(start: &[u8]) -> Option<WrongContent> {
     let compressed = |name, advice| {
         Some(WrongContent::new(format!("is compressed with {name}"), "").advice(advice))
     };
@@ -269,7 +269,7 @@ mod tests {
     fn endless(text: &'static [u8], size: u64) -> (Option<String>, usize) {
         let count = Rc::new(Cell::new(0));
         let input = Box::new(Endless(text, Rc::clone(&count)));
-        let read = Decoder::open(input, size, Kind::RULES).and_then(Decoder::read_all);
+        let read = Decoder::open(input, size, FileKind::RULES).and_then(Decoder::read_all);
         let mistake = match read {
             Err(ReadError::WrongContent(mistake)) => Some(mistake.what),
             _ => None,
@@ -311,7 +311,8 @@ mod tests {
             (b"[\"caf\xE9\"]", "byte 5"),
             (b"\x7FELF\0\xFF", "binary"),
         ] {
-            let read = Decoder::open(Box::new(bytes), 0, Kind::RULES).and_then(Decoder::read_all);
+            let read =
+                Decoder::open(Box::new(bytes), 0, FileKind::RULES).and_then(Decoder::read_all);
             let Err(ReadError::WrongContent(found)) = read else { panic!("{wanted}") };
             assert!(found.what.contains(wanted), "{}", found.what);
         }
@@ -323,9 +324,9 @@ mod tests {
             (r#"{"status": 503, "message": "no meta0"}"#, "is an error message of a server"),
             (r#"{"command": "check", "verdict": "ok"}"#, "is a report of meta0"),
         ] {
-            let found = Kind::MAPPING.mistaken_for(text).unwrap();
+            let found = FileKind::MAPPING.mistaken_for(text).unwrap();
             assert_eq!(found.what, what);
         }
-        assert!(Kind::MAPPING.mistaken_for(r#"[{"status": 200}]"#).is_none());
+        assert!(FileKind::MAPPING.mistaken_for(r#"[{"status": 200}]"#).is_none());
     }
 }

@@ -45,14 +45,14 @@ impl Note {
     }
 
     /// The note as a line that begins with a label, such as `error`, and the hint below it.
-    pub(crate) fn after(&self, word: &str) -> String {
+    pub(crate) fn labelled(&self, label: &str) -> String {
         let hint = self.hint.iter();
         let hint = hint.map(|hint| format!("{STRONG}hint:{STRONG:#} {}\n", escaped(hint)));
-        format!("{BAD}{word}:{BAD:#} {}\n{}", escaped(&self.text), hint.collect::<String>())
+        format!("{BAD}{label}:{BAD:#} {}\n{}", escaped(&self.text), hint.collect::<String>())
     }
 }
 
 /// The notes as lines of text.
 pub(crate) fn to_text<'a>(notes: impl IntoIterator<Item = &'a Note>) -> String {
-    notes.into_iter().map(|note| note.after("note")).collect()
+    notes.into_iter().map(|note| note.labelled("note")).collect()
 }

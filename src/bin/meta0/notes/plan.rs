@@ -184,7 +184,7 @@ pub(crate) fn refill_note(
 /// this weight as an option.
 pub(crate) fn weight_note(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<Note>, Failure> {
     let Some([_, new]) = &rules.replaced else { return Ok(None) };
-    if rules.get().map(|it| it.get_level() == Level::Volume && !it.is_cluster_level())? {
+    if rules.to_rules().map(|it| it.get_level() == Level::Volume && !it.is_cluster_level())? {
         // Weights have no effect.
         return Ok(None);
     }

@@ -16,7 +16,7 @@ use crate::words::{agree, caps_text, first_names, plural, sorted_names};
 /// The notes about a list of services.
 pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     let mut notes = state_notes(&cluster.topology);
-    notes.extend(cluster.gone.clone());
+    notes.extend(cluster.obsolete.clone());
     for (count, what) in [
         (cluster.without_score, "without a score, which counts as 0"),
         (cluster.passed_over, "of other types in the list, ignored"),
@@ -121,14 +121,14 @@ struct Extremes {
 
 impl Extremes {
     fn new(cluster: &Topology, shares: &Shares) -> Option<Self> {
-        let height = |&index: &ServiceIndex| {
+        let relative_load = |&index: &ServiceIndex| {
             let service = cluster.service(index).filter(|it| it.is_available())?;
             let (part, whole) = shares.services()[index.index()].parts();
             Some((part.saturating_mul(1 << 48) / whole / u128::from(service.weight().get()), index))
         };
-        let heights = || cluster.by_location().iter().filter_map(height);
-        let (most, high) = heights().rev().max_by_key(|(height, _)| *height)?;
-        let (least, low) = heights().min_by_key(|(height, _)| *height)?;
+        let loads = || cluster.by_location().iter().filter_map(relative_load);
+        let (most, high) = loads().rev().max_by_key(|(relative_load, _)| *relative_load)?;
+        let (least, low) = loads().min_by_key(|(relative_load, _)| *relative_load)?;
         // The relative loads are rounded down, so the ratio is rounded to the nearest percent.
         Some(Self { high, low, percent: (200 * most / least.max(1)).div_ceil(2) })
     }

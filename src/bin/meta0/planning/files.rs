@@ -38,7 +38,8 @@ impl<'a> PlanFiles<'a> {
         let outputs = [("--output", args.output.as_ref()), ("--plan", args.waves.plan.as_ref())];
         input.cluster.reject_outputs(outputs)?;
         let files = Self::new(input.mapping()?, args.output.as_ref(), args.partial, &args.waves);
-        Self { page: Some(&args.page), rules: Some(&input.rules), ..files }.beside(&input.inputs())
+        Self { page: Some(&args.page), rules: Some(&input.rules), ..files }
+            .checked_against(&input.inputs())
     }
 
     pub(crate) const fn new(
@@ -57,7 +58,7 @@ impl<'a> PlanFiles<'a> {
 
     /// Fails if an output is the same file as an input or another output, or if it would replace an
     /// interrupted plan.
-    pub(crate) fn beside(self, inputs: &[Named<'_, Input>]) -> Result<Self, Failure> {
+    pub(crate) fn checked_against(self, inputs: &[Named<'_, Input>]) -> Result<Self, Failure> {
         reject_overwrites(inputs, &self.outputs())?;
         if let Some(note) = self.waves.plan.as_ref().and_then(replaced_plan_note) {
             return Err(Failure::from_notes(vec![note]));
@@ -94,8 +95,8 @@ impl<'a> PlanFiles<'a> {
                 ));
             }
             let had_some = |base: &Base| before.services_of(*base).len() > 0;
-            staged.unsaid = after.missing_bases().filter(had_some).collect();
-            staged.notes.extend(emptied_note(&staged.unsaid));
+            staged.emptied = after.missing_bases().filter(had_some).collect();
+            staged.notes.extend(emptied_note(&staged.emptied));
         }
         self.add_plan(&mut staged, plan, (before, cluster))?;
         Ok(staged)
@@ -148,7 +149,8 @@ pub(crate) struct WrittenFile {
     pub(crate) kind: &'static str,
     pub(crate) path: String,
     /// The bases that lose their last replica, which a mapping can't express.
-    pub(crate) unsaid: Vec<Base>,
+    #[serde(rename = "unsaid")]
+    pub(crate) emptied: Vec<Base>,
 }
 
 /// A line about the bases that lose their last replica, if there are any.
@@ -194,7 +196,7 @@ pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item
 }
 
 /// A cluster of the services that two mappings name, all up.
-pub(crate) fn cluster_of_names(
+pub(crate) fn assumed_cluster(
     old: &PrefixMapping,
     new: &PrefixMapping,
 ) -> Result<Topology, Failure> {

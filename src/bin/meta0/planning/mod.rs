@@ -13,7 +13,7 @@ use meta0::{
 
 pub(crate) use self::difference::Difference;
 pub(crate) use self::files::{
-    NO_FILE_WRITTEN, PlanFiles, WrittenFile, cluster_of_names, emptied_note, no_steps_notes,
+    NO_FILE_WRITTEN, PlanFiles, WrittenFile, assumed_cluster, emptied_note, no_steps_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
@@ -68,12 +68,12 @@ impl<'a> PlanContext<'a> {
         leavers: &'a [String],
     ) -> Result<Self, Failure> {
         let files = PlanFiles::from_args(args, input)?;
-        let rules = input.rules.get()?;
+        let rules = input.rules.to_rules()?;
         let (cluster, mapping, inspection) = input.inspect(leavers)?;
         inspection.reject_warnings()?;
         let Inspection { kept, stopped, .. } = inspection;
         let topology = &cluster.topology;
-        let rules = args.keep(rules, (&mapping, topology))?;
+        let rules = args.effective_rules(rules, (&mapping, topology))?;
         let options = input.rules.options(rules, (&mapping, topology), &kept)?;
         let leavers = Naming { cluster: topology, mapping: Some(&mapping) }.all("", leavers)?;
         Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options })
@@ -95,7 +95,7 @@ impl<'a> PlanContext<'a> {
     /// The failure for an error of the planner.
     pub(crate) fn refused(&self, error: ReplaceError) -> Failure {
         let drained = self.options.get_drain().iter().chain(&self.leavers);
-        Failure::refused("no plan", error, &self.cluster.topology, drained)
+        Failure::from_library("no plan", error, &self.cluster.topology, drained)
     }
 
     /// Makes a plan, writes the requested files, and prints the report.
@@ -104,7 +104,7 @@ impl<'a> PlanContext<'a> {
         command: &'static str,
         plan: impl Fn(RebalanceOptions) -> Result<Plan, ReplaceError>,
     ) -> Result<Verdict, Failure> {
-        let refused = |error| self.args.refused(self.refused(error));
+        let refused = |error| self.args.explain_failure(self.refused(error));
         let before = (&self.mapping, &self.cluster.topology);
         let holding =
             |immovable: &[Base]| self.options.clone().hold_bases(immovable.iter().copied());

@@ -11,7 +11,7 @@ use crate::report::sentences::counted;
 use crate::report::table::{Cell, Table};
 use crate::report::{Checks, Section, distinct_levels};
 use crate::terminal::{BAD, STRONG};
-use crate::words::{grouped, if_any, natural, plural};
+use crate::words::{grouped, if_any, natural_key, plural};
 
 /// The maximum number of pairs of domains in the text, without --all.
 const PAIRS: usize = 4;
@@ -131,7 +131,9 @@ fn move_pairs<'a>(plan: &Plan, topology: &'a Topology, level: Level) -> Vec<Move
         .into_iter()
         .map(|(from, to, count)| ((name(from, "(added)"), name(to, "(removed)")), count))
         .collect();
-    pairs.sort_by_cached_key(|&((from, to), count)| (Reverse(count), natural(from), natural(to)));
+    pairs.sort_by_cached_key(|&((from, to), count)| {
+        (Reverse(count), natural_key(from), natural_key(to))
+    });
     pairs
 }
 

@@ -11,7 +11,7 @@ use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
 use crate::report::table::{Cell, Table, bar};
 use crate::report::{Checks, WIDE};
 use crate::terminal::{BAD, GOOD, PLAIN};
-use crate::words::{agree, grouped, natural, plural};
+use crate::words::{agree, grouped, natural_key, plural};
 
 /// In a large cluster, a table with more rows is shortened.
 const SHORT: usize = 8;
@@ -77,7 +77,7 @@ impl<'a> Row<'a> {
 
     /// Whether the row has this band, its load is in it before and after the plan, and it has no
     /// note or weight.
-    fn is_settled_in(&self, band: Band) -> bool {
+    fn is_plain_in(&self, band: Band) -> bool {
         self.band == Some(band)
             && self.misplaced() + self.unavailable_before == 0
             && self.before.is_none_or(|before| band.distance(before) == 0)
@@ -164,7 +164,7 @@ impl<'a> Loads<'a> {
             note: "",
         });
         let mut rows: Vec<_> = rows.collect();
-        rows.sort_by_cached_key(|row| natural(row.name));
+        rows.sort_by_cached_key(|row| natural_key(row.name));
         Self { checks, noun: level.to_string(), rows }
     }
 
@@ -183,7 +183,7 @@ impl<'a> Loads<'a> {
         }
         let mut rows = Vec::with_capacity(pairs.len());
         rows.extend(pairs.into_values().filter_map(|loads| Row::for_service(checks, loads)));
-        rows.sort_by_cached_key(|row| (row.location.is_none(), natural(&row.place())));
+        rows.sort_by_cached_key(|row| (row.location.is_none(), natural_key(&row.place())));
         Self { checks, noun: "service".to_owned(), rows }
     }
 
@@ -194,10 +194,10 @@ impl<'a> Loads<'a> {
 
     /// The table of all rows, without bars.
     pub(crate) fn table(&self) -> Table {
-        self.table_of(self.rows.iter().map(Row::cells))
+        self.table_with(self.rows.iter().map(Row::cells))
     }
 
-    fn table_of(&self, rows: impl Iterator<Item = Vec<Cell>>) -> Table {
+    fn table_with(&self, rows: impl Iterator<Item = Vec<Cell>>) -> Table {
         let load = if self.checks.before.is_some() { ">after" } else { ">load" };
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
         let judgements = [">band", ">off", ">unavailable before", ">unavailable"];
@@ -208,8 +208,8 @@ impl<'a> Loads<'a> {
     /// and equal rows to one line, unless `all` is set.
     pub(crate) fn text(&self, all: bool) -> String {
         let band = self.rows.first().and_then(|row| row.band);
-        let are_settled = band.is_some_and(|it| self.rows.iter().all(|row| row.is_settled_in(it)));
-        if !all && are_settled && self.rows.len() >= EQUAL {
+        let are_plain = band.is_some_and(|it| self.rows.iter().all(|row| row.is_plain_in(it)));
+        if !all && are_plain && self.rows.len() >= EQUAL {
             return self.summary(0);
         }
         let most = match self.checks.topology.services().len() {
@@ -227,7 +227,7 @@ impl<'a> Loads<'a> {
         let lengths = shown.iter().map(|row| row.load.max(row.band.map_or(0, |band| band.floor)));
         let longest = lengths.max().unwrap_or(0);
         let lines = merged(&shown, if all || !is_short { usize::MAX } else { EQUAL });
-        let mut table = self.table_of(lines.iter().map(|&(row, count)| {
+        let mut table = self.table_with(lines.iter().map(|&(row, count)| {
             let mut cells = row.cells();
             if count > 1 {
                 (cells[0], cells[1]) = (Cell::new(plural(count, &self.noun)), Cell::new("each"));

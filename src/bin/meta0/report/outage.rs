@@ -11,7 +11,7 @@ use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad, Topology};
 use crate::args::InputArgs;
 use crate::notes::Note;
 use crate::report::Checks;
-use crate::words::{first_names, natural, quoted, sorted_names};
+use crate::words::{first_names, natural_key, quoted, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
@@ -50,12 +50,12 @@ impl Outage {
                     names.push(format!("{level} {}", domain.name()));
                 }
             }
-            names[first..].sort_by_cached_key(|name| natural(name));
+            names[first..].sort_by_cached_key(|name| natural_key(name));
         }
         let first = names.len();
         let services = left.into_iter().filter_map(|index| topology.service(index));
         names.extend(services.map(|service| format!("service {}", service.address())));
-        names[first..].sort_by_cached_key(|name| natural(name));
+        names[first..].sort_by_cached_key(|name| natural_key(name));
         Some(Self { names, unlisted })
     }
 

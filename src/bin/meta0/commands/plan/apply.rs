@@ -6,7 +6,7 @@ use crate::args::{FormatArgs, Hidden, ListArgs, WaveArgs, at_least};
 use crate::commands::plan::{PlanFileArgs, finish};
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::planning::{PlanFiles, cluster_of_names};
+use crate::planning::{PlanFiles, assumed_cluster};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -45,7 +45,7 @@ pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
     let no_plan = WaveArgs::default();
     let files = PlanFiles::new(args.file.mapping()?, Some(&args.output), args.partial, &no_plan);
-    let files = files.beside(&args.file.inputs())?;
+    let files = files.checked_against(&args.file.inputs())?;
     let (plan, before) = args.file.read_to_apply()?;
     let all = plan.waves().len();
     let waves = args.waves.unwrap_or(all);
@@ -54,7 +54,7 @@ pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     }
     let (first, _) = plan.split_at(&before, waves)?;
     let after = before.apply(&first)?;
-    let up = cluster_of_names(&before, &after)?;
+    let up = assumed_cluster(&before, &after)?;
     let staged = files.stage(&first, (&before, &up), &after)?;
     let title = &format!("{waves} of {all} wave{}", if all == 1 { "" } else { "s" });
     finish("plan apply", title, &first, &[], staged, args.report.format)

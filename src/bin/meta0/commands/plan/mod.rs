@@ -129,7 +129,7 @@ impl PlanFileArgs {
         let (plan, before) = self.read()?;
         let after = before
             .apply(&plan)
-            .map_err(|error| Failure::unmet("the plan does not fit the mapping", &error))?;
+            .map_err(|error| Failure::impossible("the plan does not fit the mapping", &error))?;
         if after.digest() == plan.digest_afterwards() {
             return Ok((plan, before));
         }
@@ -224,8 +224,8 @@ pub(super) fn finish(
     format: Format,
 ) -> Result<Verdict, Failure> {
     let files = staged.files().map(|(kind, output)| {
-        let unsaid = if kind == "mapping" { staged.unsaid.clone() } else { Vec::new() };
-        WrittenFile { kind, path: output.to_string(), unsaid }
+        let emptied = if kind == "mapping" { staged.emptied.clone() } else { Vec::new() };
+        WrittenFile { kind, path: output.to_string(), emptied }
     });
     let files: Vec<_> = files.collect();
     let json = Json { plan: PlanCounts::new(plan), files: &files, foreign };

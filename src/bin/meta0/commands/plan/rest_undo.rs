@@ -12,7 +12,7 @@ use crate::commands::plan::{
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Output, reject_shared_stdin};
-use crate::planning::{PlanFiles, cluster_of_names, interrupted_note, no_steps_notes};
+use crate::planning::{PlanFiles, assumed_cluster, interrupted_note, no_steps_notes};
 use crate::report::Verdict;
 use crate::topology::{find_service, takes_replicas};
 use crate::words::{agree, first_bases, first_names, some_bases};
@@ -67,7 +67,7 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
     let inputs = [plan, mapping, ("--services", args.services.as_ref())];
     let files =
         PlanFiles::new(args.file.mapping()?, args.output.as_ref(), args.partial, &args.waves);
-    let files = files.named_by(args.file.rules.0.as_ref()).beside(&inputs)?;
+    let files = files.named_by(args.file.rules.0.as_ref()).checked_against(&inputs)?;
     reject_shared_stdin(&inputs)?;
     args.reject_steps_without_services()?;
     let old = args.file.plan.read_plan()?;
@@ -76,7 +76,7 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
     let now = args.file.mapping()?.read_mapping(old.digits(), known.as_ref())?;
     reject_other_mapping(&old, args.file.mapping()?, &now)?;
     let made = if is_undo { old.undo_around(&now) } else { old.rest_around(&now) };
-    let (whole, left_out) = made.map_err(|error| Failure::unmet("no plan", &error))?;
+    let (whole, left_out) = made.map_err(|error| Failure::impossible("no plan", &error))?;
     let progress = old.progress(&now);
     let foreign = progress.foreign();
     let mut notes: Vec<_> = args.unused_options_note().into_iter().collect();
@@ -101,12 +101,12 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
             notes.extend(blocked_notes(&whole, (&now, cluster))?);
             let possible =
                 if is_undo { old.undo_on(&now, cluster) } else { old.rest_on(&now, cluster) };
-            possible.map_err(|error| Failure::unmet("no plan", &error))?.0
+            possible.map_err(|error| Failure::impossible("no plan", &error))?.0
         }
         None => whole,
     };
     let after = now.apply(&plan)?;
-    let up = cluster.clone().map_or_else(|| cluster_of_names(&now, &after), Ok)?;
+    let up = cluster.clone().map_or_else(|| assumed_cluster(&now, &after), Ok)?;
     let harmed = match (progress.is_elsewhere_changed(), old.goal()) {
         (Some(false), _) | (_, None) => Vec::new(),
         // On the way back, drained services get their replicas again.

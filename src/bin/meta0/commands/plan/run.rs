@@ -140,7 +140,7 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     let live = rules.live;
     // The user has to name the namespace or a proxy. A plan file alone never causes a request.
     live.require("plan run")?;
-    let name = Some(namespace_of(&file, &plan, live.namespace.as_ref())?);
+    let name = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
     let namespace = NamespaceArgs { namespace: name, ..live }.find("plan run")?;
     let subject = Reporter { args, namespace: &namespace, waves: plan.waves().len() };
     let run = Run::new(&plan, &args.options(&namespace));
@@ -186,7 +186,7 @@ impl RunArgs {
 }
 
 /// The name of the namespace, from the arguments, the plan or its steps. Fails if they differ.
-fn namespace_of(file: &Input, plan: &Plan, given: Option<&String>) -> Result<String, Failure> {
+fn namespace_name(file: &Input, plan: &Plan, given: Option<&String>) -> Result<String, Failure> {
     // The default name in steps is not the user's choice, so a given name overrides it.
     let counts = |name: &String| name != DEFAULT_NAMESPACE || given.is_none();
     let in_file = match plan.namespace() {
@@ -419,7 +419,7 @@ impl Reporter<'_> {
         let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
         let (problems, leftovers) = (self.problems(report), leftover_notes(report));
         let mut text = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
-        text.extend(problems.iter().map(|note| note.after("problem")));
+        text.extend(problems.iter().map(|note| note.labelled("problem")));
         let mut result = Report::new(COMMAND, verdict, text + &to_text(&leftovers));
         result.if_quiet = to_text(&problems);
         result.notes = [self.risks(preview), problems, leftovers].concat();

@@ -70,7 +70,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
         reject_other_cluster(&plan, file, names)?;
     }
     let verified = plan.verify(&mapping, cluster).map_err(|error| {
-        let failure = Failure::unmet("not verified", &error);
+        let failure = Failure::impossible("not verified", &error);
         match error {
             VerifyError::Weight { .. } => {
                 failure.hint("use --weight, --weight-from and --rules as for the plan")
@@ -88,7 +88,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let steps = match plan.verify_steps(text, &mapping, cluster) {
         Err(error) if error.has_outdated_steps() => None,
         steps => Some(steps.map_err(|error| {
-            let failure = Failure::unmet("steps not verified", &error);
+            let failure = Failure::impossible("steps not verified", &error);
             failure.hint("somebody edited them, or other services are up now. `meta0 plan rest` writes new ones")
         })?),
     };

@@ -49,13 +49,17 @@ pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
             ("wave", format!("{name}.json"), wave.forward),
             ("rollback", format!("{name}.rollback.json"), wave.rollback),
         ] {
-            files.push(WrittenFile { kind, path: path.clone(), unsaid: partial.unsaid().to_vec() });
+            files.push(WrittenFile {
+                kind,
+                path: path.clone(),
+                emptied: partial.unsaid().to_vec(),
+            });
             texts.push((path, partial.into_json().unwrap_or_else(|| "{}".to_owned())));
         }
     }
     write_folder("--dir", &args.dir, &texts)?;
     let note =
-        |file: &WrittenFile| Some(format!("{}: {}\n", file.path, emptied_note(&file.unsaid)?));
+        |file: &WrittenFile| Some(format!("{}: {}\n", file.path, emptied_note(&file.emptied)?));
     let notes: String = files.iter().filter_map(note).collect();
     let text = format!("{plan}\n{notes}{} files written to {dir}\n", files.len());
     let json = Json { plan: PlanCounts::new(&plan), files: &files, foreign: &[] };

@@ -32,8 +32,8 @@ pub(crate) type Moved<'a> = ((&'a str, &'a str), usize);
 #[template(path = "flow.svg")]
 pub(crate) struct Flow {
     height: usize,
-    givers: Vec<Node>,
-    takers: Vec<Node>,
+    sources: Vec<Node>,
+    targets: Vec<Node>,
     ribbons: Vec<Ribbon>,
 }
 
@@ -74,23 +74,23 @@ impl Flow {
         }
         let all = merged.values().sum::<usize>().max(1);
         let width = |replicas: usize| (replicas * HEIGHT / all).max(1);
-        let (mut givers, mut takers) = (Side::new(), Side::new());
+        let (mut sources, mut targets) = (Side::new(), Side::new());
         for (&(from, to), &replicas) in &merged {
-            givers.entry(from).or_default().widen(replicas, width(replicas));
-            takers.entry(to).or_default().widen(replicas, width(replicas));
+            sources.entry(from).or_default().widen(replicas, width(replicas));
+            targets.entry(to).or_default().widen(replicas, width(replicas));
         }
-        let height = place_in_column(&mut givers).max(place_in_column(&mut takers));
+        let height = place_in_column(&mut sources).max(place_in_column(&mut targets));
         let mut ribbons = Vec::new();
         for ((from, to), replicas) in merged {
             let width = width(replicas);
             let title = format!("{} from {} to {}", plural(replicas, "replica"), from.1, to.1);
             let stays = from == to;
-            let from = givers.entry(from).or_default().add_ribbon(width);
-            let to = takers.entry(to).or_default().add_ribbon(width);
+            let from = sources.entry(from).or_default().add_ribbon(width);
+            let to = targets.entry(to).or_default().add_ribbon(width);
             ribbons.push(Ribbon { title, stays, from, to, width });
         }
-        let [givers, takers] = [givers, takers].map(|side| side.into_values().collect());
-        Self { height, givers, takers, ribbons }
+        let [sources, targets] = [sources, targets].map(|side| side.into_values().collect());
+        Self { height, sources, targets, ribbons }
     }
 }
 

@@ -10,7 +10,7 @@ use std::slice::Iter;
 use meta0::{CheckReport, DomainLoad, Level, ServiceLoad};
 
 use crate::report::distinct_levels;
-use crate::words::natural;
+use crate::words::natural_key;
 
 /// The maximum width of an outermost block, which fits on a phone.
 pub(crate) const PANEL: u32 = 344;
@@ -80,10 +80,10 @@ fn services<'a>(services: &[&'a ServiceLoad]) -> Vec<Block<'a>> {
 /// The blocks in the order of the tables of a report.
 fn sorted(mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
     blocks.sort_by_cached_key(|block| match block.content {
-        Content::Domain(domain) => natural(domain.name()),
-        Content::Service(load) => {
-            load.location().map_or_else(|| natural(load.name()), |it| natural(&it.to_string()))
-        }
+        Content::Domain(domain) => natural_key(domain.name()),
+        Content::Service(load) => load
+            .location()
+            .map_or_else(|| natural_key(load.name()), |it| natural_key(&it.to_string())),
         Content::Cluster | Content::Unknown => Vec::new(),
     });
     blocks
