@@ -211,7 +211,7 @@ pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
 pub(crate) static SOURCE: OnceLock<String> = OnceLock::new();
 
 /// Ignores the error of a pipe whose reader has ended, as in `meta0 … | head`.
-pub(crate) fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
+fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         result => result,
@@ -251,8 +251,8 @@ pub(crate) fn interrupt() -> Option<usize> {
     Some(SIGNAL.load(Ordering::Relaxed)).filter(|&signal| signal != 0)
 }
 
-/// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty. They
-/// are written to a temporary folder beside it, which is renamed at the end.
+/// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty.
+/// They are written to a temporary folder beside it, which is renamed at the end.
 pub(crate) fn write_folder(
     option: &str,
     dir: &Path,

@@ -6,8 +6,8 @@ use std::thread::{self, Builder};
 
 /// Returns the results of both jobs. If the system refuses a thread, one runs after the other.
 pub(crate) fn both<A, B: Send>(here: impl FnOnce() -> A, beside: impl Fn() -> B + Sync) -> (A, B) {
-    // Linux often queues a new thread behind its parent, for milliseconds. But a thread that wakes up
-    // gets an idle core. So the parent sleeps until the new thread runs.
+    // Linux often queues a new thread behind its parent, for milliseconds. But a thread that wakes
+    // up gets an idle core. So the parent sleeps until the new thread runs.
     let start = Barrier::new(2);
     let started = || {
         start.wait();

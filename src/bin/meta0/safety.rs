@@ -295,8 +295,8 @@ pub(crate) fn check_undamaged<'a>(
     check(patched.as_ref().unwrap_or(mapping), &with_up(cluster, cluster.by_location()))
 }
 
-/// The spread of a mapping as if all services were up, like [`check_undamaged`]. `known` is the spread
-/// with the real services.
+/// The spread of a mapping as if all services were up, like [`check_undamaged`]. `known` is the
+/// spread with the real services.
 pub(crate) fn spread_undamaged<'a>(
     (mapping, cluster): Placement<'_>,
     rules: Rules,
@@ -352,8 +352,8 @@ pub(crate) struct Crowding {
     bases: usize,
     /// The finest level at which some bases have all replicas in one domain, and none had before.
     confined: Option<Confined>,
-    /// The number of moves with a rule that prevents this: `spread`, or a cap if no base is crowded.
-    /// `None` if there is no such plan.
+    /// The number of moves with a rule that prevents this: `spread`, or a cap if no base is
+    /// crowded. `None` if there is no such plan.
     moves_without: Option<usize>,
     #[serde(skip)]
     hint: String,
@@ -402,7 +402,10 @@ impl Crowding {
     pub(crate) fn lines(&self) -> Vec<String> {
         let confined = self.confined.map(|Confined { level, bases }| {
             let have = agree(bases, "base has", "bases have");
-            format!("{have} all replicas in one {level} after this plan, and none before: its loss destroys data")
+            format!(
+                "{have} all replicas in one {level} after this plan, and none before: its \
+                 loss destroys data"
+            )
         });
         let crowded = (self.bases > 0).then(|| {
             let bases = plural(self.bases, "base");

@@ -51,8 +51,8 @@ pub(crate) fn first_bases(bases: &[Base]) -> String {
     first_names(bases.iter().map(|base| base.first_prefix()))
 }
 
-/// The number of some bases with the words that agree with it, and the first bases: `2 bases are dead
-/// (0A00, 0B00)`. `None` if there is no base.
+/// The number of some bases with the words that agree with it, and the first bases: `2 bases are
+/// dead (0A00, 0B00)`. `None` if there is no base.
 pub(crate) fn some_bases(bases: &[Base], one: &str, several: &str) -> Option<String> {
     let text = || format!("{} ({})", agree(bases.len(), one, several), first_bases(bases));
     (!bases.is_empty()).then(text)

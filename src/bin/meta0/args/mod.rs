@@ -135,11 +135,12 @@ pub(crate) fn at_least(
 
 /// Parses `SERVICE=N`. The weight has no maximum here, since with --weight-from it is in the unit
 /// of the list.
-pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), String> {
+pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), &'static str> {
     let parts = text.rsplit_once('=').map(|(name, number)| (name.trim(), number.trim()));
     match parts.map(|(name, number)| (name, number.parse())) {
         Some((name, Ok(number))) if !name.is_empty() => Ok((name.to_owned(), number)),
-        _ => Err("expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or host1=3.64".to_owned()),
+        _ => Err("expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or \
+                  host1=3.64"),
     }
 }
 

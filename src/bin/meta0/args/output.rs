@@ -135,7 +135,8 @@ pub(crate) struct WaveArgs {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) plan: Option<Output>,
 
-    /// Also write the requests of a run in the file of --plan, for review: 7 KB or more for each move
+    /// Also write the requests of a run in the file of --plan, for review: 7 KB or more for each
+    /// move
     #[arg(long, requires = "plan")]
     pub(crate) steps: bool,
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::{
-    Base, DecommissionError, DecommissionOptions, Naming, Plan, RebalanceOptions, Service,
+    Base, DecommissionError, DecommissionOptions, Naming, Plan, RebalanceOptions, Rules, Service,
     Strategy, Topology,
 };
 
@@ -13,7 +13,7 @@ use crate::args::{
     InputArgs, Inspection, Inspector, PlanArgs, name, order, reject_held_and_drained,
 };
 use crate::failure::Failure;
-use crate::input::{Placement, bases};
+use crate::input::{Cluster, Placement, bases};
 use crate::notes::locations::unlock_hint;
 use crate::notes::plan::refill_note;
 use crate::planning::{PlanContext, PlanFiles, Planned};
@@ -75,111 +75,128 @@ fn strategy() -> impl TypedValueParser<Value = Strategy> {
 
 pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
-    let rule_args = &args.input.rules;
-    let files = PlanFiles::from_args(&args.plan, &args.input)?;
-    let rules = rule_args.to_rules()?;
-    let (cluster, before) = args.input.read()?;
-    let topology = &cluster.topology;
-    let naming = Naming { cluster: topology, mapping: Some(&before) };
-    let leavers = naming.all("", &args.leavers)?;
-    let mut drained = rule_args.drained(naming)?;
-    let held = rule_args.held(naming)?;
-    // Without --base, the leaving services count as drained, even if they keep dead bases.
-    drained.extend(leavers.iter().filter(|_| args.base.is_none()).cloned());
-    let emptied = naming.services("", &[&leavers[..], &drained].concat())?;
-    reject_held_and_drained(topology, &emptied, &naming.services("", &held)?)?;
-    let named = [&leavers[..], &drained, &held].concat();
-    let (mut leaving, Inspection { kept: mut left, stopped, .. }) =
-        bases_to_move(&args, (&before, topology), &leavers, &named)?;
-    let rules = args.plan.effective_rules(rules, (&before, topology))?;
-    let plan = |(mapping, cluster): Placement<'_>, rules, bases: &Option<Vec<Base>>| {
-        let options = DecommissionOptions::new(rules)
-            .tolerance(rule_args.tolerance())
-            .strategy(args.strategy)
-            .drain(&drained)
-            .hold(&held);
-        let options = bases.iter().cloned().fold(options, DecommissionOptions::bases);
-        mapping.decommission(cluster, &leavers, &options)
-    };
-    let unlock = |service: Service| service.with_put_locked(false);
-    let refused = |error, leaving: &_| {
-        let has_room = !matches!(error, DecommissionError::NowhereToGo { .. });
-        let failure = args.plan.explain_failure(refused(error, topology, &drained));
-        let options = RebalanceOptions::new(rules).drain(&leavers).drain(&drained).hold(&held);
-        if has_room {
-            failure
-        } else if plan(
-            (&before, &with_changed(topology, topology.by_location(), unlock)),
-            rules,
-            leaving,
-        )
-        .is_ok()
-        {
-            failure.hint(unlock_hint())
-        } else if before.rebalance(topology, &options).is_ok_and(|plan| !plan.is_empty()) {
-            failure.hint("`meta0 rebalance --drain` moves other replicas to make room")
-        } else {
-            failure
-        }
-    };
+    let (task, mut bases) = Decommission::new(&args)?;
+    let (context, rule_args) = (&task.context, &args.input.rules);
+    let before @ (mapping, topology) = (&context.mapping, &context.cluster.topology);
+    let rules = context.options.get_rules();
     let mut changed = Vec::new();
     let replan = |immovable: &[Base]| {
         if !immovable.is_empty() {
             changed.retain(|base| !immovable.contains(base));
-            leaving = Some(changed.clone());
+            bases = Some(changed.clone());
         }
-        let made =
-            plan((&before, topology), rules, &leaving).map_err(|error| refused(error, &leaving))?;
-        changed = made.changed_bases().collect();
-        Ok::<_, Failure>(made)
+        let plan = task.plan(topology, rules, bases.as_deref());
+        let plan = plan.map_err(|error| task.failure(error, bases.as_deref()))?;
+        changed = plan.changed_bases().collect();
+        Ok::<_, Failure>(plan)
     };
-    let (made, immovable) =
-        stopped.plan_around((&before, topology), false, |plan| Some(plan), replan)?;
-    let refill = refill_note(&args.leavers, rule_args, naming)?;
-    let mut stay = stopped.note(&immovable, (&before, topology), rules);
-    if let (false, Some(note)) = (immovable.is_empty(), &mut stay) {
+    let (plan, immovable) = context.stopped.plan_around(before, false, |it| Some(it), replan)?;
+    reject_held(&plan, &rule_args.held_bases(mapping.digits())?)?;
+
+    let mut notes = Vec::from_iter(context.stopped.note(&immovable, before, rules));
+    if let Some(note) = notes.first_mut().filter(|_| !immovable.is_empty()) {
         note.hint = Some("`meta0 rebalance --drain` restores the quorum first".to_owned());
     }
-    left.extend(immovable);
-    left.sort_unstable();
-    reject_held(&made, &rule_args.held_bases(before.digits())?)?;
-    let context = PlanContext {
-        input: &args.input,
-        args: &args.plan,
-        files,
-        leavers: leavers.iter().filter(|_| args.base.is_none()).cloned().collect(),
-        cluster,
-        mapping: before,
-        stopped,
-        options: RebalanceOptions::new(rules)
-            .tolerance(rule_args.tolerance())
-            .drain(&drained)
-            .hold(&held)
-            .hold_bases(left),
-    };
-    let placement = (&context.mapping, &context.cluster.topology);
-    let replan = |rules| plan(placement, rules, &leaving).map_err(|error| error.to_string());
-    let (options, notes) = (&context.options, stay.into_iter().chain(refill).collect());
-    let planned = Planned { plan: made, options, replan: &replan, is_restricted: true, notes };
-    context.deliver("decommission", planned)
+    notes.extend(refill_note(&args.leavers, rule_args, context.naming())?);
+    let replan = &|rules| task.plan(topology, rules, bases.as_deref()).map_err(|it| it.to_string());
+    let options = &context.options.clone().hold_bases(immovable);
+    context.deliver("decommission", Planned { plan, options, replan, is_restricted: true, notes })
 }
 
-fn refused(error: DecommissionError, cluster: &Topology, drained: &[String]) -> Failure {
-    match error {
-        DecommissionError::NowhereToGo { .. } => Failure::impossible("no plan", &error),
-        error => Failure::from_library("no plan", error, cluster, drained),
+/// The input of a decommission.
+struct Decommission<'a> {
+    context: PlanContext<'a>,
+    /// The exact names of the leaving services.
+    leavers: Vec<String>,
+    strategy: Strategy,
+}
+
+impl<'a> Decommission<'a> {
+    /// Reads the input. Also returns the bases to move, or `None` for all bases of the services.
+    fn new(args: &'a DecommissionArgs) -> Result<(Self, Option<Vec<Base>>), Failure> {
+        let input = &args.input;
+        let (files, rules) = (PlanFiles::from_args(&args.plan, input)?, input.rules.to_rules()?);
+        let (cluster, mapping) = input.read()?;
+        let before @ (_, topology) = (&mapping, &cluster.topology);
+        let naming = Naming { cluster: topology, mapping: Some(&mapping) };
+        let named = naming.all("", &args.leavers)?;
+        let (drained, held) = (input.rules.drained(naming)?, input.rules.held(naming)?);
+        let emptied = [&named[..], &drained].concat();
+        reject_held_and_drained(
+            topology,
+            &naming.services("", &emptied)?,
+            &naming.services("", &held)?,
+        )?;
+        let (bases, Inspection { kept, stopped, .. }) =
+            bases_to_move(args, before, &named, &[&emptied[..], &held].concat())?;
+        // Without --base, the leaving services count as drained, even if they keep dead bases.
+        let leavers = if args.base.is_none() { named.clone() } else { Vec::new() };
+        let options = RebalanceOptions::new(args.plan.effective_rules(rules, before)?);
+        let options = options.tolerance(input.rules.tolerance()).hold(held).hold_bases(kept);
+        let options = options.drain(drained).drain(&leavers);
+        let context = PlanContext {
+            input,
+            args: &args.plan,
+            files,
+            leavers,
+            cluster,
+            mapping,
+            stopped,
+            options,
+        };
+        Ok((Self { context, leavers: named, strategy: args.strategy }, bases))
+    }
+
+    fn plan(
+        &self,
+        cluster: &Topology,
+        rules: Rules,
+        bases: Option<&[Base]>,
+    ) -> Result<Plan, DecommissionError> {
+        let PlanContext { mapping, options, .. } = &self.context;
+        let options = DecommissionOptions::new(rules)
+            .tolerance(options.get_tolerance())
+            .strategy(self.strategy)
+            .drain(options.get_drain())
+            .hold(options.get_hold());
+        let options =
+            bases.map(<[_]>::to_vec).into_iter().fold(options, DecommissionOptions::bases);
+        mapping.decommission(cluster, &self.leavers, &options)
+    }
+
+    /// The failure for an error of the planner. If a replica has no room, the hint says what makes
+    /// some.
+    fn failure(&self, error: DecommissionError, bases: Option<&[Base]>) -> Failure {
+        let PlanContext { args, mapping, options, cluster: Cluster { topology, .. }, .. } =
+            &self.context;
+        let (rules, drained) = (options.get_rules(), options.get_drain());
+        if !matches!(error, DecommissionError::NowhereToGo { .. }) {
+            return args
+                .explain_failure(Failure::from_library("no plan", error, topology, drained));
+        }
+        let failure = args.explain_failure(Failure::impossible("no plan", &error));
+        let unlocked =
+            with_changed(topology, topology.by_location(), |it| it.with_put_locked(false));
+        let rebalance = RebalanceOptions::new(rules)
+            .drain(&self.leavers)
+            .drain(drained)
+            .hold(options.get_hold());
+        if self.plan(&unlocked, rules, bases).is_ok() {
+            failure.hint(unlock_hint())
+        } else if mapping.rebalance(topology, &rebalance).is_ok_and(|plan| !plan.is_empty()) {
+            failure.hint("`meta0 rebalance --drain` moves other replicas to make room")
+        } else {
+            failure
+        }
     }
 }
 
 fn reject_held(plan: &Plan, held: &[Base]) -> Result<(), Failure> {
-    match plan.changes().find(|change| held.binary_search(&change.base).is_ok()) {
-        Some(change) => {
-            let base = change.base.first_prefix();
-            Err(Failure::new(format!("base {base} is held, but has to move"))
-                .hint("name the bases to move with --base, or leave out --hold-base"))
-        }
-        None => Ok(()),
-    }
+    let Some(change) = plan.changes().find(|it| held.binary_search(&it.base).is_ok()) else {
+        return Ok(());
+    };
+    Err(Failure::new(format!("base {} is held, but has to move", change.base.first_prefix()))
+        .hint("name the bases to move with --base, or leave out --hold-base"))
 }
 
 /// Returns the bases to move, or `None` for all bases of the services, and the checks of the input.
@@ -197,13 +214,8 @@ fn bases_to_move(
     let leaving: BTreeSet<_> = known.chain(leavers.iter().map(String::as_str)).collect();
     let is_leaving = |base| before.services_of(base).any(|name| leaving.contains(name));
     let is_named = |base| named.as_ref().is_none_or(|named| named.binary_search(&base).is_ok());
-    let inspector = Inspector {
-        confirm: args.input.confirm,
-        rules: &args.input.rules,
-        cluster,
-        mapping: before,
-        named: named_services,
-    };
+    let InputArgs { confirm, ref rules, .. } = args.input;
+    let inspector = Inspector { confirm, rules, cluster, mapping: before, named: named_services };
     let inspection = inspector.inspect(|base| is_named(base) && is_leaving(base));
     inspection.reject_warnings()?;
     let dead = &inspection.kept;

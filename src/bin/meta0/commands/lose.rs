@@ -214,8 +214,8 @@ impl LoseArgs {
         report.publish(&json, self.report.format, &self.page)
     }
 
-    /// The report of a loss, without its repair. `down` of the services are already down. `clusters`
-    /// are those before and after the loss.
+    /// The report of a loss, without its repair. `down` of the services are already down.
+    /// `clusters` are those before and after the loss.
     fn loss_report<'a>(
         &self,
         loss: &'a Loss,

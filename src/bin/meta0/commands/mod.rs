@@ -67,7 +67,8 @@ Exit status:
 /// Plan which meta1 services of an OpenIO SDS namespace hold its bases.
 ///
 /// `meta0` reads a list of services and a mapping, from files or from a running namespace. It
-/// reports problems, plans changes and carries them out. It contacts only a namespace that you name.
+/// reports problems, plans changes and carries them out. It contacts only a namespace that you
+/// name.
 #[derive(Debug, Parser)]
 #[command(name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
 #[command(subcommand_required = true, arg_required_else_help = true)]

@@ -135,7 +135,7 @@ fn changes(way: &Way, old: Rules) -> String {
     let (new_keys, old_keys) = (json!(new), json!(old));
     // A way never changes the level, but its default depends on the minimum distance.
     let keys = new_keys.as_object().into_iter().flatten().rev();
-    let changed = keys.filter(|&(key, value)| key != "level" && old_keys.get(key) != Some(value));
+    let differing = keys.filter(|&(key, value)| key != "level" && old_keys.get(key) != Some(value));
     let option = |(key, value): (&String, &Value)| {
         let value = match value {
             // This cap allows everything. It only overrides the caps of a rules file.
@@ -145,7 +145,7 @@ fn changes(way: &Way, old: Rules) -> String {
         };
         format!("--{} {value}", key.replace('_', "-"))
     };
-    let options: Vec<_> = changed.map(option).collect();
+    let options: Vec<_> = differing.map(option).collect();
     let mut changes: Vec<_> = way.additions().iter().map(ToString::to_string).collect();
     changes.extend((!options.is_empty()).then(|| options.join(" ")));
     if changes.is_empty() { "only a rebalance".to_owned() } else { changes.join(", ") }

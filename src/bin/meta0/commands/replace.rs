@@ -119,8 +119,8 @@ fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), F
     Ok(())
 }
 
-/// A note if a service is up at an old address. Then the new address may be another server, which has
-/// none of the data.
+/// A note if a service is up at an old address. Then the new address may be another server, which
+/// has none of the data.
 fn still_up(pairs: &[(String, String)], cluster: &Topology) -> Option<Note> {
     let is_new = |old: &str| pairs.iter().any(|(_, new)| new == old);
     let (old, new) = pairs.iter().find(|(old, _)| is_up(cluster, old) && !is_new(old))?;

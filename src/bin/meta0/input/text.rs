@@ -17,7 +17,7 @@ pub(crate) struct FileKind {
     /// The maximum size of a file, in MB. `meta0 --help` lists these numbers.
     ///
     /// It is twice the size of the largest file in UTF-8, since UTF-16 takes twice the space.
-    pub(crate) megabytes: u64,
+    megabytes: u64,
     /// A hint that says where to get such a file.
     pub(crate) source: &'static str,
     /// A hint that says which option or command takes such a file.

@@ -135,7 +135,7 @@ impl ProgressBar {
         }
     }
 
-    pub(crate) fn say_stopping(&mut self, is_late: bool) {
+    fn say_stopping(&mut self, is_late: bool) {
         self.is_stopping = true;
         let (cause, more) = if is_late {
             ("the time is up", "")
@@ -236,12 +236,19 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     }
     let notes = by_reason.into_iter().map(|(reason, (services, count))| {
         let (why, hint) = match reason {
-            Retention::Kept => ("Such a copy may have data that its base lacks", "--remove-kept removes such copies"),
+            Retention::Kept => (
+                "Such a copy may have data that its base lacks",
+                "--remove-kept removes such copies",
+            ),
             Retention::PeerDown => (
                 "A service that keeps the base is down",
-                "repeat the command as soon as it is up: it then gets the new peers, and the old copies are removed",
+                "repeat the command as soon as it is up: it then gets the new peers, and the \
+                 old copies are removed",
             ),
-            _ => ("Nothing can be removed from a service that is down", "if it returns, the same command removes its old copies"),
+            _ => (
+                "Nothing can be removed from a service that is down",
+                "if it returns, the same command removes its old copies",
+            ),
         };
         let copies = agree(count, "old copy stays", "old copies stay");
         Note::with_hint("old_copies", format!("{copies} on {}. {why}", first_names(services)), hint)

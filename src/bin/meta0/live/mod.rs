@@ -45,7 +45,8 @@ impl NamespaceArgs {
         self.namespace.is_some() || !self.proxy.is_empty()
     }
 
-    /// Fails if nothing names a namespace or a proxy. `needed_by` is the command or option that needs it.
+    /// Fails if nothing names a namespace or a proxy. `needed_by` is the command or option that
+    /// needs it.
     pub(crate) fn require(&self, needed_by: &str) -> Result<(), Failure> {
         self.is_given().then_some(()).ok_or_else(|| {
             Failure::new(format!("{needed_by} needs a running namespace"))
@@ -88,7 +89,7 @@ impl fmt::Display for Namespace {
 impl Namespace {
     /// The namespace with the proxy that OpenIO's own tools use. A later file overrides an earlier
     /// one.
-    pub(crate) fn from_conf(name: &str) -> Result<Self, Failure> {
+    fn from_conf(name: &str) -> Result<Self, Failure> {
         let folder = fs::read_dir("/etc/oio/sds.conf.d").into_iter().flatten().flatten();
         let mut files: Vec<_> = folder.map(|entry| entry.path()).collect();
         files.sort();

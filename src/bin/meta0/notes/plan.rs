@@ -57,8 +57,8 @@ pub(crate) fn removals_note(
     Some(Note::with_hint(REMOVALS, text + ", and --replicas is not given", hint))
 }
 
-/// A note about bases without a quorum that the plan copies from their last replicas. These replicas
-/// may lack the latest writes.
+/// A note about bases without a quorum that the plan copies from their last replicas. These
+/// replicas may lack the latest writes.
 fn last_copies_note(plan: &Plan, stopped: &StoppedBases) -> Option<Note> {
     let mut bases: Vec<_> = stopped.with_replica().collect();
     if !bases.is_empty() {

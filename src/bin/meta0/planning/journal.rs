@@ -1,8 +1,8 @@
 //! The journal that `meta0 plan run` keeps beside a plan.
 //!
-//! A run finds the state of each base in the namespace. The journal only locks out a second run, and
-//! tells other commands that bases may be half changed. A dump of the mapping doesn't show this, and
-//! only the plan file can finish these bases or take them back.
+//! A run finds the state of each base in the namespace. The journal only locks out a second run,
+//! and tells other commands that bases may be half changed. A dump of the mapping doesn't show
+//! this, and only the plan file can finish these bases or take them back.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -65,8 +65,10 @@ impl Journal {
         let words: Vec<_> = start.split_whitespace().collect();
         let was_interrupted = words.get(2).is_some_and(|&state| state != CLEAN);
         if was_interrupted && words[1] != digest {
-            return Err(Failure::new(format!("the journal {} belongs to another plan", path.display())).hint(
-                "if that plan is finished or taken back, remove the journal. If not, rename one of the two plans",
+            let text = format!("the journal {} belongs to another plan", path.display());
+            return Err(Failure::new(text).hint(
+                "if that plan is finished or taken back, remove the journal. If not, rename one of \
+                 the two plans",
             ));
         }
         Ok(Self { file, path, digest, was_interrupted })

@@ -88,7 +88,7 @@ impl<'a> PlanContext<'a> {
             || self.cluster.topology.put_locked().next().is_some()
     }
 
-    const fn naming(&self) -> Naming<'_> {
+    pub(crate) const fn naming(&self) -> Naming<'_> {
         Naming { cluster: &self.cluster.topology, mapping: Some(&self.mapping) }
     }
 
@@ -138,7 +138,8 @@ impl<'a> PlanContext<'a> {
         let Planned { plan, options, replan, is_restricted, notes: known } = planned;
         let before @ (mapping, topology) = (&self.mapping, &self.cluster.topology);
         let (rules, plan) = (options.get_rules(), self.args.waves.arrange(plan, before));
-        // The plan of a replacement may have no goal, so its target doesn't know the drained services.
+        // The plan of a replacement may have no goal, so its target doesn't know the drained
+        // services.
         let drained = [&self.leavers[..], options.get_drain()].concat();
         let services: Vec<_> = drained.iter().flat_map(|name| topology.select(name)).collect();
         let target = plan.target(topology).drained(&services);
@@ -208,8 +209,8 @@ impl<'a> PlanContext<'a> {
         if self.args.strict { verdict.strict() } else { verdict }
     }
 
-    /// The command for a rebalance after the plan, if that would leave fewer problems. `state` is the
-    /// check after the plan.
+    /// The command for a rebalance after the plan, if that would leave fewer problems. `state` is
+    /// the check after the plan.
     fn repair_command(
         &self,
         transition: &Transition<'_>,
@@ -230,8 +231,8 @@ impl<'a> PlanContext<'a> {
             .then(|| format!("meta0 rebalance{}", drain.collect::<String>()))
     }
 
-    /// Prints the report and commits the files. `staged` is `None` if the plan is not acceptable. Then
-    /// only the page is written.
+    /// Prints the report and commits the files. `staged` is `None` if the plan is not acceptable.
+    /// Then only the page is written.
     fn publish(
         &self,
         assessment: &Assessment<'_>,

@@ -84,7 +84,7 @@ impl<'a> Assessment<'a> {
             latest: self.subject,
             details: Some(Details { plan: self.plan, level: self.rules.get_level(), all }),
         });
-        let drawbacks = Vec::from_iter(self.drawbacks().iter().map(|line| Note::new("", line)));
+        let drawbacks: Vec<_> = self.drawbacks().iter().map(|line| Note::new("", line)).collect();
         let unconfirmed = self.removals().filter(|note| note.hint.is_some());
         report.if_quiet = to_text(unconfirmed.into_iter().chain(&drawbacks));
         report.warnings(self.warnings).notes(self.notes.clone())

@@ -40,8 +40,8 @@ impl<'a> Snapshot<'a> {
     }
 }
 
-/// The cluster at one or more times. A page has a picture for each, and tables that compare the first
-/// with the last.
+/// The cluster at one or more times. A page has a picture for each, and tables that compare the
+/// first with the last.
 #[derive(Debug)]
 pub(crate) struct ClusterView<'a> {
     pub(crate) earlier: Vec<Snapshot<'a>>,

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, ValueHint};
-use meta0::{Base, BreachKind, CheckOptions, Plan, PrefixMapping, Rules, Topology, WithoutSteps};
+use meta0::{
+    Base, BreachKind, CheckOptions, Plan, PrefixMapping, Progress, Rules, Topology, WithoutSteps,
+};
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, WaveArgs, order};
 use crate::commands::plan::{
@@ -75,36 +77,22 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
     let known = cluster.clone().or_else(|| known_services(&old));
     let now = args.file.mapping()?.read_mapping(old.digits(), known.as_ref())?;
     reject_other_mapping(&old, args.file.mapping()?, &now)?;
-    let made = if is_undo { old.undo_around(&now) } else { old.rest_around(&now) };
-    let (whole, left_out) = made.map_err(|error| Failure::impossible("no plan", &error))?;
-    let progress = old.progress(&now);
-    let foreign = progress.foreign();
-    let mut notes: Vec<_> = args.unused_options_note().into_iter().collect();
-    let interrupted = interrupted_note(&args.file.plan);
-    notes.extend(interrupted.map(|note| [note.text, note.hint.unwrap_or_default()].join(": ")));
-    if progress.is_elsewhere_changed() != Some(false) {
-        notes.push(changed_by_others(foreign, &diff_hint(&old, args.file.mapping()?)));
-        notes.extend(
-            args.services.is_none().then(|| {
-                "without --services, rules for racks and sites are not checked".to_owned()
-            }),
-        );
-    }
-    let started_empty: Vec<_> =
-        left_out.into_iter().filter(|base| foreign.binary_search(base).is_err()).collect();
-    notes.extend(left_out_note(
-        &started_empty,
-        "the way back would overwrite old copies that have data",
-    ));
-    let plan = match &cluster {
-        Some(cluster) => {
-            notes.extend(blocked_notes(&whole, (&now, cluster))?);
-            let possible =
-                if is_undo { old.undo_on(&now, cluster) } else { old.rest_on(&now, cluster) };
-            possible.map_err(|error| Failure::impossible("no plan", &error))?.0
-        }
-        None => whole,
+    let derive = |cluster| {
+        let derived = match (cluster, is_undo) {
+            (None, true) => old.undo_around(&now),
+            (None, false) => old.rest_around(&now),
+            (Some(cluster), true) => old.undo_on(&now, cluster),
+            (Some(cluster), false) => old.rest_on(&now, cluster),
+        };
+        derived.map_err(|error| Failure::impossible("no plan", &error))
     };
+    let (mut plan, left_out) = derive(None)?;
+    let progress = old.progress(&now);
+    let mut notes = args.state_notes(&old, &progress, left_out)?;
+    if let Some(cluster) = &cluster {
+        notes.extend(blocked_notes(&plan, (&now, cluster))?);
+        (plan, _) = derive(Some(cluster))?;
+    }
     let after = now.apply(&plan)?;
     let up = cluster.clone().map_or_else(|| assumed_cluster(&now, &after), Ok)?;
     let harmed = match (progress.is_elsewhere_changed(), old.goal()) {
@@ -113,13 +101,12 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
         (_, Some(goal)) if is_undo => harmed_bases(goal.rules(), [&now, &after], &up),
         (_, Some(goal)) => harmed_bases(goal.rules(), [&now, &after], &old.target(&up)),
     };
-    let plan = if is_undo {
+    if is_undo {
         notes.extend(harmed_note(&harmed));
-        plan
     } else {
         notes.extend(left_out_note(&harmed, "the rest of the plan would break a rule there"));
-        plan.without_bases(&now, &harmed)?
-    };
+        plan = plan.without_bases(&now, &harmed)?;
+    }
     let after = now.apply(&plan)?;
     let plan = plan.with_namespace(old.namespace().unwrap_or_default());
     let plan = files.waves.arrange(plan, (&now, &up));
@@ -132,7 +119,7 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
     });
     let (command, title) =
         if is_undo { ("plan undo", "way back") } else { ("plan rest", "remaining") };
-    finish(command, title, &plan, foreign, staged, args.report.format)
+    finish(command, title, &plan, progress.foreign(), staged, args.report.format)
 }
 
 /// The bases that keep some rule in the first mapping, and break it in the second one.
@@ -165,14 +152,35 @@ impl RestUndoArgs {
         Err(Failure::new(text).hint("`openio cluster list meta1 -f json` prints the services"))
     }
 
-    /// A note about options that have no effect here.
-    fn unused_options_note(&self) -> Option<String> {
-        let rules = self.file.rules.0.as_ref()?;
-        (!rules.drain.is_empty() || !rules.hold.is_empty()).then(|| {
-            "--drain and --hold have no effect on a plan that is already made: make a new one with \
-             them"
-                .to_owned()
-        })
+    /// Notes about options without effect, and about what happened since the `old` plan was made.
+    /// `left_out` are the bases that the new plan leaves as they are.
+    fn state_notes(
+        &self,
+        old: &Plan,
+        progress: &Progress,
+        mut left_out: Vec<Base>,
+    ) -> Result<Vec<String>, Failure> {
+        let (mut notes, foreign) = (Vec::new(), progress.foreign());
+        if self.file.rules.0.iter().any(|rules| !rules.drain.is_empty() || !rules.hold.is_empty()) {
+            let text = "--drain and --hold have no effect on a plan that is already made: make a new \
+                        one with them";
+            notes.push(text.to_owned());
+        }
+        let interrupted = interrupted_note(&self.file.plan);
+        notes.extend(interrupted.map(|note| [note.text, note.hint.unwrap_or_default()].join(": ")));
+        if progress.is_elsewhere_changed() != Some(false) {
+            let changed = left_out_note(foreign, "somebody else made changes there")
+                .unwrap_or_else(|| "somebody else changed replicas outside the plan".to_owned());
+            let hint = diff_hint(old, self.file.mapping()?);
+            notes.push(format!("{changed}. Check the resulting mapping. {hint}"));
+            let unchecked = "without --services, rules for racks and sites are not checked";
+            notes.extend(self.services.is_none().then(|| unchecked.to_owned()));
+        }
+        // The other bases that are left out have started empty.
+        left_out.retain(|base| foreign.binary_search(base).is_err());
+        let reason = "the way back would overwrite old copies that have data";
+        notes.extend(left_out_note(&left_out, reason));
+        Ok(notes)
     }
 }
 
@@ -205,13 +213,6 @@ fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<Strin
         left_out_note(&bases, &format!("a service in the plan is down: {down}")),
     ];
     Ok(notes.into_iter().flatten().chain(no_steps_notes(&all)).collect())
-}
-
-/// A note about changes by somebody else since the plan was made.
-fn changed_by_others(foreign: &[Base], diff_hint: &str) -> String {
-    let left = left_out_note(foreign, "somebody else made changes there")
-        .unwrap_or_else(|| "somebody else changed replicas outside the plan".to_owned());
-    format!("{left}. Check the resulting mapping. {diff_hint}")
 }
 
 /// A note about replicas that go to services that are locked or have score 0.

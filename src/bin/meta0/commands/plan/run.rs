@@ -36,7 +36,8 @@ Exit status:
   2    not started: nothing was changed
   130  interrupted";
 
-const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each has a cache to flush";
+const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each \
+                     has a cache to flush";
 
 const NAMESPACE: &str =
     "Namespace, if the plan file doesn't name it. Without --proxy, its proxy is that of sds.conf";
@@ -431,9 +432,9 @@ impl Reporter<'_> {
         let hint = "correct this, and repeat the command";
         let mut notes = Vec::from_iter(failure.map(|text| Note::with_hint("failure", text, hint)));
         notes.extend(stuck_notes(report));
-        let half = report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base);
-        let half =
-            some_bases(&Vec::from_iter(half), "base is half changed", "bases are half changed");
+        let half: Vec<_> =
+            report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
+        let half = some_bases(&half, "base is half changed", "bases are half changed");
         let hint = "keep the plan file: only a run of it finishes them";
         notes.extend(half.map(|text| Note::with_hint("half_changed", text, hint)));
         notes.extend(report.unflushed.iter().map(|&proxy| {

@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
 use crate::safety::{ToleranceDrop, new_losses};
-use crate::words::{grouped, if_any};
+use crate::words::grouped;
 
 const HELP: &str = "\
 Example:
@@ -88,21 +88,21 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let steps = match plan.verify_steps(text, &mapping, cluster) {
         Err(error) if error.has_outdated_steps() => None,
         steps => Some(steps.map_err(|error| {
-            let failure = Failure::impossible("steps not verified", &error);
-            failure.hint("somebody edited them, or other services are up now. `meta0 plan rest` writes new ones")
+            let hint = "somebody edited them, or other services are up now. `meta0 plan rest` \
+                        writes new ones";
+            Failure::impossible("steps not verified", &error).hint(hint)
         })?),
     };
     let after = mapping.apply(&plan)?;
     let rules = plan.goal().map(Goal::rules).unwrap_or_default();
     let losses = new_losses(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
     let verdict = if losses.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
-    let mut report = Report::new("plan verify", verdict, format!("{verified}\n"));
-    report.head += &match steps {
-        Some(steps) => {
-            if_any(steps, |it| format!("steps: all {} belong to the plan\n", grouped(it)))
-        }
+    let steps_line = match steps {
+        Some(0) => String::new(),
+        Some(steps) => format!("steps: all {} belong to the plan\n", grouped(steps)),
         None => format!("steps: {OUTDATED}\n"),
     };
+    let mut report = Report::new("plan verify", verdict, format!("{verified}\n{steps_line}"));
     report.if_quiet.extend(losses.iter().map(|loss| format!("losses: {loss}\n")));
     report.head += &report.if_quiet;
     let json =

@@ -1,5 +1,5 @@
-//! The small pictures of a page: a flow diagram of the moves, the waves of a plan, the result for each
-//! number of moves, and a miniature of a cluster.
+//! The small pictures of a page: a flow diagram of the moves, the waves of a plan, the result for
+//! each number of moves, and a miniature of a cluster.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -45,8 +45,8 @@ impl<'a> Page<'a> {
         Self { report, args, head, cluster }
     }
 
-    /// The titles and texts of the warnings and the facts. Their hints are left out, since the readers
-    /// of a page can't run commands.
+    /// The titles and texts of the warnings and the facts. Their hints are left out, since the
+    /// readers of a page can't run commands.
     fn facts(&self) -> Vec<(&str, String)> {
         let warnings = self.report.warnings.iter().map(|note| ("note", note.text.clone()));
         let facts = self.report.facts_for(Medium::Page);
