@@ -340,15 +340,18 @@ mod tests {
         }
     }
 
-    /// Pieces of JSON and of other texts, separated by bars.
-    const PARTS: &str = "{|}|[|]|:|,|\"a\"|\"é\u{85}|\\|é|\u{201C}|1e|nul|\n|\r| |\0|# ";
+    #[rustfmt::skip]
+    const PARTS: [&str; 18] = [
+        "{", "}", "[", "]", ":", ",", "\"a\"", "\"é\u{85}", "\\", "é", "\u{201C}", "1e", "nul",
+        "\n", "\r", " ", "\0", "# ",
+    ];
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(20_000))]
 
         #[test]
         fn no_object_and_no_array_is_taken_for_anything_else(
-            parts in prop::collection::vec(prop::sample::select(Vec::from_iter(PARTS.split('|'))), 0..12),
+            parts in prop::collection::vec(prop::sample::select(&PARTS), 0..12),
         ) {
             let text = parts.concat();
             let found = recognize(&text);

@@ -200,9 +200,9 @@ mod tests {
     use std::fs;
     use std::path::Path;
 
-    use meta0::{MissingLocation, Rules, Service, Topology, read_services};
+    use meta0::{MissingLocation, read_services};
 
-    use super::{are_all_locked, location_mistakes, shared_location_as_cause};
+    use super::*;
 
     /// One service at each address, `ADDRESS=LOCATION`.
     fn cluster(services: &str) -> Topology {
