@@ -3,48 +3,58 @@
 use std::error::Error;
 use std::fmt::Display;
 use std::io::Write;
+use std::iter;
 use std::process::ExitCode;
 
 use meta0::{
-    AnyError, BootstrapError, DecommissionError, InputError, Level, RebalanceError, Remedy,
-    ReplaceError, Rules, Topology, Unsatisfiable,
+    AnyError, ApplyError, BootstrapError, DecommissionError, InputError, Level, RebalanceError,
+    Remedy, ReplaceError, Rules, Topology, Unsatisfiable,
 };
 
-use crate::likely_mistakes::{self, ALL_LOCKED, UNLOCK};
-use crate::note::Note;
+use crate::notes::Note;
+use crate::notes::locations::{ALL_LOCKED, UNLOCK, are_all_locked, shared_location_as_cause};
 use crate::terminal::{self, wrap};
-use crate::words::quoted;
+use crate::words::{caps_text, quoted};
 
 /// One or more errors that end the program.
 #[derive(Debug)]
 pub(crate) struct Failure {
     status: u8,
     problems: Vec<Note>,
+    rejected_name: Option<RejectedName>,
+}
+
+/// A name that was not found, and the option that gave it. The option is empty for an argument.
+/// The best hint depends on the command, so `main` chooses it.
+#[derive(Debug)]
+pub(crate) enum RejectedName {
+    Service { option: String, name: String },
+    Base { option: String, name: String },
 }
 
 impl Failure {
     /// Wrong usage, or a file that can't be read or written: status 2.
     pub(crate) fn new(message: impl Into<String>) -> Self {
-        Self::of_notes(vec![Note::new("", message)])
+        Self::from_notes(vec![Note::new("", message)])
     }
 
     /// Input that looks like a mistake: status 2.
-    pub(crate) const fn of_notes(problems: Vec<Note>) -> Self {
-        Self { status: 2, problems }
+    pub(crate) const fn from_notes(problems: Vec<Note>) -> Self {
+        Self { status: 2, problems, rejected_name: None }
     }
 
-    /// The same, with an error and its sources after `what`.
+    /// A failure with status 2 whose text is `what`, an error and its sources.
     pub(crate) fn because(what: impl Display, error: &dyn Error) -> Self {
         Self::new(format!("{what}: {}", with_sources(error)))
     }
 
-    /// A result that is not possible, or a wrong claim: status 1.
-    pub(crate) fn unmet(what: impl Display, error: &dyn Error) -> Self {
+    /// Like [`Self::because`], but with status 1: a result is impossible, or a claim is wrong.
+    pub(crate) fn impossible(what: impl Display, error: &dyn Error) -> Self {
         Self { status: 1, ..Self::because(what, error) }
     }
 
-    /// The end after a signal.
-    pub(crate) fn of_signal(signal: usize, message: &str) -> Self {
+    /// The failure after a signal.
+    pub(crate) fn interrupted(signal: usize, message: &str) -> Self {
         // The status that shells report for a program that a signal ended.
         let status = u8::try_from(128 + signal).unwrap_or(u8::MAX);
         Self { status, ..Self::new(message) }
@@ -56,8 +66,17 @@ impl Failure {
     }
 
     /// Whether the status is 1.
-    pub(crate) const fn is_unmet(&self) -> bool {
+    pub(crate) const fn is_impossible(&self) -> bool {
         self.status == 1
+    }
+
+    /// Records the name that caused the error.
+    pub(crate) fn caused_by(self, name: RejectedName) -> Self {
+        Self { rejected_name: Some(name), ..self }
+    }
+
+    pub(crate) const fn rejected_name(&self) -> Option<&RejectedName> {
+        self.rejected_name.as_ref()
     }
 
     /// Adds what to do about the last error.
@@ -69,15 +88,15 @@ impl Failure {
     }
 
     /// Puts a fact before the first error.
-    pub(crate) fn after(mut self, fact: impl Display) -> Self {
+    pub(crate) fn with_fact(mut self, fact: impl Display) -> Self {
         if let Some(problem) = self.problems.first_mut() {
             problem.text.insert_str(0, &format!("{fact}, but "));
         }
         self
     }
 
-    /// Names the option that the errors are about. An argument has no name.
-    pub(crate) fn of_option(mut self, option: &str) -> Self {
+    /// Puts an option or a file name before each error, unless it is empty.
+    pub(crate) fn prefixed(mut self, option: &str) -> Self {
         if !option.is_empty() {
             for problem in &mut self.problems {
                 problem.text.insert_str(0, &format!("{option}: "));
@@ -89,17 +108,15 @@ impl Failure {
     /// Prints the errors on standard error, and returns the exit status.
     pub(crate) fn print(&self) -> ExitCode {
         terminal::end_progress();
-        let text = self.problems.iter().map(|problem| problem.after("error")).collect();
+        let text = self.problems.iter().map(|problem| problem.labelled("error")).collect();
         // If this fails, the error can't be reported anywhere.
         let _ = anstream::stderr().lock().write_all(wrap(text, true).as_bytes());
         ExitCode::from(self.status)
     }
-}
 
-impl Failure {
-    /// An error of an operation of the library, after `what`. `drained` are the services that the
-    /// operation doesn't use.
-    pub(crate) fn refused<'a>(
+    /// The failure for an error of the library. Its text begins with `what`. `drained` are the
+    /// services that the operation can't use.
+    pub(crate) fn from_library<'a>(
         what: &str,
         error: impl Into<AnyError>,
         cluster: &Topology,
@@ -116,27 +133,26 @@ impl Failure {
         }
     }
 
-    /// Rules that a cluster can't satisfy without its drained services. The hint says what would
-    /// help.
+    /// The failure for rules that the cluster can't satisfy, with a hint that says what would help.
     fn unsatisfiable<'a>(
         error: &Unsatisfiable,
         cluster: &Topology,
         drained: impl IntoIterator<Item = &'a String>,
     ) -> Self {
-        let failure = Self::unmet("the rules can't be satisfied", error);
+        let failure = Self::impossible("the rules can't be satisfied", error);
         if error.capacity == 0 {
-            return failure.hint(if likely_mistakes::are_all_locked(cluster) {
+            return failure.hint(if are_all_locked(cluster) {
                 format!("{ALL_LOCKED}. {UNLOCK}")
             } else {
                 "every service is down, drained or has score 0".to_owned()
             });
         }
         if let Some(unnamed) = error.domains.iter().find(|domain| domain.name == "-") {
-            return failure.hint(name_level(unnamed.level));
+            return failure.hint(missing_level_hint(unnamed.level));
         }
         let drained: Vec<_> = drained.into_iter().flat_map(|name| cluster.select(name)).collect();
         let cluster = cluster.drained(&drained);
-        if let Some(mistake) = likely_mistakes::behind_refusal(&cluster, error.rules) {
+        if let Some(mistake) = shared_location_as_cause(&cluster, error.rules) {
             return failure.hint(mistake);
         }
         // Fewer replicas would help too, but the next plan would then delete copies.
@@ -153,25 +169,27 @@ impl Failure {
     }
 }
 
+impl From<ApplyError> for Failure {
+    fn from(error: ApplyError) -> Self {
+        Self::because("the plan does not fit the mapping", &error)
+    }
+}
+
 impl From<InputError> for Failure {
     fn from(error: InputError) -> Self {
-        let is_base = |name: &&str| {
-            (1..=4).contains(&name.len()) && name.bytes().all(|it| it.is_ascii_hexdigit())
-        };
-        let similar: Vec<_> = error.similar.iter().map(quoted).collect();
-        let hint = match error.unknown.as_deref().filter(is_base) {
-            _ if !similar.is_empty() => Some(format!("did you mean {}?", similar.join(" or "))),
-            Some(name) if error.key.is_empty() => {
-                Some(format!("to name a base, use --base {name}"))
-            }
-            _ => error.hint,
-        };
-        hint.into_iter().fold(Self::new(error.reason), Self::hint).of_option(&error.key)
+        let failure = Self::new(error.reason).prefixed(&error.key);
+        if !error.similar.is_empty() {
+            let similar: Vec<_> = error.similar.iter().map(quoted).collect();
+            return failure.hint(format!("did you mean {}?", similar.join(" or ")));
+        }
+        let option = error.key;
+        let name = error.unknown.map(|name| RejectedName::Service { option, name: name.into() });
+        Self { rejected_name: name, ..error.hint.into_iter().fold(failure, Self::hint) }
     }
 }
 
 /// The hint if locations lack a level.
-pub(crate) fn name_level(level: Level) -> String {
+pub(crate) fn missing_level_hint(level: Level) -> String {
     let bare = ". If the locations are host names, use --location-from-address";
     format!(
         "add the {level} to the locations, as in site.rack.host.volume: services without a {level} \
@@ -185,9 +203,7 @@ fn option(remedy: &Remedy, rules: Rules) -> String {
     match remedy {
         Remedy::AtMost { level, cap } => {
             let cap_at = |at| if at == *level { Some(*cap) } else { rules.get_at_most(at) };
-            let caps =
-                Level::ALL.into_iter().filter_map(|at| Some(format!("{at}={}", cap_at(at)?)));
-            format!("--at-most {}", caps.collect::<Vec<_>>().join(","))
+            format!("--at-most {}", caps_text(cap_at))
         }
         Remedy::MinDist(min_dist) => format!("--min-dist {min_dist}"),
         Remedy::Degradation(lost) => format!("--degradation {lost}"),
@@ -197,11 +213,6 @@ fn option(remedy: &Remedy, rules: Rules) -> String {
 
 /// An error and its sources: `can't read x: not found`.
 fn with_sources(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(error) = source {
-        text = format!("{text}: {error}");
-        source = error.source();
-    }
-    text
+    let chain = iter::successors(Some(error), |&error| error.source());
+    chain.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }

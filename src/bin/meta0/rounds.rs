@@ -2,18 +2,18 @@
 
 use meta0::{
     CheckOptions, CheckReport, ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, Round,
-    RoundFile, RulesFile, Scenario, Service, Shortfall, Topology,
+    RoundFile, RulesFile, Scenario, Shortfall,
 };
 use serde::Serialize;
 
-use crate::args::{Dead, PageArgs};
+use crate::args::{Dead, Format, PageArgs};
 use crate::failure::Failure;
 use crate::input::Cluster;
-use crate::note::Note;
-use crate::page::{Figure, Miniature, Page, Rows, Section};
-use crate::report::{Answer, Cell, Format, Table, Verdict, named_levels};
-use crate::styles::BAD;
-use crate::words::plural;
+use crate::notes::Note;
+use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict};
+use crate::terminal::BAD;
+use crate::topology::{are_all_up, named_levels};
+use crate::words::{escaped, plural};
 
 /// A round with its name and its expected result.
 pub(crate) type NamedRound = (String, Round, ExpectedOutcome);
@@ -43,12 +43,12 @@ pub(crate) fn play(
     for (name, round, expected) in rounds {
         let failed = |error| Failure::because(&name, &error);
         let options = CheckOptions::new(scenario.rules());
-        let before = is_whole(scenario.topology())
+        let before = are_all_up(scenario.topology())
             .then(|| scenario.mapping().check(scenario.topology(), &options));
         let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
         let refused = refused.map(|error| format!("the rules can't be satisfied: {error}"));
         let missed = refused.into_iter().chain(expected.differences(&outcome)).collect();
-        let weaker = before.filter(|_| is_whole(scenario.topology())).and_then(|before| {
+        let weaker = before.filter(|_| are_all_up(scenario.topology())).and_then(|before| {
             let survived = |state: &CheckReport, level| state.tolerated(level);
             let is_weaker =
                 |&level: &Level| survived(outcome.report(), level) < survived(&before, level);
@@ -75,15 +75,10 @@ pub(crate) struct PlayedRound {
     pub(crate) outcome: Outcome,
     /// The differences from the expected result.
     missed: Vec<String>,
-    /// A level of which fewer domains can be lost than before, although no service is down, and how
-    /// many it was before.
+    /// A level at which the cluster survives fewer losses than before the round, and the earlier
+    /// number. `None` if a service is down.
     #[serde(skip)]
     weaker: Option<(Level, u32)>,
-}
-
-/// Whether all services are up.
-fn is_whole(cluster: &Topology) -> bool {
-    cluster.services().iter().all(Service::is_up)
 }
 
 /// What the last plan of a round leaves undone.
@@ -101,46 +96,50 @@ impl PlayedRounds {
     pub(crate) fn report(
         &self,
         command: &'static str,
-        doubts: &[Note],
+        warnings: &[Note],
         end: &Scenario,
         page: &PageArgs,
         format: Format,
     ) -> Result<Verdict, Failure> {
-        let answer = Answer::new(command, self.verdict(), self).doubts(doubts);
-        page.report(&answer, format, || self.page(command, end), || self.text())
+        let mut report = Report::new(command, self.verdict(), String::new()).warnings(warnings);
+        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
+        let (rounds, moves) = (plural(self.rounds.len(), "round"), plural(moves, "move"));
+        let mut head = format!("after {rounds} and {moves}\n");
+        head.extend(self.missed().map(|missed| format!("unexpected: {}\n", escaped(&missed))));
+        report.page_head = Some(head);
+        report.sections.push(self.section());
+        report.cluster = self.rounds.last().map(|last| {
+            let placement = (end.mapping(), end.topology());
+            Snapshot::new("after the last round", last.outcome.report(), placement).into()
+        });
+        report.publish(self, format, page)
     }
 
     /// A row for each round.
     fn table(&self) -> Table {
         let levels: Vec<_> = self.levels.iter().map(|level| format!(">{level}s")).collect();
         let titles = ["round", ">moves", ">minimum", ">dead", ">no quorum"].into_iter();
-        let mut table = Table::new(titles.chain(levels.iter().map(String::as_str)).chain([""]));
-        for PlayedRound { name, outcome, weaker, .. } in &self.rounds {
+        let table = Table::new(titles.chain(levels.iter().map(String::as_str)).chain([""]));
+        table.rows(self.rounds.iter().map(|PlayedRound { name, outcome, weaker, .. }| {
             let report = outcome.report();
-            let problems = |count: u64| match count {
-                0 => Cell::default(),
-                _ => Cell::styled(count, BAD),
-            };
             let mut row = vec![
                 Cell::new(name),
                 Cell::new(outcome.moves()),
-                Cell::of(outcome.lower_bound()),
-                problems(report.dead()),
-                problems(report.without_quorum()),
+                Cell::optional(outcome.lower_bound()),
             ];
-            row.extend(self.levels.iter().map(|&level| match report.tolerated(level) {
-                Some(losses) => Cell::new(losses),
-                None => Cell::styled("-", BAD),
-            }));
+            row.extend([report.dead(), report.without_quorum()].map(|it| Cell::positive(it).bad()));
+            let tolerated = self.levels.iter().map(|&level| report.tolerated(level));
+            row.extend(
+                tolerated.map(|losses| losses.map_or_else(|| Cell::new("-").bad(), Cell::new)),
+            );
             row.push(Cell::new(match shortfall(outcome) {
                 _ if report.is_clean() && weaker.is_some() => "OK, BUT",
                 _ if report.is_clean() => "OK",
                 Some(_) => "PARTLY",
                 None => "NOT OK",
             }));
-            table.push(row);
-        }
-        table
+            row
+        }))
     }
 
     /// The differences from the expected results: `round 2: 5 moves, expected at most 3`.
@@ -177,34 +176,18 @@ impl PlayedRounds {
         )
     }
 
-    fn page(&self, command: &'static str, end: &Scenario) -> Page {
-        let rounds = &self.rounds;
-        let moves: usize = rounds.iter().map(|round| round.outcome.moves()).sum();
-        let head = format!("after {} and {}", plural(rounds.len(), "round"), plural(moves, "move"));
-        let mut page = Page::new(command, self.verdict(), &head);
-        page.head.extend(self.missed().map(|missed| format!("unexpected: {missed}")));
-        let figures = rounds.iter().map(|round| {
-            let moves = plural(round.outcome.moves(), "move");
-            let caption = format!("{}: {moves}", round.name);
-            Figure::new(caption, &Miniature::of(round.outcome.report()))
-        });
+    fn section(&self) -> Section {
+        let words = "Each picture shows the cluster after a round. The colours are explained below. A \
+                     complete plan has at least as many moves as the column minimum shows. The columns \
+                     from sites to volumes show how many can fail after the round without stopping a \
+                     base.";
         let mut table = self.table();
-        let off = rounds.iter().map(|round| Cell::of(round.outcome.report().outside_band()));
+        let off = self.rounds.iter().map(|it| Cell::optional(it.outcome.report().outside_band()));
         table.push_column(">replicas outside bands", off);
-        page.sections.push(Section {
-            title: "Rounds",
-            words: "Each picture shows the cluster after a round. The colours are explained below. A \
-                    complete plan has at least as many moves as the column minimum shows. The columns \
-                    from sites to volumes show how many can fail after the round without stopping a \
-                    base.",
-            figures: figures.collect(),
-            tables: vec![Rows::new("Rounds", &table)],
-            ..Section::default()
-        });
-        if let Some(last) = rounds.last() {
-            let (state, caption) = (last.outcome.report(), "after the last round");
-            page.add_cluster(caption, state, (end.mapping(), end.topology()));
-        }
-        page
+        let section = Section::new("Rounds", words).table("Rounds", table).text(self.text());
+        self.rounds.iter().fold(section, |section, PlayedRound { name, outcome, .. }| {
+            let caption = format!("{name}: {}", plural(outcome.moves(), "move"));
+            section.figure(&caption, &Miniature::new(outcome.report()))
+        })
     }
 }

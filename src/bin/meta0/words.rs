@@ -4,14 +4,24 @@ use std::ffi::OsStr;
 use std::fmt::Display;
 use std::path::Path;
 
-use meta0::Base;
+use meta0::{Base, Level};
 
-use crate::plural;
-use crate::shown::Shown;
+/// Escapes control characters and invisible marks, such as `\n` and `\u{202e}`. Otherwise a name in
+/// an input file could forge a line of a report. Escaping a text twice doesn't change it again.
+pub(crate) fn escaped(text: &str) -> String {
+    let mut safe = String::with_capacity(text.len());
+    for letter in text.chars() {
+        match letter {
+            '"' | '\'' | '\\' => safe.push(letter),
+            _ => safe.extend(letter.escape_debug()),
+        }
+    }
+    safe
+}
 
 /// A number with its noun: `1 base`, `10,923 bases`.
 pub(crate) fn plural(count: impl TryInto<u64>, noun: impl Display) -> String {
-    plural::plural(count.try_into().unwrap_or(u64::MAX), &noun.to_string())
+    agree(count, &noun.to_string(), &format!("{noun}s"))
 }
 
 /// A number with the words that agree with it: `1 base is`, `10,923 bases are`.
@@ -22,7 +32,10 @@ pub(crate) fn agree(count: impl TryInto<u64>, one: &str, several: &str) -> Strin
 
 /// A number with commas between groups of three digits: `10,923`.
 pub(crate) fn grouped(number: impl TryInto<u64>) -> String {
-    plural::grouped(number.try_into().unwrap_or(u64::MAX))
+    match number.try_into().unwrap_or(u64::MAX) {
+        small @ ..1000 => small.to_string(),
+        large => format!("{},{:03}", grouped(large / 1000), large % 1000),
+    }
 }
 
 /// The text for a number, or nothing for 0.
@@ -38,23 +51,36 @@ pub(crate) fn first_bases(bases: &[Base]) -> String {
     first_names(bases.iter().map(|base| base.first_prefix()))
 }
 
+/// The number of some bases with the words that agree with it, and the first bases: `2 bases are
+/// dead (0A00, 0B00)`. `None` if there is no base.
+pub(crate) fn some_bases(bases: &[Base], one: &str, several: &str) -> Option<String> {
+    let text = || format!("{} ({})", agree(bases.len(), one, several), first_bases(bases));
+    (!bases.is_empty()).then(text)
+}
+
 /// The first names of a list: `a, b, c, d and 4 more`.
 pub(crate) fn first_names(
     names: impl IntoIterator<Item: Display, IntoIter: ExactSizeIterator>,
 ) -> String {
-    first_of(4, names.into_iter())
+    first_n(4, names.into_iter())
 }
 
-/// The same, with up to `most` names. Control characters are escaped.
-pub(crate) fn first_of(most: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
+/// Up to `most` names of a list, and the number of the others. Control characters are escaped.
+pub(crate) fn first_n(most: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
     let more = names.len().saturating_sub(most);
-    let name = |name| Shown(&format!("{name}")).to_string();
+    let name = |name| escaped(&format!("{name}"));
     let some: Vec<_> = names.take(most).map(name).collect();
     some.join(", ") + &if_any(more, |more| format!(" and {} more", grouped(more)))
 }
 
+/// Caps as the value of --at-most: `site=2,host=1`.
+pub(crate) fn caps_text<T: Display>(cap_at: impl Fn(Level) -> Option<T>) -> String {
+    let caps = Level::ALL.into_iter().filter_map(|it| Some(format!("{it}={}", cap_at(it)?)));
+    caps.collect::<Vec<_>>().join(",")
+}
+
 /// A key that sorts names as people do: `h9` before `h10`, and the parts of a location in turn.
-pub(crate) fn natural(name: &str) -> Vec<u8> {
+pub(crate) fn natural_key(name: &str) -> Vec<u8> {
     let mut key = Vec::with_capacity(name.len() + 8);
     for run in name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
         match run {
@@ -70,26 +96,25 @@ pub(crate) fn natural(name: &str) -> Vec<u8> {
     key
 }
 
-/// Names in the order of [`natural`].
+/// Names in the order of [`natural_key`].
 pub(crate) fn sorted_names<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> Vec<T> {
     let mut names = Vec::from_iter(names);
-    names.sort_by_cached_key(|name| natural(name.as_ref()));
+    names.sort_by_cached_key(|name| natural_key(name.as_ref()));
     names
 }
 
 /// A text that a shell reads as one word, unchanged.
 pub(crate) fn quoted(word: impl AsRef<OsStr>) -> String {
     let word = word.as_ref();
-    let printable = word.to_str().filter(|text| Shown(text).to_string() == *text);
+    let printable = word.to_str().filter(|text| escaped(text) == *text);
     if let Some(Ok(quoted)) = printable.map(shlex::try_quote) {
         return quoted.into_owned();
     }
     // Reports escape control characters, and a shell reads escapes only in this kind of quotes.
-    let escaped = word.as_encoded_bytes().escape_ascii();
-    format!("$'{escaped}'")
+    format!("$'{}'", word.as_encoded_bytes().escape_ascii())
 }
 
-/// A path for a shell, which no command takes for an option.
+/// Quotes a path for a shell. A leading dash gets `./`, so that it doesn't look like an option.
 pub(crate) fn quoted_path(path: &Path) -> String {
     let is_like_option = path.as_os_str().as_encoded_bytes().starts_with(b"-");
     if is_like_option { quoted(Path::new(".").join(path)) } else { quoted(path) }
@@ -106,9 +131,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn digits_are_grouped_by_three() {
+        let numbers = [0, 999, 1_000, 10_023, 1_234_567];
+        assert_eq!(numbers.map(grouped), ["0", "999", "1,000", "10,023", "1,234,567"]);
+    }
+
+    #[test]
     fn numbers_in_names_sort_by_value() {
         let sorted = ["r1.h2", "r1.h09", "r1.h10", "r1.ha", "r1-b.h1", "r2.h1", "r10.h1"];
-        assert!(sorted.is_sorted_by_key(|name| natural(name)));
+        assert!(sorted.is_sorted_by_key(|name| natural_key(name)));
     }
 
     #[test]

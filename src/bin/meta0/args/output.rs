@@ -1,21 +1,23 @@
 //! The arguments for the output of a command: reports, web pages, pictures and plans.
 
-use clap::{Args, ValueHint};
-use meta0::Plan;
+use clap::{Args, ValueEnum, ValueHint};
+use meta0::{Level, Plan, Rules};
 
 use crate::args::at_least;
+use crate::failure::Failure;
 use crate::input::Placement;
 use crate::output::{Named, Output};
-use crate::report::Format;
+use crate::safety::{check_undamaged, data_keeping_rules, spread_undamaged, tolerating_rules};
 
-/// The namespace of steps, if the user names none.
+/// The namespace in the steps of a plan file, if the user names none.
 pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Copy, Args)]
 #[command(next_help_heading = "Output")]
 pub(crate) struct ReportArgs {
-    #[command(flatten)]
-    pub(crate) shape: FormatArgs,
+    /// Format of the report
+    #[arg(long, value_enum, default_value_t)]
+    pub(crate) format: Format,
 
     /// Show all services and domains in the tables
     #[arg(long)]
@@ -58,6 +60,10 @@ impl PageArgs {
     pub(crate) const fn outputs(&self) -> [Named<'_, Output>; 2] {
         [("--html", self.html.as_ref()), ("--svg", self.svg.as_ref())]
     }
+
+    pub(crate) const fn is_requested(&self) -> bool {
+        self.html.is_some() || self.svg.is_some()
+    }
 }
 
 #[derive(Debug, Args)]
@@ -90,6 +96,59 @@ pub(crate) struct PlanArgs {
     pub(crate) report: ReportArgs,
 }
 
+impl PlanArgs {
+    /// The rules for the plan. `--keep-tolerance` adds caps, so that the cluster keeps its quorums
+    /// and its data in the same losses as before.
+    pub(crate) fn effective_rules(
+        &self,
+        rules: Rules,
+        before: Placement<'_>,
+    ) -> Result<Rules, Failure> {
+        if !self.keep_tolerance {
+            return Ok(rules);
+        }
+        let was = check_undamaged(before, rules, None);
+        let kept = tolerating_rules(rules, |level| was.tolerated(level), Level::ALL.into_iter());
+        kept.map(|rules| data_keeping_rules(rules, &spread_undamaged(before, rules, None))).map_err(
+            |obstacle| {
+                Failure::new(format!("--keep-tolerance: {obstacle}"))
+                    .hint("leave it out: the report then says which losses --at-most can prevent")
+            },
+        )
+    }
+
+    /// Hints that the caps of `--keep-tolerance` may be the reason why there is no plan.
+    pub(crate) fn explain_failure(&self, failure: Failure) -> Failure {
+        if self.keep_tolerance && failure.is_impossible() {
+            return failure.hint(
+                "leave out --keep-tolerance: the report then says what can be lost after the plan",
+            );
+        }
+        failure
+    }
+}
+
+#[derive(Debug, Default, Args)]
+#[command(next_help_heading = "Output")]
+pub(crate) struct WaveArgs {
+    /// Write the plan as JSON; - is standard output
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) plan: Option<Output>,
+
+    /// Also write the requests of a run in the file of --plan, for review: 7 KB or more for each
+    /// move
+    #[arg(long, requires = "plan")]
+    pub(crate) steps: bool,
+
+    /// Maximum number of replicas that a service receives, or sends while it is up, in one wave
+    #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
+    pub(crate) max_per_service: Option<usize>,
+
+    /// Maximum number of changes in one wave. Moves and removals count
+    #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
+    pub(crate) max_per_wave: Option<usize>,
+}
+
 impl WaveArgs {
     /// Divides the plan into waves that keep the limits of --max-per-service and --max-per-wave.
     pub(crate) fn arrange(&self, plan: Plan, (before, cluster): Placement<'_>) -> Plan {
@@ -101,22 +160,11 @@ impl WaveArgs {
     }
 }
 
-#[derive(Debug, Default, Args)]
-#[command(next_help_heading = "Output")]
-pub(crate) struct WaveArgs {
-    /// Write the plan as JSON; - is standard output
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
-    pub(crate) plan: Option<Output>,
-
-    /// Also write the requests of a run in the file of --plan, for review: 7 KB or more for each move
-    #[arg(long, requires = "plan")]
-    pub(crate) steps: bool,
-
-    /// Maximum number of replicas that a service receives, or sends while it is up, in one wave
-    #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
-    pub(crate) max_per_service: Option<usize>,
-
-    /// Maximum number of changes in one wave. Moves and removals count
-    #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
-    pub(crate) max_per_wave: Option<usize>,
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+pub(crate) enum Format {
+    /// Text for people
+    #[default]
+    Text,
+    /// One JSON object for programs
+    Json,
 }

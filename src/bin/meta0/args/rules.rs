@@ -4,22 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::{env, fmt};
 
-use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 use meta0::{
-    Base, DecimalWeight, Degradation, Digits, Level, MinDist, PrefixMapping, RebalanceOptions,
-    Rules, RulesError, RulesFile, Service, ServiceIndex, Tolerance, Topology,
+    Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
+    RebalanceOptions, Rules, RulesFile, ServiceIndex, Tolerance, Topology,
 };
 use serde::Serialize;
 
-use crate::args::{LoadLevel, NamespaceArgs, at_most, load_level, name, weight};
+use crate::args::{LoadLevel, at_most, file, load_level, name, replicas, weight};
 use crate::failure::Failure;
-use crate::input::{Input, Kind, Naming, Placement, bases};
-use crate::live::Proxy;
-use crate::note::Note;
-use crate::output::Named;
-use crate::shown::Shown;
-use crate::words::{first_names, quoted_option, quoted_path};
+use crate::input::{Cluster, FileKind, Input, Placement, bases};
+use crate::live::{Namespace, NamespaceArgs, Proxy};
+use crate::notes::Note;
+use crate::output::{Named, SOURCE};
+use crate::topology::{find_service, with_changed};
+use crate::words::{escaped, first_names, if_any, quoted_option, quoted_path};
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Rules")]
@@ -31,13 +30,13 @@ pub(crate) struct RuleArgs {
     pub(crate) file: Option<Input>,
 
     #[command(flatten)]
-    pub(crate) named: NamespaceArgs,
+    pub(crate) live: NamespaceArgs,
 
     /// The file that was read, for the report.
     #[arg(skip)]
-    pub(crate) kept: Option<Kept>,
+    pub(crate) loaded: Option<RulesSource>,
 
-    /// The level of the command line, without that of the file.
+    /// The --level of the command line. The rules file doesn't set this.
     #[arg(skip)]
     pub(crate) typed_level: Option<Level>,
 
@@ -70,8 +69,8 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "CAPS", value_parser = at_most, allow_hyphen_values = true)]
     pub(crate) at_most: Option<BTreeMap<Level, u16>>,
 
-    /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and hosts
-    /// as a bootstrap does. Without it, plans do this only where it costs no move
+    /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and
+    /// hosts as a bootstrap does. Without it, plans do this only where it costs no move
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true", hide_possible_values = true)]
     pub(crate) spread: Option<bool>,
@@ -93,8 +92,9 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "BASE", value_delimiter = ',', value_parser = name())]
     pub(crate) hold_base: Vec<String>,
 
-    /// Weight of a service, such as 2 or 3.64. One of weight 2 gets twice the bases of one of weight 1
-    /// in the same domain of --level. Address, ID or location; can be repeated [default: 1]
+    /// Weight of a service, such as 2 or 3.64. One of weight 2 gets twice the bases of one of
+    /// weight 1 in the same domain of --level. Address, ID or location; can be repeated [default:
+    /// 1]
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
     pub(crate) weight: Vec<(String, DecimalWeight)>,
 
@@ -121,59 +121,60 @@ impl RuleArgs {
         self.tolerance.unwrap_or_default()
     }
 
-    /// Where the names of an option are from, for errors: the option, and perhaps the rules file.
-    pub(crate) fn source(&self, option: &'static str) -> String {
-        let mut sources = self.kept.iter().flat_map(|kept| &kept.sources);
-        let found = sources.find(|(other, _)| *other == option);
-        found.map_or_else(|| option.to_owned(), |(_, source)| source.clone())
+    /// The origin of the names of an option, for errors: the option, the rules file, or both.
+    fn origin(&self, option: &'static str) -> String {
+        let mut origins = self.loaded.iter().flat_map(|loaded| &loaded.origins);
+        let found = origins.find(|(other, _)| *other == option);
+        found.map_or_else(|| option.to_owned(), |(_, origin)| origin.clone())
     }
 
-    /// The names of `--drain`, as the library accepts them.
+    /// The exact names of the services of `--drain`.
     pub(crate) fn drained(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
-        self.present(naming, "--drain", &self.drain)
+        self.exact_names(naming, "--drain", &self.drain)
     }
 
-    /// The same for `--hold`.
+    /// The exact names of the services of `--hold`.
     pub(crate) fn held(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
-        self.present(naming, "--hold", &self.hold)
+        self.exact_names(naming, "--hold", &self.hold)
     }
 
-    /// Converts the names of an option to those that the library accepts, without those that have
-    /// gone.
-    fn present(
+    /// Converts the names of an option to exact ones. Obsolete names are left out.
+    fn exact_names(
         &self,
         naming: Naming<'_>,
         option: &'static str,
         names: &[String],
     ) -> Result<Vec<String>, Failure> {
-        let names: Vec<_> = names.iter().filter(|it| !self.is_gone(naming, it)).cloned().collect();
-        Ok(naming.all(&self.source(option), &names)?)
+        let names: Vec<_> =
+            names.iter().filter(|it| !self.is_obsolete(naming, it)).cloned().collect();
+        Ok(naming.all(&self.origin(option), &names)?)
     }
 
-    /// Whether only the rules file has this name, and the cluster no longer has it. A host that
-    /// has left the list must not stop the repair of its bases.
-    pub(super) fn is_gone(&self, naming: Naming<'_>, name: &str) -> bool {
+    /// Whether a name is in the rules file only, and no longer in the cluster. Such a name is
+    /// ignored, so that a removed host doesn't block the repair of its bases.
+    fn is_obsolete(&self, naming: Naming<'_>, name: &str) -> bool {
         naming.mapping.is_some()
-            && self.kept.as_ref().is_some_and(|kept| kept.names.contains(name))
+            && self.loaded.as_ref().is_some_and(|loaded| loaded.names.contains(name))
             && naming.is_gone(name)
     }
 
-    /// A note about the names in the rules file that have gone.
-    pub(crate) fn of_gone(&self, naming: Naming<'_>) -> Option<Note> {
-        let Kept { file, names, .. } = self.kept.as_ref()?;
-        let gone: Vec<_> = names.iter().filter(|name| self.is_gone(naming, name)).collect();
-        let text = format!("{file} names {}, which the list of services lacks", first_names(&gone));
+    /// A note about the obsolete names in the rules file.
+    pub(crate) fn obsolete_note(&self, naming: Naming<'_>) -> Option<Note> {
+        let RulesSource { file, names, .. } = self.loaded.as_ref()?;
+        let obsolete: Vec<_> = names.iter().filter(|name| self.is_obsolete(naming, name)).collect();
+        let text =
+            format!("{file} names {}, which the list of services lacks", first_names(&obsolete));
         let hint = "such a name has no effect. Remove it from the file if it has gone for good";
-        (!gone.is_empty()).then(|| Note::with_hint("gone", text, hint))
+        (!obsolete.is_empty()).then(|| Note::with_hint("gone", text, hint))
     }
 
     /// The bases of `--hold-base`, in ascending order.
     pub(crate) fn held_bases(&self, digits: Digits) -> Result<Vec<Base>, Failure> {
-        bases(&self.source("--hold-base"), &self.hold_base, digits)
+        bases(&self.origin("--hold-base"), &self.hold_base, digits)
     }
 
     /// The rules, if they are valid.
-    pub(crate) fn get(&self) -> Result<Rules, Failure> {
+    pub(crate) fn to_rules(&self) -> Result<Rules, Failure> {
         self.to_file().rules().map_err(|error| {
             let option = error.key().replace('_', "-");
             Failure::because(format_args!("--{option}"), &error)
@@ -199,98 +200,20 @@ impl RuleArgs {
             .hold_bases(held))
     }
 
-    /// The cluster with drained services unavailable and held services put-locked, for operations
-    /// that have no options for them. `mapping` has further services that can be named.
+    /// Makes drained services unavailable and held ones put-locked, for operations that have no
+    /// options for them. The unknown services of `mapping` can be named too.
     pub(crate) fn restrict(
         &self,
         cluster: &Topology,
         mapping: Option<&PrefixMapping>,
     ) -> Result<Topology, Failure> {
-        let (held, drained) = self.held_and_drained(cluster, mapping)?;
-        let mut services = cluster.services().to_vec();
-        for service in held {
-            services[service.index()] = services[service.index()].clone().with_put_locked(true);
-        }
-        let locked = Topology::new(services);
-        Ok(locked.map_err(|error| Failure::because("--hold", &error))?.drained(&drained))
-    }
-
-    /// The services of `--hold` and `--drain`.
-    pub(crate) fn held_and_drained(
-        &self,
-        cluster: &Topology,
-        mapping: Option<&PrefixMapping>,
-    ) -> Result<(Vec<ServiceIndex>, Vec<ServiceIndex>), Failure> {
         let naming = Naming { cluster, mapping };
         let drained = naming.services("", &self.drained(naming)?)?;
         let held = naming.services("", &self.held(naming)?)?;
-        refuse_both(cluster, &drained, &held)?;
-        Ok((held, drained))
+        reject_held_and_drained(cluster, &drained, &held)?;
+        Ok(with_changed(cluster, &held, |service| service.with_put_locked(true)).drained(&drained))
     }
-}
 
-/// Fails if a service is both drained and held. Both lists ascend.
-pub(crate) fn refuse_both(
-    cluster: &Topology,
-    drained: &[ServiceIndex],
-    held: &[ServiceIndex],
-) -> Result<(), Failure> {
-    let both = drained.iter().find(|service| held.binary_search(service).is_ok());
-    match both.and_then(|&both| cluster.service(both)).map(Service::address) {
-        Some(address) => Err(Failure::new(format!(
-            "service {address} can't be both held and drained: choose one"
-        ))),
-        None => Ok(()),
-    }
-}
-
-/// Reads the path of a rules file. `-` is a file here, not standard input, which is for the
-/// services and the mapping.
-pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
-    PathBufValueParser::new().map(Input::File)
-}
-
-/// The rules file that the environment names.
-fn default_file() -> Option<PathBuf> {
-    env::var_os("META0_RULES").filter(|path| !path.is_empty()).map(PathBuf::from)
-}
-
-fn replicas(text: &str) -> Result<u16, String> {
-    let replicas =
-        text.parse().map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;
-    Rules::new(replicas).map_err(|error: RulesError| error.to_string())?;
-    Ok(replicas)
-}
-
-/// A rules file, and the keys that the command line overrides.
-///
-/// Prints as `rules.json (overridden: min_dist)`.
-#[derive(Debug, Clone, Serialize)]
-pub(crate) struct Kept {
-    file: String,
-    overridden: Vec<&'static str>,
-    /// For each option with names from the file, where its names are from.
-    #[serde(skip)]
-    sources: Vec<(&'static str, String)>,
-    /// The services and locations that the file names, and the command line doesn't.
-    #[serde(skip)]
-    names: BTreeSet<String>,
-    /// Whether the proxies are those of the file.
-    #[serde(skip)]
-    has_proxies: bool,
-}
-
-impl fmt::Display for Kept {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.file)?;
-        match &self.overridden[..] {
-            [] => Ok(()),
-            keys => write!(f, " (overridden: {})", keys.join(", ")),
-        }
-    }
-}
-
-impl RuleArgs {
     /// The rules of a file.
     pub(crate) fn read(file: &Input) -> Result<Self, Failure> {
         let mut rules = Self::default();
@@ -301,55 +224,56 @@ impl RuleArgs {
     /// Adds the rules of a file. An option overrides the same key of the file. Services and bases
     /// are added to those of the file.
     fn add(&mut self, file: &Input) -> Result<(), Failure> {
-        let kept: RulesFile = file.read_object(Kind::RULES)?;
-        let whole = kept.weight.into_iter().map(|(name, weight)| (name, weight.into()));
-        let weights: BTreeMap<_, _> = whole.chain(kept.decimal_weight).collect();
-        let level =
-            kept.level.map(LoadLevel::Domains).or(kept.cluster_level.then_some(LoadLevel::Cluster));
-        let sources = [
-            ("--drain", "drained", kept.drained.len(), self.drain.len()),
-            ("--hold", "held", kept.held.len(), self.hold.len()),
-            ("--hold-base", "held_bases", kept.held_bases.len(), self.hold_base.len()),
+        let loaded: RulesFile = file.read_object(FileKind::RULES)?;
+        let whole = loaded.weight.into_iter().map(|(name, weight)| (name, weight.into()));
+        let weights: BTreeMap<_, _> = whole.chain(loaded.decimal_weight).collect();
+        let cluster_level = loaded.cluster_level.then_some(LoadLevel::Cluster);
+        let origins = [
+            ("--drain", "drained", loaded.drained.len(), self.drain.len()),
+            ("--hold", "held", loaded.held.len(), self.hold.len()),
+            ("--hold-base", "held_bases", loaded.held_bases.len(), self.hold_base.len()),
             ("--weight", "weight", weights.len(), self.weight.len()),
         ];
-        let sources = sources.into_iter().filter(|&(_, _, kept, _)| kept > 0);
-        let sources = sources.map(|(option, key, _, typed)| match typed {
+        let origins = origins.into_iter().filter(|&(_, _, loaded, _)| loaded > 0);
+        let origins = origins.map(|(option, key, _, typed)| match typed {
             0 => (option, format!("{file}: {key}")),
             _ => (option, format!("{option} or {file}")),
         });
-        let sources = sources.collect();
+        let origins = origins.collect();
         let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
         let names: BTreeSet<_> =
-            kept.drained.iter().chain(&kept.held).chain(weights.keys()).cloned().collect();
+            loaded.drained.iter().chain(&loaded.held).chain(weights.keys()).cloned().collect();
         let names = &names - &typed.cloned().collect::<BTreeSet<_>>();
-        // The proxies of the file are those of its own namespace.
-        let namespace = fill("namespace", &mut self.named.namespace, kept.namespace);
-        let has_proxies = namespace.is_none() && self.named.proxy.is_empty();
+        // If the command line names another namespace, the proxies of the file don't apply.
+        let namespace = fill("namespace", &mut self.live.namespace, loaded.namespace);
+        let has_proxies = namespace.is_none() && self.live.proxy.is_empty();
         if has_proxies {
-            for proxy in &kept.proxies {
-                let invalid = |it| Failure::new(format!("{file}: proxies: {}: {it}", Shown(proxy)));
-                self.named.proxy.push(proxy.parse().map_err(invalid)?);
+            for proxy in &loaded.proxies {
+                let invalid =
+                    |it| Failure::new(format!("{file}: proxies: {}: {it}", escaped(proxy)));
+                self.live.proxy.push(proxy.parse().map_err(invalid)?);
             }
         }
         let overridden = [
             namespace,
-            fill("replicas", &mut self.replicas, kept.replicas),
-            fill("digits", &mut self.digits, kept.digits),
-            fill("min_dist", &mut self.min_dist, kept.min_dist),
-            fill("level", &mut self.level, level),
-            fill("degradation", &mut self.degradation, kept.degradation),
-            fill("at_most", &mut self.at_most, kept.at_most),
-            fill("spread", &mut self.spread, kept.spread),
-            fill("tolerance", &mut self.tolerance, kept.tolerance),
-            fill("weight_from", &mut self.weight_from, kept.weight_from),
+            fill("replicas", &mut self.replicas, loaded.replicas),
+            fill("digits", &mut self.digits, loaded.digits),
+            fill("min_dist", &mut self.min_dist, loaded.min_dist),
+            fill("level", &mut self.level, loaded.level.map(LoadLevel::Domains).or(cluster_level)),
+            fill("degradation", &mut self.degradation, loaded.degradation),
+            fill("at_most", &mut self.at_most, loaded.at_most),
+            fill("spread", &mut self.spread, loaded.spread),
+            fill("tolerance", &mut self.tolerance, loaded.tolerance),
+            fill("weight_from", &mut self.weight_from, loaded.weight_from),
         ];
         let overridden = overridden.into_iter().flatten().collect();
         // If a name has several weights, the last one counts.
         self.weight.splice(..0, weights);
-        self.drain.extend(kept.drained);
-        self.hold.extend(kept.held);
-        self.hold_base.extend(kept.held_bases);
-        self.kept = Some(Kept { file: file.to_string(), overridden, sources, names, has_proxies });
+        self.drain.extend(loaded.drained);
+        self.hold.extend(loaded.held);
+        self.hold_base.extend(loaded.held_bases);
+        let file = file.to_string();
+        self.loaded = Some(RulesSource { file, overridden, origins, names, has_proxies });
         Ok(())
     }
 
@@ -363,22 +287,13 @@ impl RuleArgs {
     /// The options that give another command the same proxies, each after a space. `None` if there
     /// are no proxies.
     pub(crate) fn proxy_options(&self) -> Option<String> {
-        match &self.file {
-            _ if self.named.proxy.is_empty() => None,
-            Some(Input::File(path)) if self.kept.as_ref().is_some_and(|kept| kept.has_proxies) => {
-                let is_default = default_file().as_ref() == Some(path);
-                Some(if is_default {
-                    String::new()
-                } else {
-                    format!(" --rules {}", quoted_path(path))
-                })
-            }
-            _ => {
-                let option =
-                    |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
-                Some(self.named.proxy.iter().map(option).collect())
-            }
-        }
+        let is_from_file = self.loaded.as_ref().is_some_and(|loaded| loaded.has_proxies);
+        let option = |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
+        (!self.live.proxy.is_empty()).then(|| match self.file.as_ref().filter(|_| is_from_file) {
+            Some(Input::File(path)) if default_file().as_ref() == Some(path) => String::new(),
+            Some(Input::File(path)) => format!(" --rules {}", quoted_path(path)),
+            _ => self.live.proxy.iter().map(option).collect(),
+        })
     }
 
     /// The text of the rules file with these arguments.
@@ -391,7 +306,7 @@ impl RuleArgs {
         #[rustfmt::skip]
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
-            spread, drain, hold, hold_base, named, file: _, kept: _, typed_level: _, replaced: _,
+            spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _, replaced: _,
         } = self.clone();
         let mut file = RulesFile::default();
         (file.replicas, file.digits, file.min_dist, file.spread) =
@@ -405,22 +320,149 @@ impl RuleArgs {
         (file.weight, file.weight_from) = (whole.collect(), weight_from);
         file.decimal_weight.retain(|_, weight| weight.whole().is_none());
         (file.drained, file.held, file.held_bases) = (drain, hold, hold_base);
-        file.namespace = named.namespace;
-        file.proxies = named.proxy.iter().map(ToString::to_string).collect();
+        file.namespace = live.namespace;
+        file.proxies = live.proxy.iter().map(ToString::to_string).collect();
         file
+    }
+
+    /// The cluster with the weights of these rules. The unknown services of `mapping` can be named
+    /// too.
+    pub(crate) fn weigh(
+        &self,
+        cluster: &Cluster,
+        mapping: Option<&PrefixMapping>,
+    ) -> Result<Topology, Failure> {
+        let naming = Naming { cluster: &cluster.topology, mapping };
+        let weighed =
+            naming.weigh(&self.to_file_for(naming), &cluster.list, self.replaced.as_ref());
+        weighed.map_err(|mut error| {
+            error.key = match error.key.strip_prefix("weight_from") {
+                Some(tag) => format!("--weight-from{tag}"),
+                None => self.origin("--weight"),
+            };
+            error.into()
+        })
+    }
+
+    /// The rules file with these arguments, without obsolete names.
+    pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
+        let mut rules = self.clone();
+        rules.drain.retain(|name| !self.is_obsolete(naming, name));
+        rules.hold.retain(|name| !self.is_obsolete(naming, name));
+        rules.weight.retain(|(name, _)| !self.is_obsolete(naming, name));
+        // A service can have one weight by ID and one by address. The last counts, but a file has
+        // no order, so both get the same key.
+        for (name, _) in &mut rules.weight {
+            let service = find_service(naming.cluster, name);
+            if let Some(service) = service.filter(|_| naming.cluster.in_location(name).is_empty()) {
+                service.address().clone_into(name);
+            }
+        }
+        rules.to_file()
+    }
+
+    /// Contacts the namespace, and takes its digits.
+    pub(crate) fn connect(&mut self, needed_by: &str) -> Result<Namespace, Failure> {
+        let namespace = self.live.find(needed_by)?;
+        let digits = namespace.digits()?;
+        if let Some(given) = self.digits.filter(|&given| given != digits) {
+            let name = escaped(&namespace.name);
+            let text = format!("the namespace {name} has {digits} digits, not {given}");
+            return Err(
+                Failure::new(text).hint("leave out --digits, and `digits` in the rules file")
+            );
+        }
+        self.digits = Some(digits);
+        Ok(namespace)
+    }
+
+    /// Fetches the services and the mapping from the namespace, if one is named. An input is
+    /// skipped if the command doesn't need it (`None`), or if it already has a file.
+    pub(crate) fn fetch(
+        &mut self,
+        services: Option<&mut Option<Input>>,
+        mapping: Option<&mut Option<Input>>,
+    ) -> Result<(), Failure> {
+        let [services, mapping] = [services, mapping].map(|it| it.filter(|it| it.is_none()));
+        let what = match (&services, &mapping) {
+            _ if !self.live.is_given() => return Ok(()),
+            (None, None) => return Ok(()),
+            (Some(_), None) => "services",
+            (None, Some(_)) => "mapping",
+            (Some(_), Some(_)) => "services, mapping",
+        };
+        let namespace = self.connect("this command")?;
+        if let Some(services) = services {
+            *services = Some(namespace.services()?);
+        }
+        if let Some(mapping) = mapping {
+            let missing =
+                || namespace.without_mapping().hint("`meta0 bootstrap --upload` gives it one");
+            *mapping = Some(namespace.mapping()?.ok_or_else(missing)?);
+        }
+        SOURCE.get_or_init(|| format!("{what} and digits of the namespace {namespace}"));
+        Ok(())
     }
 }
 
-/// Sets an option that is not given to the value of the file. If both are given and differ, returns
-/// the key.
+/// Fails if a service is both drained and held. `held` is in ascending order.
+pub(crate) fn reject_held_and_drained(
+    cluster: &Topology,
+    drained: &[ServiceIndex],
+    held: &[ServiceIndex],
+) -> Result<(), Failure> {
+    let Some(both) = drained.iter().find(|it| held.binary_search(it).is_ok()) else {
+        return Ok(());
+    };
+    let address = cluster.services()[both.index()].address();
+    Err(Failure::new(format!("service {address} can't be both held and drained: choose one")))
+}
+
+/// The rules file that the environment names.
+fn default_file() -> Option<PathBuf> {
+    env::var_os("META0_RULES").filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+/// A rules file, and the keys that the command line overrides.
+///
+/// Prints as `rules.json (overridden: min_dist)`.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct RulesSource {
+    file: String,
+    overridden: Vec<&'static str>,
+    /// The result of [`RuleArgs::origin`] for each option that has names in the file.
+    #[serde(skip)]
+    origins: Vec<(&'static str, String)>,
+    /// The services and locations that the file names, and the command line doesn't.
+    #[serde(skip)]
+    names: BTreeSet<String>,
+    /// Whether the proxies are those of the file.
+    #[serde(skip)]
+    has_proxies: bool,
+}
+
+impl fmt::Display for RulesSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let keys = &self.overridden;
+        write!(
+            f,
+            "{}{}",
+            self.file,
+            if_any(keys.len(), |_| format!(" (overridden: {})", keys.join(", ")))
+        )
+    }
+}
+
+/// Sets an option to the value of the file, unless the command line gives it. Returns `key` if the
+/// command line overrides a different value.
 fn fill<T: PartialEq>(
     key: &'static str,
     option: &mut Option<T>,
-    kept: Option<T>,
+    loaded: Option<T>,
 ) -> Option<&'static str> {
     if option.is_none() {
-        *option = kept;
+        *option = loaded;
         return None;
     }
-    (kept.is_some() && *option != kept).then_some(key)
+    (loaded.is_some() && *option != loaded).then_some(key)
 }

@@ -3,17 +3,19 @@
 use std::collections::BTreeMap;
 
 use clap::{Args, value_parser};
-use meta0::{Audit, Base, Preview, Run, RunError, RunReport, Service};
+use meta0::{Audit, Preview, Run, RunError, RunReport, Service};
 use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
 use crate::failure::Failure;
-use crate::live::{Driver, Event, Meter, Namespace, TIMEOUT, confirm, of_stuck, remarks};
-use crate::note::Note;
-use crate::report::{Answer, Verdict, is_quiet, print_text, to_text};
-use crate::shown::Shown;
+use crate::live::{
+    Driver, Event, Namespace, ProgressBar, TIMEOUT, confirm, leftover_notes, stuck_notes,
+};
+use crate::notes::{Note, to_text};
+use crate::output::{is_quiet, print_text};
+use crate::report::{Report, Verdict};
 use crate::terminal::{self, wrap};
-use crate::words::{agree, first_bases, first_names, grouped, plural};
+use crate::words::{agree, escaped, first_bases, first_names, grouped, plural, some_bases};
 
 const HELP: &str = "\
 Without --repair, nothing is changed. Don't repair while a plan runs.
@@ -61,7 +63,7 @@ pub(crate) struct AuditArgs {
     jobs: u16,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 fn hide_rules(option: clap::Arg) -> clap::Arg {
@@ -69,7 +71,7 @@ fn hide_rules(option: clap::Arg) -> clap::Arg {
 }
 
 #[derive(Serialize)]
-struct Found<'a> {
+struct Json<'a> {
     namespace: &'a str,
     down: &'a [String],
     #[serde(flatten)]
@@ -89,16 +91,16 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     let Preview { audit, down, changes, .. } = survey(&mut driver, &namespace)?;
     let audit = audit.unwrap_or_default();
     let findings = findings(&audit, &down);
-    let problems: String = findings.iter().map(|note| note.after("problem")).collect();
+    let problems: String = findings.iter().map(|note| note.labelled("problem")).collect();
     let summary = summary(&audit, &namespace.name);
-    let found = Found { namespace: &namespace.name, down: &down, audit: &audit, repair: None };
+    let format = args.report.format;
+    let json = Json { namespace: &namespace.name, down: &down, audit: &audit, repair: None };
     if !args.repair || changes == 0 {
         let verdict = Verdict::ok_if(findings.is_empty());
         let next = (changes > audit.stranded.len())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
-        let text = || format!("{verdict}: {summary}\n{problems}{}", next.unwrap_or_default());
-        let answer = Answer { notes: &findings, ..Answer::new("audit", verdict, &found) };
-        return answer.print(args.shape.format, false, text);
+        let text = format!("{verdict}: {summary}\n{problems}{}", next.unwrap_or_default());
+        return Report::new("audit", verdict, text).notes(findings).print(&json, format, false);
     }
     confirm(args.yes, |asks| {
         let warning = (!audit.stray.is_empty()).then(|| Note::new("stray", UNCOMPARED));
@@ -112,27 +114,24 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
         () => Verdict::NOT_OK,
     };
     let failure = report.failure.iter().map(|it| Note::new("failure", format!("gave up: {it}")));
-    let notes: Vec<_> = failure.chain(of_stuck(&report)).chain(remarks(&report)).collect();
+    let notes: Vec<_> =
+        failure.chain(stuck_notes(&report)).chain(leftover_notes(&report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
-    let text = || format!("{verdict}: {done} of {all} repaired\n{}", to_text(&notes));
-    let found = Found { repair: Some(&report), ..found };
-    let answer = Answer { notes: &notes, ..Answer::new("audit", verdict, &found) };
-    answer.print(args.shape.format, false, text)
+    let text = format!("{verdict}: {done} of {all} repaired\n{}", to_text(&notes));
+    let json = Json { repair: Some(&report), ..json };
+    Report::new("audit", verdict, text).notes(notes).print(&json, format, false)
 }
 
-/// Looks at all bases, and shows the progress.
+/// Reads the state of all bases, and shows the progress.
 fn survey(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure> {
     terminal::end_progress();
-    let mut meter = Meter::new("base");
-    match driver.until_event(|run| meter.show(run.progress())) {
+    let mut bar = ProgressBar::new("base");
+    match driver.until_event(|run| bar.show(run.progress())) {
         Event::Preview(preview) if preview.audit.as_ref().is_some_and(|it| it.bases > 0) => {
             Ok(preview)
         }
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
-        _ => Err(Failure::new(format!(
-            "the namespace {} has no mapping yet",
-            Shown(&namespace.name)
-        ))),
+        _ => Err(namespace.without_mapping()),
     }
 }
 
@@ -152,56 +151,50 @@ fn summary(audit: &Audit, namespace: &str) -> String {
         plural(count(&audit.missing), "missing file"),
         plural(count(&audit.stray), "stray file"),
         plural(audit.bases, "base"),
-        Shown(namespace),
+        escaped(namespace),
         agree(audit.unused.len(), "base was", "bases were"),
     )
 }
 
 /// The problems, the worst first.
 fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
-    let of_bases = |about, bases: &[Base], [one, several]: [&str; 2], hint: &str| {
-        let text = format!("{} ({})", agree(bases.len(), one, several), first_bases(bases));
-        (!bases.is_empty()).then(|| Note::with_hint(about, text, hint))
-    };
     let mut notes = Vec::new();
-    notes.extend(of_bases(
-        "stranded",
-        &audit.stranded,
-        ["base has files only outside the mapping", "bases have files only outside the mapping"],
-        "save these files: clients don't reach their data. A repair leaves them alone",
-    ));
-    notes.extend(of_bases(
-        "endangered",
-        &audit.endangered,
-        [
-            "base has files on no majority of its services",
-            "bases have files on no majority of their services",
-        ],
-        "repair them while all their services are up",
-    ));
-    for (about, files, [one, several]) in [
-        ("missing", &audit.missing, ["missing file", "missing files"]),
-        ("stray", &audit.stray, ["stray file", "stray files"]),
-    ] {
+    let (one, several) =
+        ("base has files only outside the mapping", "bases have files only outside the mapping");
+    let hint = "save these files: clients don't reach their data. A repair leaves them alone";
+    notes.extend(
+        some_bases(&audit.stranded, one, several).map(|it| Note::with_hint("stranded", it, hint)),
+    );
+    let one = "base has files on no majority of its services";
+    let several = "bases have files on no majority of their services";
+    let hint = "repair them while all their services are up";
+    notes.extend(
+        some_bases(&audit.endangered, one, several)
+            .map(|it| Note::with_hint("endangered", it, hint)),
+    );
+    for (about, files) in [("missing", &audit.missing), ("stray", &audit.stray)] {
         notes.extend(files.iter().take(LINES).map(|(service, bases)| {
-            let count = agree(bases.len(), one, several);
-            Note::new(about, format!("{} has {count} ({})", Shown(service), first_bases(bases)))
+            let count = plural(bases.len(), format!("{about} file"));
+            Note::new(about, format!("{} has {count} ({})", escaped(service), first_bases(bases)))
         }));
         if let Some(more @ 1..) = files.len().checked_sub(LINES) {
-            let text =
-                format!("{} {several}", agree(more, "more service has", "more services have"));
-            notes.push(Note::with_hint(about, text, "--format json lists all"));
+            let have = agree(more, "more service has", "more services have");
+            notes.push(Note::with_hint(
+                about,
+                format!("{have} {about} files"),
+                "--format json lists all",
+            ));
         }
     }
     let silent = match down {
         [] => "some requests failed".to_owned(),
         down => format!("{} did not answer", first_names(down)),
     };
-    notes.extend(of_bases(
-        "unseen",
-        &audit.unseen,
-        ["base was not seen on all its services", "bases were not seen on all their services"],
-        &format!("{silent}: repeat the audit when all services are up"),
-    ));
+    let hint = format!("{silent}: repeat the audit when all services are up");
+    let (one, several) =
+        ("base was not seen on all its services", "bases were not seen on all their services");
+    notes.extend(
+        some_bases(&audit.unseen, one, several).map(|it| Note::with_hint("unseen", it, hint)),
+    );
     notes
 }

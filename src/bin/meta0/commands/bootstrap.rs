@@ -4,19 +4,17 @@ use clap::{Args, ValueHint};
 use meta0::{BootstrapOptions, CheckOptions, CheckReport, PrefixMapping, Rules};
 
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
-use crate::crowding::Spreads;
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
-use crate::likely_mistakes::unlock_for_room;
 use crate::live::Namespace;
-use crate::losses::{STEPS, stopped, worst_loss};
-use crate::note::Note;
-use crate::notes;
-use crate::output::{Output, Staged, distinct};
-use crate::page::Page;
-use crate::report::{Judged, Report, Verdict, named_levels};
-use crate::shown::Shown;
-use crate::words::plural;
+use crate::notes::Note;
+use crate::notes::locations::unlock_hint;
+use crate::notes::services::service_notes;
+use crate::output::{Output, Staged, reject_overwrites};
+use crate::report::{Assessment, Snapshot, Verdict};
+use crate::safety::{SEARCH_STEPS, Spreads, stopped, worst_loss};
+use crate::topology::has_level;
+use crate::words::{escaped, plural};
 
 const EVERYDAY: &str =
     "services namespace proxy rules digits replicas min-dist level degradation upload output html";
@@ -72,14 +70,14 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     (args.rules.tolerance, args.rules.hold_base) = (None, Vec::new());
     let [html, svg] = args.page.outputs();
     let outputs = [("--output", args.output.as_ref()), html, svg];
-    distinct(&[args.cluster.input(), args.rules.input()], &outputs)?;
-    args.cluster.refuse_outputs([("--output", args.output.as_ref())])?;
+    reject_overwrites(&[args.cluster.input(), args.rules.input()], &outputs)?;
+    args.cluster.reject_outputs([("--output", args.output.as_ref())])?;
     let namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
     args.rules.fetch(Some(args.cluster.services_mut()), None)?;
     let cluster = args.cluster.read()?;
     let cluster = Cluster { topology: args.rules.weigh(&cluster, None)?, ..cluster };
     let topology = &args.rules.restrict(&cluster.topology, None)?;
-    let rules = args.rules.get()?;
+    let rules = args.rules.to_rules()?;
     let options = BootstrapOptions::new(rules).seed(args.seed);
     let mapping = PrefixMapping::bootstrap(topology, args.rules.digits(), &options);
     // Put-locked services get no replicas in a new mapping, so the check expects none there.
@@ -87,11 +85,11 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let target = topology.drained(&locked);
     let mapping = mapping.map_err(|error| {
         if locked.is_empty() || !topology.remedies(rules).is_empty() {
-            return Failure::refused("no mapping", error, &target, []);
+            return Failure::from_library("no mapping", error, &target, []);
         }
-        let failure = Failure::refused("no mapping", error, topology, []);
+        let failure = Failure::from_library("no mapping", error, topology, []);
         if cluster.topology.put_locked().next().is_some() {
-            failure.hint(unlock_for_room())
+            failure.hint(unlock_hint())
         } else {
             failure.hint("held services get no replicas: leave out --hold")
         }
@@ -101,30 +99,29 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let verdict = Verdict::ok_if(after.is_clean());
-    let mut notes = notes::of_cluster(&cluster, rules);
+    let mut notes = service_notes(&cluster, rules);
     if args.rules.degradation.is_none() {
         notes.extend(degradation_note((&mapping, topology), rules, &after));
     }
-    let judged = Judged { topology, before: None, state: &after };
-    let report = Report::new("bootstrap", verdict, judged, &args.rules, rules);
-    let spreads = Spreads::of_mapping(&mapping, &target, rules);
-    let mut report = Report { spreads: Some(&spreads), notes, ..report };
-    args.page.stage(&mut files, || Page::of_report(&report, None, &mapping))?;
-    report.outcome = match &namespace {
+    let subject = Snapshot::new("as planned", &after, (&mapping, topology));
+    let spreads = Spreads { before: None, now: mapping.spread(&target, rules) };
+    let assessment = Assessment::new("bootstrap", verdict, subject, &args.rules, rules);
+    let assessment = Assessment { spreads: Some(&spreads), notes, ..assessment };
+    let mut report = assessment.report(args.report.all);
+    report.stage_page(&args.page, &mut files)?;
+    report.advice.push(match &namespace {
         Some(namespace) => {
             namespace.upload(&mapping)?;
-            let name = Shown(&namespace.name);
+            let name = escaped(&namespace.name);
             let uploaded = format!("mapping uploaded to {name}, and read back. {FIRST_CONTAINER}");
             format!("{uploaded}\n{}", files.describe("")).trim_end().to_owned()
         }
-        None if args.rules.named.namespace.is_some() => {
+        None if args.rules.live.namespace.is_some() => {
             files.describe("nothing changed: --upload gives the mapping to the namespace")
         }
         None => files.describe("no file written: --output FILE writes the mapping"),
-    };
-    report.print(&args.report, files.use_stdout())?;
-    files.commit()?;
-    Ok(verdict)
+    });
+    report.print_and_commit(&assessment.json(), args.report.format, files)
 }
 
 /// The namespace of `--upload`, if it can take the mapping.
@@ -134,19 +131,19 @@ fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Fai
         return Err(Failure::new(text).hint("start the services, and leave out --add"));
     }
     let namespace = rules.connect("--upload")?;
-    namespace.refuse_mapping()?;
+    namespace.reject_mapping()?;
     Ok(namespace)
 }
 
-/// A note if the mapping survives less than one of OpenIO's own bootstrap, which keeps every quorum
-/// if as many domains fail as the replicas allow.
+/// A note if the mapping survives fewer losses than its replicas allow. OpenIO's own bootstrap
+/// survives that many.
 fn degradation_note(placement: Placement<'_>, rules: Rules, state: &CheckReport) -> Option<Note> {
     let (level, losses) = (rules.get_level(), u32::from(rules.replicas() - rules.quorum()));
-    let is_named = named_levels(placement.1).any(|named| named == level);
+    let is_named = has_level(placement.1, level);
     if !is_named || state.tolerated(level) >= Some(losses) {
         return None;
     }
-    let worst = worst_loss(placement, level, losses, STEPS);
+    let worst = worst_loss(placement, level, losses, SEARCH_STEPS);
     let text = format!(
         "the loss of {} can stop {}",
         plural(losses, level),

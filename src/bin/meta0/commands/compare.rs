@@ -1,24 +1,19 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
 use clap::{Args, ValueHint};
-use meta0::{
-    Band, CheckReport, Comparison, Level, Outlook, Plan, PrefixMapping, Rules, ServiceLoad,
-    Topology,
-};
+use meta0::{Band, CheckReport, Comparison, Level, Outlook, Plan, Rules, ServiceLoad, Topology};
 use serde::Serialize;
 
-use crate::args::{FormatArgs, GivenArgs, PageArgs, RuleArgs, file, order};
+use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, order};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
-use crate::note::Note;
-use crate::output::distinct;
-use crate::page::{Page, Rows, Section};
-use crate::planning::misfit;
+use crate::notes::Note;
+use crate::output::reject_overwrites;
 use crate::report::{
-    Answer, Cell, Fact, Risk, Table, Verdict, named_levels, rules_text, weights_text,
+    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, rules_text, weights_text,
 };
-use crate::shown::Shown;
-use crate::words::{plural, quoted_path};
+use crate::topology::named_levels;
+use crate::words::{caps_text, if_any, plural, quoted_path};
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
@@ -40,13 +35,13 @@ pub(crate) struct CompareArgs {
     from_rules: Input,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     page: PageArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 /// Reads the file of the old rules, and that of the new rules if there is one. Either can have the
@@ -67,42 +62,41 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
 }
 
 pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
-    let from = read_rules(&args.from_rules, &mut args.given.rules)?;
-    args.given.fetch()?;
-    let mut inputs = args.given.inputs().to_vec();
+    let from = read_rules(&args.from_rules, &mut args.input.rules)?;
+    args.input.fetch()?;
+    let mut inputs = args.input.inputs().to_vec();
     inputs.push(("--from-rules", Some(&args.from_rules)));
-    distinct(&inputs, &args.page.outputs())?;
-    let rules = [from.get()?, args.given.rules.get()?];
+    reject_overwrites(&inputs, &args.page.outputs())?;
+    let rules = [from.to_rules()?, args.input.rules.to_rules()?];
     // The cluster is read without the new weights, which the old rules must not get.
-    let to = args.given.rules.clone();
-    (args.given.rules.weight, args.given.rules.weight_from) = (Vec::new(), None);
-    let (cluster, mapping, mut doubts) = args.given.examine(&from.drain)?;
+    let to = args.input.rules.clone();
+    (args.input.rules.weight, args.input.rules.weight_from) = (Vec::new(), None);
+    let (cluster, mapping, mut inspection) = args.input.inspect(&from.drain)?;
     let (old_cluster, new_cluster) =
         (&from.weigh(&cluster, Some(&mapping))?, &to.weigh(&cluster, Some(&mapping))?);
-    let old = from.options(rules[0], (&mapping, old_cluster), &doubts.kept)?;
-    let new = to.options(rules[1], (&mapping, new_cluster), &doubts.kept)?;
+    let old = from.options(rules[0], (&mapping, old_cluster), &inspection.kept)?;
+    let new = to.options(rules[1], (&mapping, new_cluster), &inspection.kept)?;
     let comparison = &mapping
         .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
-        .map_err(|error| Failure::refused("no answer", error, new_cluster, new.get_drain()))?;
-    let after = mapping.apply(comparison.to().plan()).map_err(|error| misfit(&error))?;
+        .map_err(|error| Failure::from_library("no answer", error, new_cluster, new.get_drain()))?;
+    let after = mapping.apply(comparison.to().plan())?;
     let compared = Compared {
         comparison,
-        risk: Risks::of((&mapping, old_cluster), (&after, new_cluster)),
-        from: Side { asked: &from, rules: rules[0], cluster: old_cluster },
-        to: Side { asked: &to, rules: rules[1], cluster: new_cluster },
+        risk: Risks::new((&mapping, old_cluster), (&after, new_cluster)),
+        from: Side { rule_args: &from, rules: rules[0], cluster: old_cluster },
+        to: Side { rule_args: &to, rules: rules[1], cluster: new_cluster },
     };
-    doubts.notes.extend(of_restrictions(&args.from_rules, &from, &to));
-    let notes = &Vec::from_iter(compared.of_omissions(&args.from_rules));
-    let answer =
-        Answer::new("compare", compared.verdict().as_finding(), &compared).doubts(&doubts.notes);
-    let (page, text) = (|| compared.page(&after, notes), || compared.text(notes));
-    args.page.report(&Answer { notes, ..answer }, args.shape.format, page, text)
+    inspection.warnings.extend(restrictions_note(&args.from_rules, &from, &to));
+    let mut report = compared.report(&args.from_rules).warnings(&inspection.warnings);
+    let check = comparison.to().report();
+    report.cluster = Some(Snapshot::new("with the new rules", check, (&after, new_cluster)).into());
+    report.publish(&compared, args.report.format, &args.page)
 }
 
 /// A set of rules, and the cluster with its weights.
 #[derive(Debug, Clone, Copy)]
 struct Side<'a> {
-    asked: &'a RuleArgs,
+    rule_args: &'a RuleArgs,
     rules: Rules,
     cluster: &'a Topology,
 }
@@ -110,28 +104,28 @@ struct Side<'a> {
 impl Side<'_> {
     /// The rules and the weights in words.
     fn text(self) -> String {
-        let weights = weights_text(self.cluster, self.asked).map(|it| format!(", weights {it}"));
-        rules_text(self.rules, self.asked.tolerance()) + &weights.unwrap_or_default()
+        let weights =
+            weights_text(self.cluster, self.rule_args).map(|it| format!(", weights {it}"));
+        rules_text(self.rules, self.rule_args.tolerance()) + &weights.unwrap_or_default()
     }
 
     /// The name of each rule, whether it is given, and its value.
     fn values(self) -> [(&'static str, bool, String); 8] {
-        let Self { asked, rules, cluster } = self;
+        let Self { rule_args, rules, cluster } = self;
         let level =
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
-        let cap = |level: Level| Some(format!("{level}={}", rules.get_at_most(level)?));
-        let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
-        let caps = if caps.is_empty() { "none".to_owned() } else { caps.join(",") };
-        let has_weights = !asked.weight.is_empty() || asked.weight_from.is_some();
+        let caps = caps_text(|level| rules.get_at_most(level));
+        let caps = if caps.is_empty() { "none".to_owned() } else { caps };
+        let has_weights = !rule_args.weight.is_empty() || rule_args.weight_from.is_some();
         [
-            ("replicas", asked.replicas.is_some(), rules.replicas().to_string()),
-            ("min_dist", asked.min_dist.is_some(), rules.get_min_dist().to_string()),
-            ("level", asked.level.is_some(), level),
-            ("degradation", asked.degradation.is_some(), rules.get_degradation().to_string()),
-            ("at_most", asked.at_most.is_some(), caps),
-            ("spread", asked.spread.is_some(), rules.is_spread().to_string()),
-            ("tolerance", asked.tolerance.is_some(), asked.tolerance().to_string()),
-            ("weight", has_weights, weights_text(cluster, asked).unwrap_or("equal".to_owned())),
+            ("replicas", rule_args.replicas.is_some(), rules.replicas().to_string()),
+            ("min_dist", rule_args.min_dist.is_some(), rules.get_min_dist().to_string()),
+            ("level", rule_args.level.is_some(), level),
+            ("degradation", rule_args.degradation.is_some(), rules.get_degradation().to_string()),
+            ("at_most", rule_args.at_most.is_some(), caps),
+            ("spread", rule_args.spread.is_some(), rules.is_spread().to_string()),
+            ("tolerance", rule_args.tolerance.is_some(), rule_args.tolerance().to_string()),
+            ("weight", has_weights, weights_text(cluster, rule_args).unwrap_or("equal".to_owned())),
         ]
     }
 }
@@ -144,18 +138,14 @@ struct Risks {
 }
 
 impl Risks {
-    /// Those of the coarsest level that has several domains. If the risk changes only at a finer
-    /// level, those of this level.
-    fn of(now: Placement<'_>, to: Placement<'_>) -> Self {
-        let at = |level| Self { now: Risk::of(now, level, 1), to: Risk::of(to, level, 1) };
+    /// The risks at the coarsest level at which they differ. If they differ nowhere, those at the
+    /// coarsest level with several domains.
+    fn new(now: Placement<'_>, to: Placement<'_>) -> Self {
+        let at = |level| Self { now: Risk::new(now, level, 1), to: Risk::new(to, level, 1) };
         let levels = named_levels(now.1).filter(|&level| now.1.domains(level).len() > 1);
         let all: Vec<_> = levels.map(at).collect();
         let changed = all.iter().find(|risks| risks.now.stopped != risks.to.stopped);
         changed.or(all.first()).copied().unwrap_or_else(|| at(Level::Volume))
-    }
-
-    fn lines(self) -> [(&'static str, Risk); 2] {
-        [("now, ", self.now), ("with the new rules, ", self.to)]
     }
 }
 
@@ -176,31 +166,22 @@ impl Compared<'_> {
         survived_losses(self.comparison, self.to.cluster)
     }
 
-    /// Status 0 with each verdict: the command answers a question.
+    /// Both verdicts have exit status 0, since the command only answers a question.
     fn verdict(&self) -> Verdict {
         let is_worse = self.changes().iter().any(|change| change.is_worse);
-        if is_worse || !self.comparison.to().report().is_clean() {
-            Verdict::OK_BUT
-        } else {
-            Verdict::OK
-        }
+        let is_ok = !is_worse && self.comparison.to().report().is_clean();
+        if is_ok { Verdict::OK } else { Verdict::OK_BUT }
     }
 
     /// The first line of the report.
     fn head(&self) -> String {
         let (verdict, new, changes) = (self.verdict(), self.comparison.to(), self.changes());
-        let cost = match new.plan() {
-            plan if plan.is_empty() => "no move".to_owned(),
-            plan if plan.removals() == 0 => plural(plan.moves(), "move"),
-            plan => {
-                format!(
-                    "{} and {}",
-                    plural(plan.moves(), "move"),
-                    plural(plan.removals(), "removal")
-                )
-            }
-        };
-        let needs = format!("the change costs {cost}");
+        let plan = new.plan();
+        let moves =
+            if plan.is_empty() { "no move".to_owned() } else { plural(plan.moves(), "move") };
+        let removals =
+            if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
+        let needs = format!("the change costs {moves}{removals}");
         match changes.iter().find(|change| change.is_worse).or(changes.first()) {
             Some(Survival { text, subject, is_worse: true }) => {
                 format!("{verdict} {subject} less: {text}; {needs}")
@@ -214,7 +195,7 @@ impl Compared<'_> {
     }
 
     /// A note about the old rules that fall back to their defaults, since the new ones omit them.
-    fn of_omissions(&self, from_file: &Input) -> Option<Note> {
+    fn omissions_note(&self, from_file: &Input) -> Option<Note> {
         let pairs = self.from.values().into_iter().zip(self.to.values());
         let omitted = pairs.filter_map(|((name, was_given, old), (_, is_given, new))| {
             (was_given && !is_given && old != new)
@@ -223,7 +204,7 @@ impl Compared<'_> {
         let omitted: Vec<_> = omitted.collect();
         let them = if omitted.len() == 1 { "it" } else { "them" };
         let text = format!("{}, since the new rules don't repeat {them}", omitted.join(", "));
-        let hint = match (from_file, &self.to.asked.file) {
+        let hint = match (from_file, &self.to.rule_args.file) {
             (Input::File(path), None) => {
                 Some(format!("--rules {} starts from the old rules", quoted_path(path)))
             }
@@ -232,61 +213,42 @@ impl Compared<'_> {
         (!omitted.is_empty()).then(|| Note { hint, ..Note::new("rules", text) })
     }
 
-    /// Both sets of rules, the costs, and the losses that the cluster survives.
-    fn facts(&self, notes: &[Note]) -> Vec<Fact> {
-        let mut facts =
-            vec![Fact::new("old rules", self.from.text()), Fact::new("new rules", self.to.text())];
-        facts.extend(
-            notes.iter().map(|note| Fact {
-                hint: note.hint.clone(),
-                ..Fact::new("notes", Shown(&note.text))
-            }),
-        );
-        facts.extend(Fact::list("costs", costs(self.comparison)));
+    /// The report. `from_file` has the old rules.
+    fn report<'a>(&self, from_file: &Input) -> Report<'a> {
+        let mut report = Report::new("compare", self.verdict().as_finding(), self.head() + "\n");
+        report.notes.extend(self.omissions_note(from_file));
+        report.risks = vec![("now, ", self.risk.now), ("with the new rules, ", self.risk.to)];
         let mut survived: Vec<_> = self.changes().into_iter().map(|change| change.text).collect();
         if survived.is_empty() {
             survived.push("the same losses as with the old rules".to_owned());
         }
+        let risks = report.risks.iter().map(|(when, risk)| format!("{when}{risk}"));
+        let facts = &mut report.facts;
+        facts.push(Fact::new("old rules", self.from.text()));
+        facts.push(Fact::new("new rules", self.to.text()));
+        facts.extend(Fact::from_notes(&report.notes));
+        facts.extend(Fact::list("costs", costs(self.comparison)));
         facts.extend(Fact::list("survives", survived));
-        facts
-    }
+        facts.extend(Fact::list("risk", risks).into_iter().map(|it| it.only(Medium::Text)));
 
-    fn text(&self, notes: &[Note]) -> String {
-        let risks = self.risk.lines().map(|(when, risk)| format!("{when}{risk}"));
-        let facts = self.facts(notes).into_iter().chain(Fact::list("risk", risks));
-        let reports = [self.comparison.now(), self.comparison.to().report()];
-        let has_stopped = reports.iter().any(|report| report.tolerated(Level::Volume).is_none());
+        let words = "0..1 means that the rules guarantee 0, and this mapping survives 1. A new mapping \
+                     is a bootstrap with the new rules, which ignores the current mapping.";
+        let checks = [self.comparison.now(), self.comparison.to().report()];
+        let has_stopped = checks.iter().any(|check| check.tolerated(Level::Volume).is_none());
         let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
-        format!(
-            "{}\n\n{}\n{}\n\
-             0..1         the rules guarantee 0; this mapping survives 1\n{none}\
-             new mapping  a bootstrap with the new rules, which ignores the current mapping\n",
-            self.head(),
-            Fact::lines(facts),
-            table(self.comparison, self.to.cluster)
-        )
-    }
-
-    /// `after` is the mapping after the plan for the new rules.
-    fn page(&self, after: &PrefixMapping, notes: &[Note]) -> Page {
-        let mut page = Page::new("compare", self.verdict(), &self.head());
-        page.risks.extend(self.risk.lines());
-        page.add_facts(self.facts(notes));
-        page.sections.push(Section {
-            title: "Costs and benefits",
-            words: "0..1 means that the rules guarantee 0, and this mapping survives 1. A new \
-                    mapping is a bootstrap with the new rules, which ignores the current mapping.",
-            tables: vec![Rows::new("Results", &table(self.comparison, self.to.cluster))],
-            ..Section::default()
-        });
-        let placement = (after, self.to.cluster);
-        page.add_cluster("with the new rules", self.comparison.to().report(), placement);
-        page
+        let legend = format!(
+            "0..1         the rules guarantee 0; this mapping survives 1\n{none}\
+             new mapping  a bootstrap with the new rules, which ignores the current mapping\n"
+        );
+        let results = table(self.comparison, self.to.cluster);
+        report.sections.push(Section::new("Costs and benefits", words).table("Results", results));
+        report.sections.push(Section::plain(legend));
+        report
     }
 }
 
 /// A note if only the old rules drain or hold something.
-fn of_restrictions(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Option<Note> {
+fn restrictions_note(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Option<Note> {
     let has_any = |rules: &RuleArgs| {
         !rules.drain.is_empty() || !rules.hold.is_empty() || !rules.hold_base.is_empty()
     };
@@ -314,7 +276,7 @@ fn costs(comparison: &Comparison) -> Vec<String> {
     costs
 }
 
-/// A level at which the cluster survives other losses with the new rules.
+/// How the new rules change the survived losses at one level.
 #[derive(Debug)]
 struct Survival {
     text: String,
@@ -323,8 +285,8 @@ struct Survival {
     is_worse: bool,
 }
 
-/// The losses that the cluster survives with the new rules, a line for each level where the old
-/// rules differ, or where the current mapping survives more.
+/// An entry for each level at which the new rules guarantee more or less than the old ones, or at
+/// which the mapping survives less than now.
 fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival> {
     let (by_rules, by_mapping) = ("the new rules guarantee", "the cluster survives");
     let mut losses = Vec::new();
@@ -338,7 +300,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
         };
         let now = comparison.now().tolerated(level).unwrap_or(0);
         let (survived, subject, source, other) = match comparison.from() {
-            // Beside held services, a plan may not reach what the rules guarantee.
+            // With held services, a plan may not reach what the rules guarantee.
             Some(_) if old != new => (new.min(then), by_rules, "old rules", old),
             None if then != now => (then, by_mapping, "now", now),
             _ if then < now => (then, by_mapping, "now", now),
@@ -348,11 +310,8 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
             0 => format!("no loss of a {level}"),
             _ => format!("loss of any {}", plural(survived, level)),
         };
-        losses.push(Survival {
-            text: format!("{text} ({source}: {other})"),
-            subject,
-            is_worse: survived < other,
-        });
+        let text = format!("{text} ({source}: {other})");
+        losses.push(Survival { text, subject, is_worse: survived < other });
     }
     losses
 }
@@ -371,11 +330,11 @@ fn table(comparison: &Comparison, cluster: &Topology) -> Table {
         Some(column(comparison.to())),
         comparison.anew().map(column),
     ];
-    let mut table = Table::new(["", ">now", ">old rules", ">new rules", ">new mapping"]);
+    let mut rows = Vec::<Vec<_>>::new();
     let mut push = |title: &str, value: &dyn Fn(Column<'_>) -> String| {
         let values = columns.map(|column| column.map(value).unwrap_or_default());
         if values.iter().any(|value| !value.is_empty()) {
-            table.push([title.to_owned()].into_iter().chain(values).map(Cell::new).collect());
+            rows.push([title.to_owned()].into_iter().chain(values).map(Cell::new).collect());
         }
     };
     let text = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
@@ -387,7 +346,7 @@ fn table(comparison: &Comparison, cluster: &Topology) -> Table {
         push(&title, &|(rules, _, report)| tolerated(rules.tolerated(level), report, level));
     }
     push("bases per service", &|(_, _, report)| loads(report).to_string());
-    table
+    Table::new(["", ">now", ">old rules", ">new rules", ">new mapping"]).rows(rows)
 }
 
 /// The number of domains that can fail: `0..1` if the rules guarantee 0 and the mapping survives 1.

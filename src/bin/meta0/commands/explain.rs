@@ -5,19 +5,17 @@ use std::collections::BTreeSet;
 use clap::Args;
 use hmac_sha256::Hash;
 use meta0::{
-    Alternative, Band, Base, Cost, Digits, ExplainedBase, ExplainedLoad, Obstacle, Partner, Prefix,
-    RebalanceError, Topology,
+    Alternative, Band, Base, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle, Partner,
+    Prefix, RebalanceError, Topology,
 };
 use serde::Serialize;
 
-use crate::args::{GivenArgs, ReportArgs, name, order};
+use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::failure::Failure;
-use crate::input::{Naming, take_domains};
-use crate::questions::DIGITS;
-use crate::report::{Answer, Cell, Fact, Table, Verdict, WIDE, named_levels};
-use crate::shown::Shown;
-use crate::styles::{BAD, PLAIN};
-use crate::words::{first_bases, if_any, plural};
+use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE};
+use crate::terminal::{BAD, PLAIN};
+use crate::topology::{has_level, take_domains};
+use crate::words::{escaped, first_bases, if_any, plural};
 
 const HELP: &str = "\
 Example: where is a container, and why is it not on another host?
@@ -50,7 +48,7 @@ pub(crate) struct ExplainArgs {
     container: Option<String>,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     report: ReportArgs,
@@ -70,16 +68,17 @@ fn container_id(text: &str) -> Result<String, &'static str> {
 const ID_DIGITS: usize = 64;
 
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    let asked = &args.given.rules;
-    let (cluster, mapping, doubts) = args.given.examine(&[])?;
+    args.input.open()?;
+    let rule_args = &args.input.rules;
+    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let topology = &cluster.topology;
-    let options = asked.options(asked.get()?, (&mapping, topology), &doubts.kept)?;
-    let refused = |error| Failure::refused("no answer", error, topology, options.get_drain());
-    let (format, all) = (args.report.shape.format, args.report.all);
+    let options =
+        rule_args.options(rule_args.to_rules()?, (&mapping, topology), &inspection.kept)?;
+    let refused = |error| Failure::from_library("no answer", error, topology, options.get_drain());
+    let (ReportArgs { format, all }, warnings) = (args.report, &inspection.warnings);
     let container = args.container.as_deref();
     let what = container.or(args.what.as_deref()).unwrap_or_default();
-    if let Some(base) = base_of(what, mapping.digits()) {
+    if let Some(base) = parse_base(what, mapping.digits()) {
         // A site can have the name of a base, such as `cafe`.
         if !topology.select(what).is_empty() || mapping.names().any(|other| other == what) {
             return Err(Failure::new(format!("{what:?} is both a base and a service or location"))
@@ -93,8 +92,8 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
                 &format!("on {}", services.join(", "))
             };
             match refused(error) {
-                failure if failure.is_unmet() => {
-                    failure.after(format_args!("base {} is {on}", base.first_prefix()))
+                failure if failure.is_impossible() => {
+                    failure.with_fact(format_args!("base {} is {on}", base.first_prefix()))
                 }
                 failure => failure,
             }
@@ -102,8 +101,7 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
         let explained = mapping.explain_base(topology, base, &options).map_err(refused)?;
         let is_held = options.get_hold_bases().contains(&base);
         let found = FoundBase { container, explained: &explained, is_held };
-        let answer = Answer::new("explain", Verdict::DONE, &found).doubts(&doubts.notes);
-        answer.print(format, false, || base_text(&found, topology, all))
+        base_report(&found, topology, all).warnings(warnings).print(&found, format, false)
     } else {
         let what = &Naming { cluster: topology, mapping: Some(&mapping) }.one(what)?;
         let explained = mapping.explain_load(topology, what, &options);
@@ -111,13 +109,12 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
             RebalanceError::UnknownService { service } if service == *what => not_found(what),
             error => refused(error),
         })?;
-        let answer = Answer::new("explain", Verdict::DONE, &explained).doubts(&doubts.notes);
-        answer.print(format, false, || load_text(&explained, topology, all))
+        load_report(&explained, topology, all).warnings(warnings).print(&explained, format, false)
     }
 }
 
-/// The base that a text stands for: by its digits, a prefix, or a container ID.
-fn base_of(text: &str, digits: Digits) -> Option<Base> {
+/// Parses a base from its digits, one of its prefixes, or a container ID.
+fn parse_base(text: &str, digits: Digits) -> Option<Base> {
     let is_length = [digits.get().into(), 4, ID_DIGITS].contains(&text.len());
     let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
     let prefix: Prefix = format!("{text:0<4}").get(..4)?.parse().ok()?;
@@ -147,7 +144,7 @@ struct FoundBase<'a> {
 }
 
 /// The report about a base: its services, and why it is on no other service.
-fn base_text(found: &FoundBase<'_>, topology: &Topology, all: bool) -> String {
+fn base_report<'a>(found: &FoundBase<'_>, topology: &Topology, all: bool) -> Report<'a> {
     let explained = found.explained;
     let (replicas, up, quorum) = (explained.replicas(), explained.up(), explained.quorum());
     let state = match up {
@@ -168,34 +165,33 @@ fn base_text(found: &FoundBase<'_>, topology: &Topology, all: bool) -> String {
     } else {
         reasons_table(explained, topology)
     };
-    let on = (!replicas.is_empty()).then(|| format!("{}\n", replicas_table(explained)));
-    format!("{}\n{}{others}", Fact::lines(facts), on.unwrap_or_default())
+    let on = if_any(replicas.len(), |_| replicas_table(explained).to_string());
+    report(facts, [on, others.to_string()])
+}
+
+fn report<'a>(facts: Vec<Fact>, tables: impl IntoIterator<Item = String>) -> Report<'a> {
+    let mut report = Report::new("explain", Verdict::DONE, String::new());
+    (report.facts, report.sections) = (facts, tables.into_iter().map(Section::plain).collect());
+    report
 }
 
 /// A row for each replica.
 fn replicas_table(explained: &ExplainedBase) -> Table {
-    let mut table = Table::new(["on", "location", "state"]);
-    for replica in explained.replicas() {
+    Table::new(["on", "location", "state"]).rows(explained.replicas().iter().map(|replica| {
         let style = if replica.state().is_up() { PLAIN } else { BAD };
         let held = if replica.is_held() && !replica.state().is_up() { ", held" } else { "" };
         let state = Cell::styled(format_args!("{}{held}", replica.state()), style);
-        table.push(vec![Cell::new(replica.name()), Cell::of(replica.location()), state]);
-    }
-    table
+        [Cell::new(replica.name()), Cell::optional(replica.location()), state]
+    }))
 }
 
 /// A row for each other service.
 fn alternatives_table(explained: &ExplainedBase) -> Table {
-    let mut table = Table::new(["not on", "location", "reason", "cost"]);
-    for other in explained.alternatives() {
-        table.push(vec![
-            Cell::new(other.address()),
-            Cell::new(other.location()),
-            Cell::of(other.obstacle()),
-            Cell::new(other.cost()),
-        ]);
-    }
-    table
+    let rows = explained.alternatives().iter().map(|other| {
+        let (reason, cost) = (Cell::optional(other.obstacle()), Cell::new(other.cost()));
+        [Cell::new(other.address()), Cell::new(other.location()), reason, cost]
+    });
+    Table::new(["not on", "location", "reason", "cost"]).rows(rows)
 }
 
 /// A row for each reason, with the number of services.
@@ -207,26 +203,28 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
             None => reasons.push((other.obstacle(), vec![other])),
         }
     }
-    let mut table = Table::new([">services", "in", "reason", ">1 move", ">2 or more"]);
-    for (obstacle, others) in reasons {
+    let rows = reasons.into_iter().map(|(obstacle, others)| {
         let count = |is: fn(&Cost) -> bool| {
-            let count = others.iter().filter(|it| is(it.cost())).count();
-            Cell::of((count > 0).then_some(count))
+            Cell::positive(others.iter().filter(|it| is(it.cost())).count())
         };
-        table.push(vec![
+        [
             Cell::new(others.len()),
-            Cell::new(domains_of(&others, explained, topology)),
+            Cell::new(filled_domains(&others, explained, topology)),
             obstacle.map_or_else(|| Cell::new("none: the base could be here"), Cell::new),
             count(|cost| matches!(cost, Cost::OneMove { .. })),
             count(|cost| matches!(cost, Cost::TwoMovesOrMore)),
-        ]);
-    }
-    table
+        ]
+    });
+    Table::new([">services", "in", "reason", ">1 move", ">2 or more"]).rows(rows)
 }
 
-/// The names of the domains that these services fill, apart from services that have the base. Empty
-/// if there are more than [`DOMAINS`].
-fn domains_of(others: &[&Alternative], explained: &ExplainedBase, topology: &Topology) -> String {
+/// The domains that consist of these services. Services that hold the base are ignored. Empty if
+/// there are more than [`DOMAINS`].
+fn filled_domains(
+    others: &[&Alternative],
+    explained: &ExplainedBase,
+    topology: &Topology,
+) -> String {
     let all: BTreeSet<_> = explained.alternatives().iter().map(Alternative::service).collect();
     let mut left: BTreeSet<_> = others.iter().map(|other| other.service()).collect();
     let names = take_domains(topology, &mut left, |service| all.contains(service), 1);
@@ -234,7 +232,7 @@ fn domains_of(others: &[&Alternative], explained: &ExplainedBase, topology: &Top
 }
 
 /// The report about the load of a service or location. `all` lists all bases and partners.
-fn load_text(explained: &ExplainedLoad, topology: &Topology, all: bool) -> String {
+fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Report<'a> {
     let noun = match (explained.level(), explained.state()) {
         (Some(level), _) => level.to_string(),
         (None, Some(_)) => "service".to_owned(),
@@ -253,13 +251,13 @@ fn load_text(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Strin
     let load = plural(explained.load() - explained.unavailable(), "replica");
     let unavailable =
         if_any(explained.unavailable(), |count| format!(", and {count} on unavailable services"));
-    let name = Shown(explained.name());
+    let name = escaped(explained.name());
     let mut facts = vec![
         Fact::new(noun, format_args!("{name}{state}")),
         Fact::new("load", format_args!("{load}{}{unavailable}", band.unwrap_or_default())),
     ];
-    // A level that the locations lack divides nothing.
-    let is_named = |level| named_levels(topology).any(|named| named == level);
+    // Levels that the locations lack have no effect on the share.
+    let is_named = |level| has_level(topology, level);
     let portions = explained.portions().iter().filter(|it| it.level().is_none_or(is_named));
     facts.extend(Fact::list("share", portions));
     let bases = explained.bases();
@@ -269,22 +267,16 @@ fn load_text(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Strin
         let count = plural(bases.len(), "base");
         facts.push(Fact::new("holds", format_args!("{count}: {names}")));
     }
-    Fact::lines(facts) + &partners(explained.partners(), all)
+    report(facts, [partners(explained.partners(), all)])
 }
 
 /// The services with most bases in common.
 fn partners(partners: &[Partner], all: bool) -> String {
-    let shown = if all { partners.len() } else { PARTNERS.min(partners.len()) };
-    if shown == 0 {
-        return String::new();
-    }
-    let mut table = Table::new(["partner", ">bases in common"]);
-    for partner in &partners[..shown] {
-        table.push(vec![Cell::new(partner.name()), Cell::new(partner.bases())]);
-    }
-    let rest = match partners.len() {
-        count if count == shown => String::new(),
-        count => format!("{shown} of {count} services are shown (--all shows all)\n"),
-    };
-    format!("\n{table}{rest}")
+    let count = partners.len();
+    let shown = if all { count } else { PARTNERS.min(count) };
+    let rows = partners[..shown].iter().map(|it| [Cell::new(it.name()), Cell::new(it.bases())]);
+    let rest = if_any(count - shown, |_| {
+        format!("{shown} of {count} services are shown (--all shows all)\n")
+    });
+    if_any(shown, |_| format!("{}{rest}", Table::new(["partner", ">bases in common"]).rows(rows)))
 }

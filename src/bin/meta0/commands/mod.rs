@@ -27,9 +27,9 @@ use clap::{ArgMatches, Args, Command, CommandFactory, Error, FromArgMatches, Par
 pub(crate) use self::check::UNKNOWN;
 use crate::failure::Failure;
 use crate::report::Verdict;
-use crate::styles::{BAD, STRONG};
+use crate::terminal::{BAD, STRONG};
 
-/// Without yellow, which is hard to read on white.
+/// The colours of the help. There is no yellow, which is hard to read on white.
 const STYLES: Styles = Styles::styled().error(BAD).invalid(BAD).valid(STRONG);
 
 const MAIN_HELP: &str = "\
@@ -67,7 +67,8 @@ Exit status:
 /// Plan which meta1 services of an OpenIO SDS namespace hold its bases.
 ///
 /// `meta0` reads a list of services and a mapping, from files or from a running namespace. It
-/// reports problems, plans changes and carries them out. It contacts only a namespace that you name.
+/// reports problems, plans changes and carries them out. It contacts only a namespace that you
+/// name.
 #[derive(Debug, Parser)]
 #[command(name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
@@ -125,7 +126,7 @@ fn commands() -> impl Iterator<Item = Definition> {
     .into_iter()
 }
 
-/// The program with one command, or with all. To define all options takes half as long as a plan.
+/// The definition of one command, or of all. Defining all options takes half as long as a plan.
 fn program(only: Option<&str>) -> Command {
     let commands = commands().filter(|it| only.is_none_or(|name| it.name == name));
     Cli::command().subcommands(commands.map(|it| (it.add_options)(Command::new(it.name))))
@@ -135,7 +136,7 @@ fn program(only: Option<&str>) -> Command {
 pub(crate) fn parse(arguments: &[OsString]) -> Result<(Cli, Run), Error> {
     let first = commands().find(|it| arguments.get(1).is_some_and(|word| word == it.name));
     let mut matches = program(first.map(|it| it.name)).try_get_matches_from(arguments)?;
-    let (name, mut of_command) = matches.remove_subcommand().expect("a command is required");
+    let (name, mut command_matches) = matches.remove_subcommand().expect("a command is required");
     let command = commands().find(|it| it.name == name).expect("the program has no others");
-    Ok((Cli::from_arg_matches(&matches)?, (command.parse)(&mut of_command)?))
+    Ok((Cli::from_arg_matches(&matches)?, (command.parse)(&mut command_matches)?))
 }

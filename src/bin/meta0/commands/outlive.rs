@@ -3,15 +3,13 @@
 use clap::{Args, value_parser};
 use meta0::{CheckOptions, Level, Rules, Way};
 use serde::Serialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-use crate::args::{FormatArgs, GivenArgs, PageArgs, level, order};
+use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level};
 use crate::failure::Failure;
-use crate::output::distinct;
-use crate::page::{Page, Rows, Section};
-use crate::questions::refuse_unnamed;
-use crate::report::{Answer, Cell, Risk, Table, Verdict};
-use crate::words::{if_any, plural};
+use crate::output::reject_overwrites;
+use crate::report::{Cell, Report, Risk, Section, Snapshot, Table, Verdict};
+use crate::words::{caps_text, if_any, plural};
 
 const HELP: &str = "\
 Example: how can the cluster survive the loss of any site? Of any 2 racks?
@@ -36,47 +34,44 @@ pub(crate) struct OutliveArgs {
     lost: Level,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     page: PageArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    distinct(&args.given.inputs(), &args.page.outputs())?;
-    let (asked, level, losses) = (&args.given.rules, args.lost, args.losses);
-    let rules = asked.get()?;
-    let (cluster, mapping, doubts) = args.given.examine(&[])?;
+    args.input.open()?;
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
+    let rules = rule_args.to_rules()?;
+    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
     let cluster = &cluster.topology;
-    refuse_unnamed(cluster, level)?;
-    let options = asked.options(rules, (&mapping, cluster), &doubts.kept)?;
+    require_level(cluster, level)?;
+    let options = rule_args.options(rules, (&mapping, cluster), &inspection.kept)?;
     let ways = mapping
         .ways_to_outlive(cluster, level, losses, &options)
         .map_err(|error| Failure::because("no answer", &error))?;
-    let found = Found { risk: Risk::of((&mapping, cluster), level, losses), ways: &ways };
-    let page = || {
-        let mut page = found.page(rules);
-        let state = mapping.check(cluster, &CheckOptions::new(rules).tolerance(asked.tolerance()));
-        page.add_cluster("now", &state, (&mapping, cluster));
-        page
-    };
-    let answer = Answer::new("outlive", found.verdict().as_finding(), &found).doubts(&doubts.notes);
-    args.page.report(&answer, args.shape.format, page, || found.text(rules))
+    let outlived = Outlived { risk: Risk::new((&mapping, cluster), level, losses), ways: &ways };
+    let check = CheckOptions::new(rules).tolerance(rule_args.tolerance());
+    let check = args.page.is_requested().then(|| mapping.check(cluster, &check));
+    let mut report = outlived.report(rules).warnings(&inspection.warnings);
+    report.cluster = check.as_ref().map(|it| Snapshot::new("now", it, (&mapping, cluster)).into());
+    report.publish(&outlived, args.report.format, &args.page)
 }
 
 #[derive(Debug, Serialize)]
-struct Found<'a> {
+struct Outlived<'a> {
     /// The worst loss now.
     #[serde(flatten)]
     risk: Risk,
     ways: &'a [Way],
 }
 
-impl Found<'_> {
+impl Outlived<'_> {
     const fn verdict(&self) -> Verdict {
         match self.risk {
             _ if self.ways.is_empty() => Verdict::NOT_OK,
@@ -109,60 +104,48 @@ impl Found<'_> {
         format!("{}: {risk}{stopped}\n{ways}\n", self.verdict())
     }
 
-    /// A row for each way. `rules` are the current ones.
-    fn table(&self, rules: Rules) -> Table {
-        let mut table = Table::new([">moves", ">removals", "change"]);
-        for way in self.ways {
-            let plan = way.outlook().plan();
-            let removals = Cell::of(Some(plan.removals()).filter(|&removals| removals > 0));
-            table.push(vec![Cell::new(plan.moves()), removals, Cell::new(changes(way, rules))]);
+    /// The report. `rules` are the current ones.
+    fn report<'a>(&self, rules: Rules) -> Report<'a> {
+        let mut report = Report::new("outlive", self.verdict().as_finding(), self.head());
+        report.risks.push(("", self.risk));
+        if !self.ways.is_empty() {
+            let words = "After each of these changes, the loss stops no base. No plan for these \
+                         changes has fewer moves.";
+            let table =
+                Table::new([">moves", ">removals", "change"]).rows(self.ways.iter().map(|way| {
+                    let plan = way.outlook().plan();
+                    [
+                        Cell::new(plan.moves()),
+                        Cell::positive(plan.removals()),
+                        Cell::new(changes(way, rules)),
+                    ]
+                }));
+            report.sections = vec![
+                Section::new("Changes", words).table("Rules and services", table),
+                Section::plain("proven: no plan for these changes has fewer moves\n"),
+            ];
         }
-        table
-    }
-
-    fn text(&self, rules: Rules) -> String {
-        let proven = "proven: no plan for these changes has fewer moves";
-        self.head() + &if_any(self.ways.len(), |_| format!("\n{}\n{proven}\n", self.table(rules)))
-    }
-
-    fn page(&self, rules: Rules) -> Page {
-        let mut page = Page::new("outlive", self.verdict(), &self.head());
-        page.risks.push(("", self.risk));
-        page.sections.extend((!self.ways.is_empty()).then(|| Section {
-            title: "Changes",
-            words: "After each of these changes, the loss stops no base. No plan for these changes \
-                    has fewer moves.",
-            tables: vec![Rows::new("Rules and services", &self.table(rules))],
-            ..Section::default()
-        }));
-        page
+        report
     }
 }
 
 /// The new services of a way, and the options that differ from the current rules.
 fn changes(way: &Way, old: Rules) -> String {
     let new = way.outlook().rules();
-    let keys = |rules: Rules| match json!(rules) {
-        Value::Object(keys) => keys,
-        _ => Map::new(),
-    };
-    let (keys, old) = (keys(new), keys(old));
+    let (new_keys, old_keys) = (json!(new), json!(old));
     // A way never changes the level, but its default depends on the minimum distance.
-    let other =
-        keys.iter().rev().filter(|&(key, value)| key != "level" && old.get(key) != Some(value));
+    let keys = new_keys.as_object().into_iter().flatten().rev();
+    let differing = keys.filter(|&(key, value)| key != "level" && old_keys.get(key) != Some(value));
     let option = |(key, value): (&String, &Value)| {
         let value = match value {
-            // Such a cap has no effect, but replaces that of a rules file.
+            // This cap allows everything. It only overrides the caps of a rules file.
             Value::Object(caps) if caps.is_empty() => format!("{}={}", Level::Site, new.replicas()),
-            Value::Object(caps) => {
-                let cap = |level: Level| Some(format!("{level}={}", caps.get(&level.to_string())?));
-                Level::ALL.into_iter().filter_map(cap).collect::<Vec<_>>().join(",")
-            }
+            Value::Object(_) => caps_text(|level| new.get_at_most(level)),
             value => value.to_string(),
         };
         format!("--{} {value}", key.replace('_', "-"))
     };
-    let options: Vec<_> = other.map(option).collect();
+    let options: Vec<_> = differing.map(option).collect();
     let mut changes: Vec<_> = way.additions().iter().map(ToString::to_string).collect();
     changes.extend((!options.is_empty()).then(|| options.join(" ")));
     if changes.is_empty() { "only a rebalance".to_owned() } else { changes.join(", ") }

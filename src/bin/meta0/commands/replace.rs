@@ -4,14 +4,14 @@ use std::net::{IpAddr, SocketAddr};
 use std::slice;
 
 use clap::Args;
-use meta0::{PrefixMapping, ReaddressError, Topology};
+use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
 
-use crate::args::{GivenArgs, PlanArgs, name, order};
-use crate::failure::Failure;
-use crate::input::Naming;
-use crate::note::Note;
-use crate::planning::{Difference, Files, Start, misfit};
+use crate::args::{InputArgs, PlanArgs, name, order};
+use crate::failure::{Failure, RejectedName};
+use crate::notes::Note;
+use crate::planning::{Difference, PlanContext, PlanFiles};
 use crate::report::Verdict;
+use crate::topology::{find_service, is_up};
 
 const HELP: &str = "\
 Example: see what a new host would receive, before it exists:
@@ -48,35 +48,36 @@ pub(crate) struct ReplaceArgs {
     no_copy: bool,
 
     #[command(flatten)]
-    given: GivenArgs,
+    input: InputArgs,
 
     #[command(flatten)]
     plan: PlanArgs,
 }
 
 pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
-    args.given.open()?;
-    args.given.rules.replaced = Some([args.old.clone(), args.new.clone()]);
+    args.input.open()?;
+    args.input.rules.replaced = Some([args.old.clone(), args.new.clone()]);
     if args.no_copy {
         return readdress(&args);
     }
-    let start = Start::new(&args.given, &args.plan, slice::from_ref(&args.old))?;
-    let (topology, mapping) = (&start.cluster.topology, &start.mapping);
+    let context = PlanContext::new(&args.input, &args.plan, slice::from_ref(&args.old))?;
+    let (topology, mapping) = (&context.cluster.topology, &context.mapping);
     let naming = Naming { cluster: topology, mapping: Some(mapping) };
     if naming.find(&args.new)?.is_empty() {
-        let failure = format!("no service or location is named {:?}", args.new);
-        return Err(Failure::new(failure)
-            .hint("if the new service is not listed yet, --add LOCATION plans with it anyway"));
+        let rejected = RejectedName::Service { option: String::new(), name: args.new.clone() };
+        return Err(Failure::new(format!("no service or location is named {:?}", args.new))
+            .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
+            .caused_by(rejected));
     }
     let (old, new) = (naming.one(&args.old)?, naming.one(&args.new)?);
-    start.plan("replace", |options| mapping.replace(topology, &old, &new, &options))
+    context.plan("replace", |options| mapping.replace(topology, &old, &new, &options))
 }
 
 /// Plans the change of addresses for `--no-copy`. The input isn't checked for dead bases and
 /// unknown services, since all old addresses are unknown.
 fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
-    let files = Files::of_plan(&args.plan, &args.given)?;
-    let (cluster, before) = args.given.read()?;
+    let files = PlanFiles::from_args(&args.plan, &args.input)?;
+    let (cluster, before) = args.input.read()?;
     let names: Vec<_> = [&args.old, &args.new].into_iter().chain(&args.more).collect();
     let (pairs, []) = names.as_chunks() else {
         return Err(Failure::new(format!("{} addresses are not pairs", names.len()))
@@ -84,8 +85,8 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     };
     let pairs = pairs.iter().map(|[old, new]| addresses(&before, old, new));
     let pairs = pairs.collect::<Result<Vec<_>, _>>()?.concat();
-    refuse_absent(&pairs, &cluster.topology)?;
-    let doubts: Vec<_> = still_up(&pairs, &cluster.topology).into_iter().collect();
+    reject_absent(&pairs, &cluster.topology)?;
+    let warnings: Vec<_> = still_up(&pairs, &cluster.topology).into_iter().collect();
     let plan = before.readdress(pairs).map_err(|error| {
         let failure = Failure::because("no plan", &error);
         match error {
@@ -97,17 +98,17 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     })?;
     let cluster = &cluster.topology;
     let plan = files.waves.arrange(plan, (&before, cluster));
-    let after = before.apply(&plan).map_err(|error| misfit(&error))?;
+    let after = before.apply(&plan)?;
     let (old, new, plan) = (&before, &after, &plan);
-    let report = Difference { old, new, cluster: Some(cluster), plan, doubts: &doubts };
-    report.deliver(files, cluster, &args.plan.report)
+    let report = Difference { old, new, cluster: Some(cluster), plan, warnings: &warnings };
+    report.deliver(files, cluster, args.plan.report)
 }
 
-/// Fails if no service is up at a new address: with a wrong one, bases would lose a replica.
-fn refuse_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), Failure> {
+/// Fails unless a service is up at each new address. With a wrong address, bases would lose a
+/// replica.
+fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), Failure> {
     for (old, new) in pairs {
-        let service = cluster.find(new).map(|service| &cluster.services()[service.index()]);
-        let problem = match service {
+        let problem = match find_service(cluster, new) {
             Some(service) if service.is_up() => continue,
             Some(_) => "is down",
             None => "is not in the list of services",
@@ -118,19 +119,14 @@ fn refuse_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), F
     Ok(())
 }
 
-/// A note if a service is up at an old address. Then the new address may be another server, which has
-/// none of the data.
+/// A note if a service is up at an old address. Then the new address may be another server, which
+/// has none of the data.
 fn still_up(pairs: &[(String, String)], cluster: &Topology) -> Option<Note> {
-    let is_up = |old: &str| {
-        cluster.find(old).is_some_and(|service| cluster.services()[service.index()].is_up())
-    };
     let is_new = |old: &str| pairs.iter().any(|(_, new)| new == old);
-    let (old, new) = pairs.iter().find(|(old, _)| is_up(old) && !is_new(old))?;
-    Some(Note::with_hint(
-        "address",
-        format!("service {old} is still up. If {new} is another server, it has none of the data"),
-        "leave out --no-copy to copy the data",
-    ))
+    let (old, new) = pairs.iter().find(|(old, _)| is_up(cluster, old) && !is_new(old))?;
+    let text =
+        format!("service {old} is still up. If {new} is another server, it has none of the data");
+    Some(Note::with_hint("address", text, "leave out --no-copy to copy the data"))
 }
 
 /// The pairs of addresses that two arguments stand for. Two IP addresses stand for all services on

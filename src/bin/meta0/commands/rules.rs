@@ -7,8 +7,8 @@ use crate::failure::Failure;
 use crate::output::{Output, Staged};
 use crate::report::Verdict;
 
-const EVERYDAY: &str = "namespace proxy digits replicas min-dist level degradation at-most spread tolerance drain hold \
-     hold-base output";
+const EVERYDAY: &str = "namespace proxy digits replicas min-dist level degradation at-most \
+                        spread tolerance drain hold hold-base output";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:
@@ -40,7 +40,7 @@ pub(crate) struct RulesArgs {
 pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     // Reports invalid rules and bases now, not when the file is used.
-    args.rules.get()?;
+    args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
     let mut file = Staged::default();
     file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;

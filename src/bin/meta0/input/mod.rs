@@ -2,36 +2,30 @@
 //! a maximum size, and is JSON. If it isn't JSON of the right kind, the error says what it is
 //! instead.
 
-#[path = "../../../util/byte_offset.rs"]
-mod byte_offset;
-mod kind;
-mod naming;
 mod not_json;
 mod text;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::ffi::OsString;
 use std::fmt;
 use std::fs::File;
-use std::io::{self, BufReader, Cursor, Read};
+use std::io::{self, BufReader, Cursor};
 use std::path::PathBuf;
 
 use meta0::{
-    Digits, JsonError, Level, MissingLocation, Plan, PrefixMapping, Service, ServiceListError,
-    Topology,
+    Base, Digits, JsonError, Level, MissingLocation, Plan, PrefixMapping, Service,
+    ServiceListError, Topology,
 };
 use serde::de::{DeserializeOwned, Error as _};
 
-pub(crate) use self::kind::{Kind, Mistake, first_line, shortened};
-pub(crate) use self::naming::{bases, take_domains};
-pub(crate) use self::not_json::Extent;
-pub(crate) use self::text::{Pieces, Text, Unread};
-use crate::failure::Failure;
-use crate::note::Note;
-use crate::shown::Shown;
-use crate::words::first_names;
-pub(crate) use meta0::Naming;
+use self::not_json::WrongContent;
+pub(crate) use self::text::FileKind;
+use self::text::{Decoder, Pieces, ReadError};
+use crate::failure::{Failure, RejectedName};
+use crate::notes::Note;
+use crate::topology::relocated;
+use crate::words::{escaped, first_names};
 
 /// A mapping, and the cluster that it is for.
 pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
@@ -40,8 +34,8 @@ pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
 pub(crate) enum Input {
     Stdin,
     File(PathBuf),
-    /// The text of a key in another file, or of the answer of a proxy.
-    Part {
+    /// A text from a scenario file or from a proxy.
+    Text {
         name: String,
         text: String,
     },
@@ -57,8 +51,8 @@ impl fmt::Display for Input {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Stdin => f.write_str("standard input"),
-            Self::File(path) => Shown(&path.to_string_lossy()).fmt(f),
-            Self::Part { name, .. } => f.write_str(name),
+            Self::File(path) => escaped(&path.to_string_lossy()).fmt(f),
+            Self::Text { name, .. } => f.write_str(name),
         }
     }
 }
@@ -74,7 +68,7 @@ pub(crate) struct Cluster {
     /// The text of the list, which has the numbers for --weight-from.
     pub(crate) list: String,
     /// A note about names of the rules file that the list lacks.
-    pub(crate) gone: Option<Note>,
+    pub(crate) obsolete: Option<Note>,
 }
 
 impl Input {
@@ -87,7 +81,7 @@ impl Input {
         &self,
         without_location: MissingLocation,
     ) -> Result<Cluster, Failure> {
-        const KIND: Kind = Kind::SERVICES;
+        const KIND: FileKind = FileKind::SERVICES;
         let text = self.read(KIND)?;
         let services = meta0::read_services(&text, without_location).map_err(|error| {
             let failure = Failure::because(self, &error);
@@ -106,9 +100,8 @@ impl Input {
             }
         })?;
         if services.services().is_empty() && services.passed_over() > 0 {
-            let others: Vec<_> =
-                services.other_types().map(|(name, count)| format!("{count} {name}")).collect();
-            let others = first_names(&others);
+            let others = services.other_types().map(|(name, count)| format!("{count} {name}"));
+            let others = first_names(others.collect::<Vec<_>>());
             return Err(Failure::new(format!(
                 "{self} has no meta1 services, only others: {others}"
             ))
@@ -120,9 +113,9 @@ impl Input {
         let (passed_over, without_score) = (services.passed_over(), services.without_score());
         let topology = Topology::new(services).map_err(|error| Failure::because(self, &error))?;
         let hosts =
-            (without_location == MissingLocation::UseHost).then(|| by_host_names(&topology));
+            (without_location == MissingLocation::UseHost).then(|| with_host_locations(&topology));
         let topology = hosts.flatten().unwrap_or(topology);
-        Ok(Cluster { topology, passed_over, without_score, list: text, gone: None })
+        Ok(Cluster { topology, passed_over, without_score, list: text, obsolete: None })
     }
 
     /// Reads a mapping. With a topology, IDs of its services become addresses.
@@ -134,18 +127,18 @@ impl Input {
         self.finish_mapping(self.read_plain_mapping(digits)?, digits, topology)
     }
 
-    /// The part of [`Self::read_mapping`] that needs no services. `None` if this is not a regular file,
-    /// or if it is invalid or unusual.
+    /// The first half of [`Self::read_mapping`], which needs no services. `None` if the input is
+    /// not a regular file, is invalid, or has white space around names.
     pub(crate) fn read_plain_mapping(
         &self,
         digits: Digits,
     ) -> Result<Option<PrefixMapping>, Failure> {
         let mapping =
-            self.read_in_pieces(Kind::MAPPING, |it| PrefixMapping::read_json(it, digits))?;
+            self.read_in_pieces(FileKind::MAPPING, |it| PrefixMapping::read_json(it, digits))?;
         Ok(mapping.filter(|mapping| !is_padded(mapping)))
     }
 
-    /// The other part. `plain` is the result of the first.
+    /// The second half of [`Self::read_mapping`]. `plain` is the result of the first.
     pub(crate) fn finish_mapping(
         &self,
         plain: Option<PrefixMapping>,
@@ -156,16 +149,16 @@ impl Input {
             let with_ids = topology.filter(|it| it.services().iter().any(|it| it.id().is_some()));
             return Ok(with_ids.map(|topology| mapping.resolve(topology)).unwrap_or(mapping));
         }
-        let text = self.read(Kind::MAPPING)?;
+        let text = self.read(FileKind::MAPPING)?;
         parse_mapping(&text, digits, topology).map_err(|error| match error {
             JsonError::Siblings { .. } => Failure::because(self, &error)
                 .hint("--digits has to be ns.meta1_digits of the namespace"),
-            _ => self.invalid(Kind::MAPPING, &text, &error),
+            _ => self.invalid(FileKind::MAPPING, &text, &error),
         })
     }
 
     pub(crate) fn read_plan(&self) -> Result<Plan, Failure> {
-        match self.read_in_pieces(Kind::PLAN, Plan::read_json)? {
+        match self.read_in_pieces(FileKind::PLAN, Plan::read_json)? {
             Some(plan) => Ok(plan),
             None => self.read_plan_and_text().map(|(plan, _)| plan),
         }
@@ -178,21 +171,22 @@ impl Input {
 
     /// Reads some keys of a plan file, without the text in memory. `None` if they are invalid.
     pub(crate) fn read_plan_as<T: DeserializeOwned>(&self) -> Result<Option<T>, Failure> {
-        self.read_in_pieces(Kind::PLAN, |pieces| serde_json::from_reader(BufReader::new(pieces)))
+        self.read_in_pieces(FileKind::PLAN, |pieces| {
+            serde_json::from_reader(BufReader::new(pieces))
+        })
     }
 
     /// Reads a plan file, and also returns its text, which has the steps.
     pub(crate) fn read_plan_and_text(&self) -> Result<(Plan, String), Failure> {
-        let text = self.read(Kind::PLAN)?;
-        match Plan::from_json(&text) {
-            Ok(plan) => Ok((plan, text)),
-            Err(error) => Err(self.invalid(Kind::PLAN, &text, &error)),
-        }
+        let text = self.read(FileKind::PLAN)?;
+        let plan =
+            Plan::from_json(&text).map_err(|error| self.invalid(FileKind::PLAN, &text, &error))?;
+        Ok((plan, text))
     }
 
     /// Reads a file that is an object. `Deserialize` alone would also accept an array with the
     /// values of the fields.
-    pub(crate) fn read_object<T: DeserializeOwned>(&self, kind: Kind) -> Result<T, Failure> {
+    pub(crate) fn read_object<T: DeserializeOwned>(&self, kind: FileKind) -> Result<T, Failure> {
         let text = self.read(kind)?;
         let object = if text.trim_ascii_start().starts_with('[') {
             Err(serde_json::Error::custom("this is an array: expected an object"))
@@ -206,49 +200,45 @@ impl Input {
     /// its content is invalid: the error needs the whole text.
     fn read_in_pieces<T, E>(
         &self,
-        kind: Kind,
+        kind: FileKind,
         read: impl FnOnce(Pieces) -> Result<T, E>,
     ) -> Result<Option<T>, Failure> {
-        match self {
-            Self::File(path) if path.is_file() => Ok(read(self.open(kind)?.pieces()).ok()),
-            _ => Ok(None),
+        if !matches!(self, Self::File(path) if path.is_file()) {
+            return Ok(None);
         }
+        let decoder = self.open(kind).map_err(|error| self.unreadable(kind, error))?;
+        Ok(read(decoder.pieces()).ok())
     }
 
-    fn read(&self, kind: Kind) -> Result<String, Failure> {
-        self.open(kind)?.whole().map_err(|unread| self.unreadable(kind, unread))
+    fn read(&self, kind: FileKind) -> Result<String, Failure> {
+        self.open(kind).and_then(Decoder::read_all).map_err(|error| self.unreadable(kind, error))
     }
 
-    /// The failure for a text that is not of a kind. It says what the text is instead, or else what
-    /// the parser says.
-    fn invalid(&self, kind: Kind, text: &str, error: &dyn Error) -> Failure {
+    /// The failure for a text that is not of the expected kind. If the text is recognized, the
+    /// failure says what it is. Otherwise it has the parser's error.
+    fn invalid(&self, kind: FileKind, text: &str, error: &dyn Error) -> Failure {
         match not_json::recognize(text).or_else(|| kind.mistaken_for(text)) {
             Some(mistake) => self.wrong_kind(&mistake, kind),
             None => Failure::because(self, error).hint(kind.source),
         }
     }
 
-    fn open(&self, kind: Kind) -> Result<Text, Failure> {
-        let input = || -> io::Result<(Box<dyn Read>, u64)> {
-            Ok(match self {
-                Self::Stdin => (Box::new(io::stdin().lock()), 0),
-                Self::File(path) => {
-                    let file = File::open(path)?;
-                    let size = file.metadata()?.len();
-                    (Box::new(file), size)
-                }
-                Self::Part { text, .. } => (Box::new(Cursor::new(text.clone())), 0),
-            })
-        };
-        let text =
-            input().map_err(Unread::Io).and_then(|(input, size)| Text::open(input, size, kind));
-        text.map_err(|unread| self.unreadable(kind, unread))
+    fn open(&self, kind: FileKind) -> Result<Decoder, ReadError> {
+        match self {
+            Self::Stdin => Decoder::open(Box::new(io::stdin().lock()), 0, kind),
+            Self::Text { text, .. } => Decoder::open(Box::new(Cursor::new(text.clone())), 0, kind),
+            Self::File(path) => {
+                let file = File::open(path)?;
+                let size = file.metadata()?.len();
+                Decoder::open(Box::new(file), size, kind)
+            }
+        }
     }
 
     /// The failure for a file that is something else.
-    fn wrong_kind(&self, mistake: &Mistake, wanted: Kind) -> Failure {
+    fn wrong_kind(&self, mistake: &WrongContent, wanted: FileKind) -> Failure {
         let shown = match &mistake.first_line {
-            // A single bracket says nothing.
+            // A single bracket doesn't help the user to recognize the file.
             line if ["", "{", "["].contains(&&**line) => String::new(),
             line => format!(" (first line: {line})"),
         };
@@ -257,24 +247,28 @@ impl Input {
             .hint(format!("{advice}{}", wanted.source))
     }
 
-    fn unreadable(&self, kind: Kind, unread: Unread) -> Failure {
-        match unread {
-            Unread::Mistake(mistake) => self.wrong_kind(&mistake, kind),
-            Unread::Io(error) if error.kind() == io::ErrorKind::IsADirectory => {
-                self.wrong_kind(&Mistake::new("is a folder", ""), kind)
+    fn unreadable(&self, kind: FileKind, error: ReadError) -> Failure {
+        let error = match error {
+            ReadError::WrongContent(content) => return self.wrong_kind(&content, kind),
+            ReadError::Io(error) => error,
+        };
+        let failure = Failure::because(format_args!("can't read {self}"), &error);
+        match error.kind() {
+            io::ErrorKind::IsADirectory => {
+                self.wrong_kind(&WrongContent::new("is a folder", ""), kind)
             }
-            Unread::Io(error) => {
-                let failure = Failure::because(format_args!("can't read {self}"), &error);
-                let is_missing = error.kind() == io::ErrorKind::NotFound;
-                if is_missing { failure.hint(kind.source) } else { failure }
+            _ if *self == Self::File("-".into()) => {
+                failure.hint("- is a file name here, not standard input: save the input to a file")
             }
+            io::ErrorKind::NotFound => failure.hint(kind.source),
+            _ => failure,
         }
     }
 }
 
-/// The cluster with hosts, if each location is only the name of the host in its address, as in old
-/// installations. The port is then the volume.
-fn by_host_names(cluster: &Topology) -> Option<Topology> {
+/// Converts the locations of old installations, which are bare host names. Each becomes a host,
+/// with the port as the volume. `None` if some location is not such a name.
+fn with_host_locations(cluster: &Topology) -> Option<Topology> {
     let (mut hosts, mut names) = (BTreeMap::new(), BTreeMap::new());
     let located = |service: &Service| {
         let (host, port) = service.address().rsplit_once(':')?;
@@ -282,12 +276,8 @@ fn by_host_names(cluster: &Topology) -> Option<Topology> {
         let is_host = service.location().token(Level::Host).is_none()
             && *hosts.entry(name.clone()).or_insert_with(|| host.to_owned()) == host
             && *names.entry(host.to_owned()).or_insert_with(|| name.clone()) == name;
-        let moved = Service::new(service.address(), format!("{name}.{port}").parse().ok()?)
-            .with_score(service.score())
-            .with_up(service.is_up())
-            .with_put_locked(service.is_put_locked())
-            .with_weight(service.weight());
-        is_host.then(|| service.id().into_iter().fold(moved, Service::with_id))
+        let location = format!("{name}.{port}").parse().ok()?;
+        is_host.then(|| relocated(service, location))
     };
     Topology::new(cluster.services().iter().map(located).collect::<Option<Vec<_>>>()?).ok()
 }
@@ -322,6 +312,18 @@ fn trimmed(text: &str) -> String {
         *name = name.trim().to_owned();
     }
     serde_json::to_string(&rows).unwrap_or_default()
+}
+
+/// Parses the bases of an option, in ascending order, without repetitions. Empty names are ignored.
+pub(crate) fn bases(option: &str, names: &[String], digits: Digits) -> Result<Vec<Base>, Failure> {
+    let parse = |name: &String| {
+        Base::parse(name, digits).map_err(|error| {
+            let rejected = RejectedName::Base { option: option.to_owned(), name: name.clone() };
+            Failure::because(option, &error).caused_by(rejected)
+        })
+    };
+    let bases = names.iter().filter(|name| !name.is_empty()).map(parse);
+    Ok(bases.collect::<Result<BTreeSet<_>, _>>()?.into_iter().collect())
 }
 
 #[cfg(test)]

@@ -3,10 +3,7 @@
 use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 
-use crate::input::byte_offset::byte_offset;
-use crate::input::{Mistake, first_line, shortened};
-
-/// The number of lines from which a text is recognized.
+/// The number of lines that are read to recognize a text.
 const LINES: usize = 3;
 
 /// The maximum number of lines above a document.
@@ -18,9 +15,49 @@ const MESSAGE: &str = "is an error message, not JSON";
 const FAILURES: [&str; 8] =
     ["error", "errno", "fail", "could not", "cannot", "refused", "denied", "no such"];
 
+/// The maximum number of characters that are shown of a line.
+const SHOWN: usize = 60;
+
+/// The description of a file that is not of the expected kind.
+#[derive(Debug, thiserror::Error)]
+#[error("{what}")]
+pub(crate) struct WrongContent {
+    /// The words after the name of the file, such as `is empty`.
+    pub(crate) what: String,
+    pub(crate) first_line: String,
+    pub(crate) advice: Option<&'static str>,
+}
+
+impl WrongContent {
+    /// `text` is the content of the file. It can be empty if there is nothing to show.
+    pub(crate) fn new(what: impl Into<String>, text: &str) -> Self {
+        Self { what: what.into(), first_line: shortened(text), advice: None }
+    }
+
+    /// Adds what to do with the file.
+    pub(crate) fn advice(mut self, advice: &'static str) -> Self {
+        self.advice = Some(advice);
+        self
+    }
+}
+
+/// The first line that is not empty.
+pub(crate) fn first_line(text: &str) -> &str {
+    text.trim_start().split(['\n', '\r']).next().unwrap_or_default().trim_end()
+}
+
+/// The first line that is not empty, truncated if it is long.
+pub(crate) fn shortened(text: &str) -> String {
+    let line = first_line(text);
+    match line.char_indices().nth(SHOWN) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line.to_owned(),
+    }
+}
+
 /// How much of a text is a JSON document.
-pub(crate) enum Extent {
-    Whole,
+pub(crate) enum JsonState {
+    Complete,
     /// The text ends within the document.
     Truncated,
     /// The document is complete, and other text begins at this byte.
@@ -29,54 +66,59 @@ pub(crate) enum Extent {
     Broken(usize),
 }
 
-impl Extent {
-    pub(crate) fn of(text: &str) -> Self {
+impl JsonState {
+    pub(crate) fn new(text: &str) -> Self {
         let mut documents = Deserializer::from_str(text).into_iter::<IgnoredAny>();
         match documents.next() {
             None => Self::Truncated,
             Some(Ok(_)) => match text[documents.byte_offset()..].trim_start() {
-                "" => Self::Whole,
+                "" => Self::Complete,
                 rest => Self::Followed(text.len() - rest.len()),
             },
             Some(Err(error)) if error.is_eof() => Self::Truncated,
             Some(Err(error)) => {
-                let place = byte_offset(text, &error);
-                let is_start = |&place: &usize| text.is_char_boundary(place);
-                Self::Broken((0..=place).rev().find(is_start).unwrap_or_default())
+                // The parser reports a control character one column too early.
+                let is_early = error.to_string().starts_with("control character");
+                let above = text.split_inclusive('\n').take(error.line().saturating_sub(1));
+                let line_start: usize = above.map(str::len).sum();
+                let column = error.column().saturating_sub(1) + usize::from(is_early);
+                Self::Broken(text.floor_char_boundary(line_start + column))
             }
         }
     }
 }
 
-/// Recognizes a text. `None` if it is JSON, or if its error is best described by the JSON parser.
-pub(crate) fn recognize(text: &str) -> Option<Mistake> {
+/// Describes a text that is not JSON. `None` if it is JSON, or if the parser's error says more.
+pub(crate) fn recognize(text: &str) -> Option<WrongContent> {
     const AGAIN: &str = "the command that wrote it may have failed";
     let line = |place: usize| text[..place].split(line_end(text)).count();
     if text.trim_start().is_empty() {
-        return Some(Mistake::new("is empty", "").advice(AGAIN));
+        return Some(WrongContent::new("is empty", "").advice(AGAIN));
     }
     if text.starts_with('\0') {
-        return Some(Mistake::new("is binary, not text", ""));
+        return Some(WrongContent::new("is binary, not text", ""));
     }
     if !text.trim_start().starts_with(['{', '[']) {
         let described = || {
-            let found = Mistake::new(describe(text), text);
+            let found = WrongContent::new(describe(text), text);
             if found.what == MESSAGE { found.advice(AGAIN) } else { found }
         };
         return text_before(text).or_else(|| text_above(text)).or_else(|| Some(described()));
     }
-    match Extent::of(text) {
-        Extent::Whole => None,
-        Extent::Truncated => {
+    match JsonState::new(text) {
+        JsonState::Complete => None,
+        JsonState::Truncated => {
             let what =
                 format!("is truncated: it ends within its JSON, in line {}", line(text.len()));
-            Some(Mistake::new(what, text).advice(AGAIN))
+            Some(WrongContent::new(what, text).advice(AGAIN))
         }
-        Extent::Followed(place) => {
-            Some(Mistake::new(text_after(&text[place..], line(place)), text))
+        JsonState::Followed(place) => {
+            Some(WrongContent::new(text_after(&text[place..], line(place)), text))
         }
-        Extent::Broken(place) => match syntax_mistake(&text[..place], &text[place..]) {
-            Some(slip) => Some(Mistake::new(format!("has {slip} in line {}", line(place)), text)),
+        JsonState::Broken(place) => match syntax_mistake(&text[..place], &text[place..]) {
+            Some(slip) => {
+                Some(WrongContent::new(format!("has {slip} in line {}", line(place)), text))
+            }
             // It can be a prompt, such as `[root@node ~]# `.
             None if !text[..place].contains(['"', '\n']) => text_above(text),
             None => None,
@@ -99,23 +141,23 @@ fn text_after(rest: &str, line: usize) -> String {
 }
 
 /// Describes the text before a document that begins in the first line, such as `Password: `.
-fn text_before(text: &str) -> Option<Mistake> {
+fn text_before(text: &str) -> Option<WrongContent> {
     let line = first_line(text);
     let place = text.find(line)? + line.find(['{', '['])?;
-    let is_json = matches!(Extent::of(&text[place..]), Extent::Whole);
+    let is_json = matches!(JsonState::new(&text[place..]), JsonState::Complete);
     let what = "has other text before its JSON, in the same line";
-    is_json.then(|| Mistake::new(what, text).advice("remove what is not JSON"))
+    is_json.then(|| WrongContent::new(what, text).advice("remove what is not JSON"))
 }
 
 /// Describes the text above a document, if one begins on its own line.
-fn text_above(text: &str) -> Option<Mistake> {
+fn text_above(text: &str) -> Option<WrongContent> {
     let mut place = 0;
     for (above, line) in text.split_inclusive(line_end(text)).enumerate().take(ABOVE) {
         let is_start = above > 0 && line.trim_start().starts_with(['{', '[']);
-        if is_start && !matches!(Extent::of(&text[place..]), Extent::Broken(_)) {
+        if is_start && !matches!(JsonState::new(&text[place..]), JsonState::Broken(_)) {
             let what =
                 format!("has {} above its JSON, which begins in line {}", heading(text), above + 1);
-            return Some(Mistake::new(what, text).advice("remove what is not JSON"));
+            return Some(WrongContent::new(what, text).advice("remove what is not JSON"));
         }
         place += line.len();
     }
@@ -298,25 +340,10 @@ mod tests {
         }
     }
 
+    #[rustfmt::skip]
     const PARTS: [&str; 18] = [
-        "{",
-        "}",
-        "[",
-        "]",
-        ":",
-        ",",
-        "\"a\"",
-        "\"é\u{85}",
-        "\\",
-        "é",
-        "\u{201C}",
-        "1e",
-        "nul",
-        "\n",
-        "\r",
-        " ",
-        "\0",
-        "# ",
+        "{", "}", "[", "]", ":", ",", "\"a\"", "\"é\u{85}", "\\", "é", "\u{201C}", "1e", "nul",
+        "\n", "\r", " ", "\0", "# ",
     ];
 
     proptest! {

@@ -1,44 +1,95 @@
-//! A running namespace. Nothing outside this folder uses the network.
+//! A running namespace: the arguments that name it, its input, and the upload of its first mapping.
+//! Nothing outside this folder uses the network.
 
 mod driver;
-mod outcome;
-mod progress;
 mod proxies;
 
 use std::path::PathBuf;
 use std::time::Duration;
-use std::{env, fs, thread};
+use std::{env, fmt, fs, thread};
 
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use configparser::ini::Ini;
 use meta0::{Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Request, RunOptions};
 
-pub(crate) use self::driver::{Driver, Event, confirm};
-pub(crate) use self::outcome::{of_stuck, remarks};
-pub(crate) use self::progress::{Meter, rounded};
+pub(crate) use self::driver::{
+    Driver, Event, ProgressBar, confirm, leftover_notes, rounded, stuck_notes,
+};
 pub(crate) use self::proxies::{Proxy, TIMEOUT};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::shown::Shown;
+use crate::words::escaped;
 
-/// The number of times that a first mapping is sent.
+/// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
 
-/// The time after which a link has ended, whatever its answer was.
+/// The time after which meta0 has finished a link request, even if its answer was an error.
 const LINK_TIME: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct NamespaceArgs {
+    /// Namespace. It gives the input for which no file is named, and its digits. A plan file gets
+    /// its name
+    #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(help_heading = "Input")]
+    pub(crate) namespace: Option<String>,
+
+    /// Proxy of the namespace, as HOST:PORT or its URL. Can be repeated [default: that of sds.conf]
+    #[arg(long, value_name = "URL", value_delimiter = ',', help_heading = "Input")]
+    pub(crate) proxy: Vec<Proxy>,
+}
+
+impl NamespaceArgs {
+    pub(crate) const fn is_given(&self) -> bool {
+        self.namespace.is_some() || !self.proxy.is_empty()
+    }
+
+    /// Fails if nothing names a namespace or a proxy. `needed_by` is the command or option that
+    /// needs it.
+    pub(crate) fn require(&self, needed_by: &str) -> Result<(), Failure> {
+        self.is_given().then_some(()).ok_or_else(|| {
+            Failure::new(format!("{needed_by} needs a running namespace"))
+                .hint("add --namespace NS and --proxy HOST:PORT, or a rules file that has them")
+        })
+    }
+
+    /// The namespace with its proxies. This contacts nothing.
+    pub(crate) fn find(&self, needed_by: &str) -> Result<Namespace, Failure> {
+        self.require(needed_by)?;
+        let Some(name) = self.namespace.clone() else {
+            return Err(
+                Failure::new("a proxy is named, but no namespace").hint("add --namespace NS")
+            );
+        };
+        if self.proxy.is_empty() {
+            return Namespace::from_conf(&name);
+        }
+        Ok(Namespace { name, proxies: self.proxy.clone(), is_from_conf: false })
+    }
+}
 
 #[derive(Debug, Clone)]
 pub(crate) struct Namespace {
     pub(crate) name: String,
-    /// At least one.
+    /// There is at least one.
     pub(crate) proxies: Vec<Proxy>,
     /// Whether the proxy is that of `sds.conf`.
-    pub(crate) is_of_conf: bool,
+    pub(crate) is_from_conf: bool,
+}
+
+impl fmt::Display for Namespace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let proxies: Vec<_> = self.proxies.iter().map(ToString::to_string).collect();
+        let conf = if self.is_from_conf { " (from sds.conf)" } else { "" };
+        write!(f, "{}, through {}{conf}", escaped(&self.name), proxies.join(", "))
+    }
 }
 
 impl Namespace {
     /// The namespace with the proxy that OpenIO's own tools use. A later file overrides an earlier
     /// one.
-    pub(crate) fn of_conf(name: &str) -> Result<Self, Failure> {
+    fn from_conf(name: &str) -> Result<Self, Failure> {
         let folder = fs::read_dir("/etc/oio/sds.conf.d").into_iter().flatten().flatten();
         let mut files: Vec<_> = folder.map(|entry| entry.path()).collect();
         files.sort();
@@ -46,7 +97,7 @@ impl Namespace {
         files.extend(env::home_dir().map(|home| home.join(".oio/sds.conf")));
         for path in files.iter().rev().filter(|path| path.is_file()) {
             let invalid = |reason: &str| {
-                Failure::new(format!("{}: {}", Input::File(path.clone()), Shown(reason)))
+                Failure::new(format!("{}: {}", Input::File(path.clone()), escaped(reason)))
                     .hint("name a proxy with --proxy")
             };
             let text = fs::read(path).map_err(|error| invalid(&error.to_string()))?;
@@ -55,13 +106,17 @@ impl Namespace {
             conf.read(text).map_err(|error| invalid(&error))?;
             if let Some(proxy) = conf.get(name, "proxy") {
                 let proxy = proxy.parse().map_err(|it| invalid(&format!("proxy={proxy}: {it}")))?;
-                return Ok(Self { name: name.to_owned(), proxies: vec![proxy], is_of_conf: true });
+                return Ok(Self {
+                    name: name.to_owned(),
+                    proxies: vec![proxy],
+                    is_from_conf: true,
+                });
             }
         }
         Err(Failure::new(format!(
             "no proxy of the namespace {} is in /etc/oio/sds.conf, /etc/oio/sds.conf.d or \
              ~/.oio/sds.conf",
-            Shown(name)
+            escaped(name)
         ))
         .hint("name one with --proxy HOST:PORT"))
     }
@@ -70,8 +125,8 @@ impl Namespace {
         RunOptions::new(&self.name).proxies(self.proxies.len())
     }
 
-    /// Sends a request that changes nothing to one proxy after the other, until it succeeds.
-    /// Returns the body of the answer.
+    /// Sends a read-only request to each proxy in turn, until one succeeds. Returns the body of the
+    /// answer.
     fn read(&self, what: &str, request: &Request) -> Result<Vec<u8>, Failure> {
         let mut reasons = Vec::new();
         for proxy in &self.proxies {
@@ -82,7 +137,7 @@ impl Namespace {
             };
             reasons.push(format!("{proxy}: {answer}"));
         }
-        let name = Shown(&self.name);
+        let name = escaped(&self.name);
         Err(Failure::new(format!("can't read the {what} of {name}: {}", reasons.join("; ")))
             .hint(format!("check that this is a proxy of the namespace {name}")))
     }
@@ -90,7 +145,7 @@ impl Namespace {
     /// The text of an answer, in place of a file.
     fn input(&self, what: &str, request: &Request) -> Result<Input, Failure> {
         let text = String::from_utf8_lossy(&self.read(what, request)?).into_owned();
-        Ok(Input::Part { name: format!("the {what} of {}", Shown(&self.name)), text })
+        Ok(Input::Text { name: format!("the {what} of {}", escaped(&self.name)), text })
     }
 
     pub(crate) fn digits(&self) -> Result<Digits, Failure> {
@@ -105,34 +160,33 @@ impl Namespace {
     }
 
     pub(crate) fn services(&self) -> Result<Input, Failure> {
-        self.input(
-            "list of services",
-            &Meta0Request::Services { without_location: MissingLocation::UseHost }.into(),
-        )
+        let request = Meta0Request::Services { without_location: MissingLocation::UseHost };
+        self.input("list of services", &request.into())
     }
 
-    /// `None` before the first mapping.
+    /// The mapping. `None` if the namespace has none yet.
     pub(crate) fn mapping(&self) -> Result<Option<Input>, Failure> {
         let input = self.input("mapping", &Request::List { digits: Digits::MAX })?;
         let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
-        Ok(Some(input).filter(|it| !matches!(it, Input::Part { text, .. } if is_empty(text))))
+        Ok(Some(input).filter(|it| !matches!(it, Input::Text { text, .. } if is_empty(text))))
+    }
+
+    /// The failure for a namespace that lacks the mapping that a command needs.
+    pub(crate) fn without_mapping(&self) -> Failure {
+        Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name)))
     }
 
     /// Fails if the namespace has a mapping.
-    pub(crate) fn refuse_mapping(&self) -> Result<(), Failure> {
-        match self.mapping()? {
-            None => Ok(()),
-            Some(_) => Err(Failure::new(format!(
-                "the namespace {} has a mapping already. Nothing was changed",
-                Shown(&self.name)
-            ))
-            .hint("`meta0 rebalance --plan FILE` plans a change that keeps its data")),
-        }
+    pub(crate) fn reject_mapping(&self) -> Result<(), Failure> {
+        let name = escaped(&self.name);
+        let text = format!("the namespace {name} has a mapping already. Nothing was changed");
+        let hint = "`meta0 rebalance --plan FILE` plans a change that keeps its data";
+        self.mapping()?.map_or(Ok(()), |_| Err(Failure::new(text).hint(hint)))
     }
 
     /// Gives the namespace its first mapping, and reads it back.
     pub(crate) fn upload(&self, mapping: &PrefixMapping) -> Result<(), Failure> {
-        self.refuse_mapping()?;
+        self.reject_mapping()?;
         let (link, mut reason) = (Request::Link { rows: mapping.clone() }, String::new());
         for proxy in self.proxies.iter().cycle().take(UPLOADS) {
             let answer = proxy.ask(&link, &self.name);
@@ -141,12 +195,14 @@ impl Namespace {
                 Answer::Done => "meta0 doesn't list it".to_owned(),
                 answer => format!("{proxy}: {answer}"),
             };
-            // A link can still be under way, and only the master of meta0 is sure to have it.
+            // The link may still be running, or only the master of meta0 may have it. So look
+            // twice.
             for pause in [Duration::ZERO, LINK_TIME] {
                 thread::sleep(pause);
                 let listed = self.mapping()?.map(|it| it.read_mapping(mapping.digits(), None));
                 if listed.transpose()?.is_some_and(|listed| listed == *mapping) {
-                    // A proxy that misses this asks meta0 again after its first failed request.
+                    // Errors are harmless: a proxy that misses the flush asks meta0 after its next
+                    // failed request.
                     self.proxies.iter().for_each(|it| _ = it.ask(&Request::Flush, &self.name));
                     return Ok(());
                 }

@@ -1,17 +1,16 @@
 //! Sends requests over HTTP. Nothing else in the program uses the network.
 
-use std::fmt;
 use std::str::FromStr;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
-use std::thread;
 use std::time::Duration;
+use std::{fmt, thread};
 
 use meta0::{Answer, Call, JsonError, PrefixMapping, Request};
 use ureq::http::{self, Response, Uri};
 use ureq::{Agent, Body, Error};
 
-/// The maximum size of a mapping in bytes, as for a file, and of any other answer.
+/// The maximum sizes in bytes of a mapping and of any other answer.
 const MAPPING_SIZE: u64 = 200_000_000;
 const ANSWER_SIZE: u64 = 4_000_000;
 

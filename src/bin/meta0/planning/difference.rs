@@ -3,18 +3,19 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use meta0::{Plan, PrefixMapping, Topology};
+use meta0::{Digits, Plan, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::ReportArgs;
 use crate::failure::Failure;
-use crate::note::Note;
-use crate::planning::{Files, NOTHING};
-use crate::report::{Answer, Cell, PlanCounts, Table, Verdict, WIDE};
-use crate::styles::{BAD, STRONG};
+use crate::notes::Note;
+use crate::planning::files::{NO_FILE_WRITTEN, PlanFiles};
+use crate::report::{Cell, PlanCounts, Report, Table, Verdict, WIDE};
+use crate::terminal::STRONG;
+use crate::topology::find_service;
 use crate::words::{if_any, plural};
 
-/// The number of rows of a table with more than [`WIDE`] rows, without --all.
+/// Without --all, a table with more than [`WIDE`] rows is cut to this many.
 const MOST_CHANGED: usize = 10;
 
 /// Two mappings, and the plan from one to the other.
@@ -26,7 +27,7 @@ pub(crate) struct Difference<'a> {
     pub(crate) cluster: Option<&'a Topology>,
     pub(crate) plan: &'a Plan,
     /// What looks like a mistake in the input.
-    pub(crate) doubts: &'a [Note],
+    pub(crate) warnings: &'a [Note],
 }
 
 /// The loads of a service, and the replicas that it gains and loses.
@@ -49,29 +50,25 @@ impl Difference<'_> {
     /// the steps of the plan.
     pub(crate) fn deliver(
         &self,
-        files: Files<'_>,
+        files: PlanFiles<'_>,
         up: &Topology,
-        args: &ReportArgs,
+        args: ReportArgs,
     ) -> Result<Verdict, Failure> {
         #[derive(Serialize)]
-        struct Object<'a> {
-            digits: u8,
+        struct Json<'a> {
+            digits: Digits,
             bases: usize,
             services: Vec<Row<'a>>,
             #[serde(flatten)]
             plan: PlanCounts,
         }
-        let digits = self.plan.digits();
-        let (bases, plan) = (digits.count(), PlanCounts::of(self.plan));
-        let found = Object { digits: digits.get(), bases, services: self.rows(), plan };
         let staged = files.stage(self.plan, (self.old, up), self.new)?;
-        let text = || self.text(&staged.describe(NOTHING), args.all);
-        let notes = &Note::of_plan(&staged.notes);
-        let answer = Answer { notes, ..Answer::new("diff", Verdict::DONE, &found) };
-        let answer = answer.doubts(self.doubts);
-        let verdict = answer.print(args.shape.format, staged.use_stdout(), text)?;
-        staged.commit()?;
-        Ok(verdict)
+        let (digits, plan, services) =
+            (self.plan.digits(), PlanCounts::new(self.plan), self.rows());
+        let text = self.text(&services, &staged.describe(NO_FILE_WRITTEN), args.all);
+        let json = Json { digits, bases: digits.count(), services, plan };
+        let report = Report::new("diff", Verdict::DONE, text).warnings(self.warnings);
+        report.print_and_commit(&json, args.format, staged)
     }
 
     /// All services that have a base in either mapping, in ascending order.
@@ -97,7 +94,7 @@ impl Difference<'_> {
 
     fn note(&self, name: &str) -> &'static str {
         let Some(cluster) = self.cluster else { return "" };
-        match cluster.find(name).and_then(|service| cluster.service(service)) {
+        match find_service(cluster, name) {
             None => "unknown",
             Some(service) if !service.is_up() => "down",
             Some(_) => "",
@@ -105,24 +102,23 @@ impl Difference<'_> {
     }
 
     /// The report as text. `outcome` are the lines about written files.
-    fn text(&self, outcome: &str, all: bool) -> String {
+    fn text(&self, rows: &[Row<'_>], outcome: &str, all: bool) -> String {
         let plan = self.plan;
         if plan.is_empty() {
             return format!("{STRONG}the mappings are equal{STRONG:#}\n{outcome}\n");
         }
-        let mut rows = self.rows();
-        rows.retain(|row| row.gains + row.loses > 0);
+        let mut rows: Vec<_> = rows.iter().filter(|row| row.gains + row.loses > 0).collect();
         let changed = rows.len();
         if changed > WIDE && !all {
             rows.sort_by_key(|row| Reverse(row.gains + row.loses));
             rows.truncate(MOST_CHANGED);
         }
-        let mut table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]);
-        for row in &rows {
-            let numbers = [row.before, row.after, row.gains, row.loses].map(Cell::new);
-            let (name, note) = (Cell::new(row.addr), Cell::styled(row.note, BAD));
-            table.push([name].into_iter().chain(numbers).chain([note]).collect());
-        }
+        let table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]);
+        let table = table.rows(rows.iter().map(|row| {
+            let [before, after, gains, loses] =
+                [row.before, row.after, row.gains, row.loses].map(Cell::new);
+            [Cell::new(row.addr), before, after, gains, loses, Cell::new(row.note).bad()]
+        }));
         let rest = if_any(changed - rows.len(), |rest| {
             format!("and {} (--all shows them)\n", plural(rest, "more service"))
         });

@@ -4,22 +4,22 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use meta0::{ApplyError, Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
+use meta0::{Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
 use serde::Serialize;
 
-use crate::args::{DEFAULT_NAMESPACE, GivenArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
+use crate::args::{DEFAULT_NAMESPACE, InputArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
-use crate::output::{Named, Output, Staged, distinct};
-use crate::planning::journal::of_replaced;
-use crate::words::{agree, first_bases, plural, quoted_path};
+use crate::output::{Named, Output, Staged, reject_overwrites};
+use crate::planning::journal::replaced_plan_note;
+use crate::words::{agree, first_bases, if_any, plural, quoted_path};
 
 /// The text if no output file is requested.
-pub(crate) const NOTHING: &str =
+pub(crate) const NO_FILE_WRITTEN: &str =
     "no file written: --plan FILE writes the plan, --output FILE the new mapping";
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Files<'a> {
+pub(crate) struct PlanFiles<'a> {
     /// The input file of the mapping.
     source: &'a Input,
     mapping: Option<&'a Output>,
@@ -29,16 +29,17 @@ pub(crate) struct Files<'a> {
     /// The arguments that name the namespace of the plan.
     rules: Option<&'a RuleArgs>,
     /// The pages of the report.
-    pub(crate) page: Option<&'a PageArgs>,
+    page: Option<&'a PageArgs>,
 }
 
-impl<'a> Files<'a> {
+impl<'a> PlanFiles<'a> {
     /// The files that the arguments name.
-    pub(crate) fn of_plan(args: &'a PlanArgs, given: &'a GivenArgs) -> Result<Self, Failure> {
+    pub(crate) fn from_args(args: &'a PlanArgs, input: &'a InputArgs) -> Result<Self, Failure> {
         let outputs = [("--output", args.output.as_ref()), ("--plan", args.waves.plan.as_ref())];
-        given.cluster.refuse_outputs(outputs)?;
-        let files = Self::new(given.mapping()?, args.output.as_ref(), args.partial, &args.waves);
-        Self { page: Some(&args.page), rules: Some(&given.rules), ..files }.beside(&given.inputs())
+        input.cluster.reject_outputs(outputs)?;
+        let files = Self::new(input.mapping()?, args.output.as_ref(), args.partial, &args.waves);
+        Self { page: Some(&args.page), rules: Some(&input.rules), ..files }
+            .checked_against(&input.inputs())
     }
 
     pub(crate) const fn new(
@@ -55,12 +56,12 @@ impl<'a> Files<'a> {
         Self { rules, ..self }
     }
 
-    /// Fails if two outputs, or an output and an input, are the same file, or if the plan would
-    /// replace one that was interrupted.
-    pub(crate) fn beside(self, inputs: &[Named<'_, Input>]) -> Result<Self, Failure> {
-        distinct(inputs, &self.outputs())?;
-        if let Some(note) = self.waves.plan.as_ref().and_then(of_replaced) {
-            return Err(Failure::of_notes(vec![note]));
+    /// Fails if an output is the same file as an input or another output, or if it would replace an
+    /// interrupted plan.
+    pub(crate) fn checked_against(self, inputs: &[Named<'_, Input>]) -> Result<Self, Failure> {
+        reject_overwrites(inputs, &self.outputs())?;
+        if let Some(note) = self.waves.plan.as_ref().and_then(replaced_plan_note) {
+            return Err(Failure::from_notes(vec![note]));
         }
         Ok(self)
     }
@@ -79,7 +80,7 @@ impl<'a> Files<'a> {
     ) -> Result<Staged<'a>, Failure> {
         let mut staged = Staged::default();
         if self.partial {
-            let object = plan.partial_json(before).map_err(|error| misfit(&error))?;
+            let object = plan.partial_json(before)?;
             let object = object.as_deref().unwrap_or("{}");
             staged.add("mapping", self.mapping, |out| out.write_all(object.as_bytes()))?;
         } else {
@@ -94,8 +95,8 @@ impl<'a> Files<'a> {
                 ));
             }
             let had_some = |base: &Base| before.services_of(*base).len() > 0;
-            staged.unsaid = after.missing_bases().filter(had_some).collect();
-            staged.notes.extend(of_unsaid(&staged.unsaid));
+            staged.emptied = after.missing_bases().filter(had_some).collect();
+            staged.notes.extend(emptied_note(&staged.emptied));
         }
         self.add_plan(&mut staged, plan, (before, cluster))?;
         Ok(staged)
@@ -110,12 +111,11 @@ impl<'a> Files<'a> {
         (before, cluster): Placement<'_>,
     ) -> Result<(), Failure> {
         let (args, output) = (self.waves, self.waves.plan.as_ref());
-        let namespace =
-            self.rules.and_then(|it| it.named.namespace.as_deref()).or(plan.namespace());
+        let namespace = self.rules.and_then(|it| it.live.namespace.as_deref()).or(plan.namespace());
         if args.steps {
             staged.notes.extend(without_steps(plan, (before, cluster))?);
             let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE));
-            let steps = steps.map_err(|error| misfit(&error))?;
+            let steps = steps?;
             staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
         } else {
             let named = namespace.map(|name| plan.clone().with_namespace(name));
@@ -144,58 +144,48 @@ fn next_command(plan: &Path, has_namespace: bool, rules: Option<&RuleArgs>) -> S
 
 /// An output file in a report.
 #[derive(Debug, Serialize)]
-pub(crate) struct Written {
+pub(crate) struct WrittenFile {
     /// `mapping`, `plan`, `wave` or `rollback`.
     pub(crate) kind: &'static str,
     pub(crate) path: String,
     /// The bases that lose their last replica, which a mapping can't express.
-    pub(crate) unsaid: Vec<Base>,
+    #[serde(rename = "unsaid")]
+    pub(crate) emptied: Vec<Base>,
 }
 
 /// A line about the bases that lose their last replica, if there are any.
-pub(crate) fn of_unsaid(bases: &[Base]) -> Option<String> {
-    let some = first_bases(bases);
+pub(crate) fn emptied_note(bases: &[Base]) -> Option<String> {
+    let (some, count) = (first_bases(bases), plural(bases.len(), "base"));
+    let reason = "old services: a mapping can't empty a base";
     match bases.len() {
         0 => None,
-        1 => Some(format!(
-            "base {some} loses its last replica, but OpenIO keeps its old services: a mapping can't \
-             empty a base"
-        )),
-        count => Some(format!(
-            "{} lose their last replica, but OpenIO keeps their old services: a mapping can't empty a \
-             base ({some})",
-            plural(count, "base"),
+        1 => Some(format!("base {some} loses its last replica, but OpenIO keeps its {reason}")),
+        _ => Some(format!(
+            "{count} lose their last replica, but OpenIO keeps their {reason} ({some})"
         )),
     }
 }
 
-/// The failure for a plan that doesn't fit its mapping.
-pub(crate) fn misfit(error: &ApplyError) -> Failure {
-    Failure::because("the plan does not fit the mapping", error)
-}
-
 /// Notes about the bases without steps. Fails if a service that is to receive replicas is down.
 fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
-    let all = plan.bases_without_steps(before, cluster).map_err(|error| misfit(&error))?;
+    let all = plan.bases_without_steps(before, cluster)?;
     let is_down = |(_, reason): &&(Base, WithoutSteps)| matches!(reason, WithoutSteps::Down { .. });
     let down: Vec<_> = all.iter().filter(is_down).collect();
     if let Some((base, reason)) = down.first() {
         let base = base.first_prefix();
-        let bases = match down.len() {
-            1 => String::new(),
-            count => format!(" ({} in total)", plural(count, "base")),
-        };
+        let bases =
+            if_any(down.len() - 1, |_| format!(" ({} in total)", plural(down.len(), "base")));
         return Err(Failure::new(format!("--steps: base {base} {reason}{bases}"))
             .hint("make a new plan with `meta0 rebalance` and the current services"));
     }
     let renamed = (!plan.has_copies() && !all.is_empty()).then(|| {
         "if other servers have new addresses too, name all of them in one command".to_owned()
     });
-    Ok(of_unchanged(&all).chain(renamed).collect())
+    Ok(no_steps_notes(&all).chain(renamed).collect())
 }
 
 /// Notes about the bases that have no steps although their new services are up.
-pub(crate) fn of_unchanged(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = String> {
+pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = String> {
     [WithoutSteps::NoElection, WithoutSteps::LastReplica].into_iter().filter_map(|reason| {
         let bases: Vec<_> =
             all.iter().filter(|(_, other)| *other == reason).map(|(base, _)| *base).collect();
@@ -206,7 +196,7 @@ pub(crate) fn of_unchanged(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item =
 }
 
 /// A cluster of the services that two mappings name, all up.
-pub(crate) fn cluster_of_names(
+pub(crate) fn assumed_cluster(
     old: &PrefixMapping,
     new: &PrefixMapping,
 ) -> Result<Topology, Failure> {

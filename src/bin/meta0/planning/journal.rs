@@ -1,8 +1,8 @@
 //! The journal that `meta0 plan run` keeps beside a plan.
 //!
-//! A run finds the state of each base in the namespace. The journal only locks out a second run, and
-//! tells other commands that bases may be half changed. A dump of the mapping doesn't show this, and
-//! only the plan file can finish these bases or take them back.
+//! A run finds the state of each base in the namespace. The journal only locks out a second run,
+//! and tells other commands that bases may be half changed. A dump of the mapping doesn't show
+//! this, and only the plan file can finish these bases or take them back.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -15,15 +15,15 @@ use serde::Deserialize;
 
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::note::Note;
+use crate::notes::Note;
 use crate::output::Output;
 use crate::words::quoted_path;
 
 /// The first word of a journal. Its second line is [`BEGUN`] or [`CLEAN`].
 const FORMAT: &str = "meta0-journal/2";
 
-/// The first word of a journal with a line for each event of each step in the plan file.
-const OF_STEPS: &str = "meta0-journal/1";
+/// The first word of a journal of an earlier release. It has a line for each event of each step.
+const OLD_FORMAT: &str = "meta0-journal/1";
 
 const BEGUN: &str = "begun";
 const CLEAN: &str = "clean";
@@ -41,7 +41,7 @@ pub(crate) struct Journal {
 impl Journal {
     /// Locks the journal of a plan. Fails if it belongs to another plan that may be unfinished.
     pub(crate) fn open(plan: &Path) -> Result<Self, Failure> {
-        let path = beside(plan);
+        let path = journal_path(plan);
         let unwritable = |error| cant_write(&path, &error).hint("it has to be beside the plan");
         let digest = digest(plan).map_err(|error| {
             Failure::because(format_args!("can't read {}", plan.display()), &error)
@@ -65,8 +65,10 @@ impl Journal {
         let words: Vec<_> = start.split_whitespace().collect();
         let was_interrupted = words.get(2).is_some_and(|&state| state != CLEAN);
         if was_interrupted && words[1] != digest {
-            return Err(Failure::new(format!("the journal {} belongs to another plan", path.display())).hint(
-                "if that plan is finished or taken back, remove the journal. If not, rename one of the two plans",
+            let text = format!("the journal {} belongs to another plan", path.display());
+            return Err(Failure::new(text).hint(
+                "if that plan is finished or taken back, remove the journal. If not, rename one of \
+                 the two plans",
             ));
         }
         Ok(Self { file, path, digest, was_interrupted })
@@ -77,8 +79,8 @@ impl Journal {
         self.write(BEGUN)
     }
 
-    /// Records the end of a run that left no base half changed. Those of an earlier run are only
-    /// known to be finished if this one has seen all bases.
+    /// Records the end of a run that left no base half changed. After an interrupted run, the
+    /// journal becomes clean only if this run has seen all bases.
     pub(crate) fn end(&mut self, has_seen_all: bool) -> Result<(), Failure> {
         if has_seen_all || !self.was_interrupted { self.write(CLEAN) } else { Ok(()) }
     }
@@ -99,7 +101,7 @@ fn cant_write(path: &Path, error: &io::Error) -> Failure {
     Failure::because(format_args!("can't write the journal {}", path.display()), error)
 }
 
-fn beside(plan: &Path) -> PathBuf {
+fn journal_path(plan: &Path) -> PathBuf {
     plan.with_added_extension("journal")
 }
 
@@ -116,29 +118,29 @@ fn digest(path: &Path) -> io::Result<String> {
 }
 
 /// A note if the plan of a file was interrupted, or is being carried out.
-pub(crate) fn of_interrupted(plan: &Input) -> Option<Note> {
+pub(crate) fn interrupted_note(plan: &Input) -> Option<Note> {
     let Input::File(path) = plan else { return None };
-    of_path(path, "")
+    journal_note(path, "")
 }
 
-/// The same for a file that would be replaced.
-pub(super) fn of_replaced(plan: &Output) -> Option<Note> {
+/// Like [`interrupted_note`], for a plan file that a command would replace.
+pub(super) fn replaced_plan_note(plan: &Output) -> Option<Note> {
     let Output::File(path) = plan else { return None };
-    of_path(path, "give --plan another file. Then ")
+    journal_note(path, "give --plan another file. Then ")
 }
 
-/// `first` is what to do before the bases are repaired.
-fn of_path(path: &Path, first: &str) -> Option<Note> {
-    let journal = beside(path);
+/// The note for an interrupted plan. Its hint begins with `first`.
+fn journal_note(path: &Path, first: &str) -> Option<Note> {
+    let journal = journal_path(path);
     let text = fs::read_to_string(&journal).ok()?;
     let mut lines = text.lines();
-    let (format, of_plan) = lines.next()?.split_once(' ')?;
-    if of_plan != digest(path).ok()? {
+    let (format, plan_digest) = lines.next()?.split_once(' ')?;
+    if plan_digest != digest(path).ok()? {
         return None;
     }
     let state = match format {
         FORMAT if lines.next()? == BEGUN => "is running or was interrupted".to_owned(),
-        OF_STEPS => format!(
+        OLD_FORMAT => format!(
             "was interrupted in wave {}",
             interrupted_wave(&fs::read(path).ok()?, lines)? + 1
         ),

@@ -3,32 +3,32 @@
 mod difference;
 mod files;
 mod journal;
-pub(crate) mod remarks;
 
 use std::collections::BTreeSet;
 
 use meta0::{
-    Base, CheckOptions, CheckReport, Level, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
-    Rules, ServiceIndex, WithoutSteps,
+    Base, CheckOptions, CheckReport, Naming, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
+    Rules,
 };
 
 pub(crate) use self::difference::Difference;
 pub(crate) use self::files::{
-    Files, NOTHING, Written, cluster_of_names, misfit, of_unchanged, of_unsaid,
+    NO_FILE_WRITTEN, PlanFiles, WrittenFile, assumed_cluster, emptied_note, no_steps_notes,
 };
-pub(crate) use self::journal::{Journal, of_interrupted};
-pub(crate) use self::remarks::{of_fixed, of_limit, of_refill, of_weight};
-use crate::args::{GivenArgs, PlanArgs, Unknown};
-use crate::crowding::{Crowding, Spreads};
+pub(crate) use self::journal::{Journal, interrupted_note};
+use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
 use crate::failure::Failure;
-use crate::input::{Cluster, Naming, Placement};
-use crate::losses::{Losses, Planning, check_undamaged, keep, keep_data, spread_undamaged};
-use crate::note::Note;
-use crate::notes;
-use crate::output::Output;
-use crate::page::Page;
+use crate::input::Cluster;
+use crate::notes::Note;
+use crate::notes::plan::{
+    limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
+};
+use crate::notes::services::{service_notes, unknown_services_note};
+use crate::output::{Output, Staged};
 use crate::parallel::both;
-use crate::report::{Judged, Report, Running, Verdict};
+use crate::report::{Assessment, ReducedBases, Snapshot, Verdict};
+use crate::safety::{Crowding, Losses, Transition};
+use crate::stopped::StoppedBases;
 use crate::words::quoted_option;
 
 /// The number of examples that a report shows for each kind of breach.
@@ -36,54 +36,66 @@ pub(crate) const EXAMPLES: usize = 3;
 
 /// A cluster and its mapping, which were read and don't look like a mistake.
 #[derive(Debug)]
-pub(crate) struct Start<'a> {
-    pub(crate) given: &'a GivenArgs,
+pub(crate) struct PlanContext<'a> {
+    pub(crate) input: &'a InputArgs,
     pub(crate) args: &'a PlanArgs,
-    pub(crate) files: Files<'a>,
-    /// The services to drain, besides those that the plan names as drained. They have the names
-    /// that the library knows.
+    pub(crate) files: PlanFiles<'a>,
+    /// The exact names of the services that the command empties, besides those of --drain.
     pub(crate) leavers: Vec<String>,
     pub(crate) cluster: Cluster,
     pub(crate) mapping: PrefixMapping,
-    /// The rules can be stricter than the given ones.
+    pub(crate) stopped: StoppedBases,
+    /// Their rules can be stricter than those of the arguments.
     pub(crate) options: RebalanceOptions,
 }
 
-impl<'a> Start<'a> {
+/// A plan, and how it was made.
+pub(crate) struct Planned<'a> {
+    pub(crate) plan: Plan,
+    pub(crate) options: &'a RebalanceOptions,
+    /// Makes the same plan with other rules. The error is a sentence.
+    pub(crate) replan: &'a dyn Fn(Rules) -> Result<Plan, String>,
+    /// As [`PlanContext::is_restricted`]. A decommission is always restricted.
+    pub(crate) is_restricted: bool,
+    pub(crate) notes: Vec<Note>,
+}
+
+impl<'a> PlanContext<'a> {
     /// Reads the input. Fails if it looks like a mistake.
     pub(crate) fn new(
-        given: &'a GivenArgs,
+        input: &'a InputArgs,
         args: &'a PlanArgs,
         leavers: &'a [String],
     ) -> Result<Self, Failure> {
-        let files = Files::of_plan(args, given)?;
-        let rules = given.rules.get()?;
-        let (cluster, mapping, doubts) = given.examine(leavers)?;
-        let dead = doubts.reject()?;
+        let files = PlanFiles::from_args(args, input)?;
+        let rules = input.rules.to_rules()?;
+        let (cluster, mapping, inspection) = input.inspect(leavers)?;
+        inspection.reject_warnings()?;
+        let Inspection { kept, stopped, .. } = inspection;
         let topology = &cluster.topology;
-        let rules = args.keep(rules, (&mapping, topology))?;
-        let options = given.rules.options(rules, (&mapping, topology), &dead)?;
+        let rules = args.effective_rules(rules, (&mapping, topology))?;
+        let options = input.rules.options(rules, (&mapping, topology), &kept)?;
         let leavers = Naming { cluster: topology, mapping: Some(&mapping) }.all("", leavers)?;
-        Ok(Self { given, args, files, leavers, cluster, mapping, options })
+        Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options })
     }
 
-    /// Whether limits on moves, or services or bases that keep their replicas, can leave problems.
+    /// Whether limits on moves, holds or put-locks can keep a plan from repairing everything.
     pub(crate) fn is_restricted(&self) -> bool {
         self.options.get_max_moves().is_some()
             || self.options.get_max_moves_per_base().is_some()
             || !self.options.get_hold_bases().is_empty()
-            || !self.given.rules.hold.is_empty()
+            || !self.input.rules.hold.is_empty()
             || self.cluster.topology.put_locked().next().is_some()
     }
 
-    const fn naming(&self) -> Naming<'_> {
+    pub(crate) const fn naming(&self) -> Naming<'_> {
         Naming { cluster: &self.cluster.topology, mapping: Some(&self.mapping) }
     }
 
     /// The failure for an error of the planner.
     pub(crate) fn refused(&self, error: ReplaceError) -> Failure {
         let drained = self.options.get_drain().iter().chain(&self.leavers);
-        Failure::refused("no plan", error, &self.cluster.topology, drained)
+        Failure::from_library("no plan", error, &self.cluster.topology, drained)
     }
 
     /// Makes a plan, writes the requested files, and prints the report.
@@ -92,203 +104,157 @@ impl<'a> Start<'a> {
         command: &'static str,
         plan: impl Fn(RebalanceOptions) -> Result<Plan, ReplaceError>,
     ) -> Result<Verdict, Failure> {
-        let refused = |error| self.args.refused(self.refused(error));
+        let refused = |error| self.args.explain_failure(self.refused(error));
         let before = (&self.mapping, &self.cluster.topology);
-        let holding = |fixed: &[Base]| self.options.clone().hold_bases(fixed.iter().copied());
-        let replan = |fixed: &[Base]| plan(holding(fixed)).map_err(refused);
+        let holding =
+            |immovable: &[Base]| self.options.clone().hold_bases(immovable.iter().copied());
+        let replan = |immovable: &[Base]| plan(holding(immovable)).map_err(refused);
         let is_complete =
             self.options.get_max_moves().or(self.options.get_max_moves_per_base()).is_none();
-        let (made, fixed) = without_fixed(before, is_complete, |plan| Some(plan), replan)?;
-        let options = holding(&fixed);
+        let (made, immovable) =
+            self.stopped.plan_around(before, is_complete, |plan| Some(plan), replan)?;
+        let options = holding(&immovable);
         let notes = [
-            of_fixed(&fixed, before, options.get_rules()),
-            of_limit(&made, &options, &plan),
-            of_refill(&self.leavers, &self.given.rules, self.naming())?,
-            of_weight(&self.given.rules, self.naming())?,
+            self.stopped.note(&immovable, before, options.get_rules()),
+            limit_note(&made, &options, &plan),
+            refill_note(&self.leavers, &self.input.rules, self.naming())?,
+            weight_note(&self.input.rules, self.naming())?,
         ];
         let replan = |rules| plan(options.clone().rules(rules)).map_err(|error| error.to_string());
-        let is_restricted = self.is_restricted() || !fixed.is_empty();
+        let is_restricted = self.is_restricted() || !immovable.is_empty();
+        let notes = notes.into_iter().flatten().collect();
         self.deliver(
             command,
-            (made, &options),
-            &replan,
-            is_restricted,
-            notes.into_iter().flatten().collect(),
+            Planned { plan: made, options: &options, replan: &replan, is_restricted, notes },
         )
     }
 
-    /// Writes the requested files, and prints the report. `options` are those of the plan, and
-    /// `replan` makes the same plan with other rules. Its error is a sentence. `is_restricted` says
-    /// whether limits or held bases can keep the plan from repairing everything, and `known` has notes
-    /// about the plan.
+    /// Checks the result of a plan, writes the requested files, and prints the report.
     pub(crate) fn deliver(
         &self,
         command: &'static str,
-        (plan, options): (Plan, &RebalanceOptions),
-        replan: &dyn Fn(Rules) -> Result<Plan, String>,
-        is_restricted: bool,
-        known: Vec<Note>,
+        planned: Planned<'_>,
     ) -> Result<Verdict, Failure> {
-        let (files, mapping, topology) = (self.files, &self.mapping, &self.cluster.topology);
-        let (rules, asked) = (options.get_rules(), &self.given.rules);
-        let before = (mapping, topology);
-        let held_bases: BTreeSet<_> = options.get_hold_bases().iter().copied().collect();
-        let held_bases: Vec<_> = held_bases.into_iter().collect();
-        let plan = files.waves.arrange(plan, before);
-        let leavers = self.leavers.iter().flat_map(|name| topology.select(name));
-        let leavers: Vec<_> = leavers.collect();
-        // A replacement can be without a goal, which would name the drained services.
-        let drained = options.get_drain().iter().flat_map(|name| topology.select(name));
-        let drained: Vec<_> = drained.chain(leavers.iter().copied()).collect();
-        let target = plan.target(topology).drained(&drained);
-        let checked = CheckOptions::new(rules).tolerance(asked.tolerance()).examples(EXAMPLES);
+        let Planned { plan, options, replan, is_restricted, notes: known } = planned;
+        let before @ (mapping, topology) = (&self.mapping, &self.cluster.topology);
+        let (rules, plan) = (options.get_rules(), self.args.waves.arrange(plan, before));
+        // The plan of a replacement may have no goal, so its target doesn't know the drained
+        // services.
+        let drained = [&self.leavers[..], options.get_drain()].concat();
+        let services: Vec<_> = drained.iter().flat_map(|name| topology.select(name)).collect();
+        let target = plan.target(topology).drained(&services);
         let (result, (was, mut notes)) = both(
-            || mapping.apply(&plan).map(|after| (after.check(&target, &checked), after)),
-            || (mapping.check(topology, &checked), notes::of_cluster(&self.cluster, rules)),
+            || {
+                mapping
+                    .apply(&plan)
+                    .map(|after| (after.check(&target, &check_options(options)), after))
+            },
+            || {
+                (
+                    mapping.check(topology, &check_options(options)),
+                    service_notes(&self.cluster, rules),
+                )
+            },
         );
-        let (is, after) = result.map_err(|error| misfit(&error))?;
-        let (after_it, checks) = ((&after, &target), [Some(&was), Some(&is)]);
-        let planning = Planning { rules, plan: &plan, before, after: after_it, checks, replan };
-        let is_sound = is.is_clean() || is_restricted;
-        let stage = || is_sound.then(|| files.stage(&plan, before, &after)).transpose();
+        let (is, after) = result?;
+        let checks = [Some(&was), Some(&is)];
+        let transition =
+            Transition { rules, plan: &plan, before, after: (&after, &target), checks, replan };
+        let is_acceptable = is.is_clean() || is_restricted;
+        let stage = || is_acceptable.then(|| self.files.stage(&plan, before, &after)).transpose();
         let compare = || {
-            let before = Some(mapping.spread(topology, rules));
-            let now = if plan.is_empty() && drained.is_empty() { before.clone() } else { None };
-            let spreads =
-                Spreads { now: now.unwrap_or_else(|| after.spread(&target, rules)), before };
-            (Losses::of(&planning), Crowding::of(&planning, &spreads), spreads)
+            let spreads = transition.spreads(plan.is_empty() && drained.is_empty());
+            (Losses::new(&transition), Crowding::new(&transition, &spreads), spreads)
         };
         let ((losses, crowding, spreads), staged) = both(compare, stage);
-        let mut staged = staged?.unwrap_or_default();
-        if self.given.answers.unknown == Unknown::Refuse {
-            let expected = [&self.leavers[..], options.get_drain()].concat();
-            notes.extend(notes::of_unknown(&was, &expected));
-        }
-        notes.extend(remarks::of_missing(&plan, &after).into_iter().chain(known));
-        notes.extend(remarks::of_removals(&planning, &was, asked));
-        notes.extend(remarks::of_plan(&planning, [&was, &is]));
 
-        let is_emptied = |service: &ServiceIndex| {
-            let address = topology.services()[service.index()].address();
-            is.loads().iter().all(|load| load.name() != address || load.load() == 0)
-        };
-        let verdict = if is_restricted && !leavers.iter().all(is_emptied) {
-            Verdict::PARTLY
-        } else {
-            Verdict::of_plan(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted)
-        };
-        let verdict = if self.args.strict { verdict.strict() } else { verdict };
-        let judged = Judged { topology, before: Some(&was), state: &is };
-        let mut report = Report {
-            held_bases: &held_bases,
-            running: Running::of((&after, topology), rules.replicas(), &is),
+        let is_unconfirmed = self.input.confirm.unknown == Unknown::Refuse;
+        notes.extend(unknown_services_note(&was, &drained).filter(|_| is_unconfirmed));
+        notes.extend(missing_note(&plan, &after).into_iter().chain(known));
+        notes.extend(removals_note(&transition, &was, &self.input.rules));
+        notes.extend(plan_notes(&transition, &self.stopped, [&was, &is]));
+        let verdict =
+            self.verdict(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted);
+        let subject = Snapshot::new("after", &is, (&after, topology));
+        let assessment = Assessment {
+            before: Some(Snapshot::new("before", &was, before)),
+            held_bases: &Vec::from_iter(BTreeSet::from_iter(options.get_hold_bases().to_vec())),
+            reduced: ReducedBases::new(subject.placement, rules.replicas(), &is),
             plan: Some(&plan),
             losses: losses.as_ref(),
             crowding: crowding.as_ref(),
             spreads: Some(&spreads),
-            repair: (!is.is_clean()
-                && plan.shortfall().is_none()
-                && is_repairable(after_it, &is, (options, &checked)))
-            .then(|| {
-                let drained = self.leavers.iter().chain(&asked.drain);
-                let drain = drained.map(|name| format!(" {}", quoted_option("--drain", name)));
-                format!("meta0 rebalance{}", drain.collect::<String>())
-            }),
+            repair: self.repair_command(&transition, &is, options),
             notes,
-            ..Report::new(command, verdict, judged, asked, rules)
+            ..Assessment::new(command, verdict, subject, &self.input.rules, rules)
         };
-        if let Some(page) = files.page {
-            page.stage(&mut staged, || Page::of_report(&report, Some(mapping), &after))?;
+        self.publish(&assessment, staged?)
+    }
+
+    fn verdict(
+        &self,
+        plan: &Plan,
+        after: &CheckReport,
+        is_less_safe: bool,
+        is_restricted: bool,
+    ) -> Verdict {
+        let mut leavers = self.leavers.iter().flat_map(|name| self.cluster.topology.select(name));
+        let has_replicas =
+            |it| after.loads().iter().any(|load| load.service() == Some(it) && load.load() > 0);
+        let verdict = if is_restricted && leavers.any(has_replicas) {
+            Verdict::PARTLY
+        } else {
+            Verdict::for_plan(plan, after, is_less_safe, is_restricted)
+        };
+        if self.args.strict { verdict.strict() } else { verdict }
+    }
+
+    /// The command for a rebalance after the plan, if that would leave fewer problems. `state` is
+    /// the check after the plan.
+    fn repair_command(
+        &self,
+        transition: &Transition<'_>,
+        state: &CheckReport,
+        options: &RebalanceOptions,
+    ) -> Option<String> {
+        if state.is_clean() || transition.plan.shortfall().is_some() {
+            return None;
         }
-        if !is_sound && staged.files().next().is_some() {
+        let (mapping, topology) = transition.after;
+        let StoppedBases { dead, stuck, .. } = StoppedBases::new(transition.after);
+        let plan = mapping.rebalance(topology, &options.clone().hold_bases([dead, stuck].concat()));
+        let repaired = mapping.apply(&plan.ok()?).ok()?.check(topology, &check_options(options));
+        let problems = |state: &CheckReport| (state.breaches(), state.outside_band());
+        let drained = self.leavers.iter().chain(&self.input.rules.drain);
+        let drain = drained.map(|name| format!(" {}", quoted_option("--drain", name)));
+        (problems(&repaired) < problems(state))
+            .then(|| format!("meta0 rebalance{}", drain.collect::<String>()))
+    }
+
+    /// Prints the report and commits the files. `staged` is `None` if the plan is not acceptable.
+    /// Then only the page is written.
+    fn publish(
+        &self,
+        assessment: &Assessment<'_>,
+        staged: Option<Staged<'a>>,
+    ) -> Result<Verdict, Failure> {
+        let (is_acceptable, mut staged) = (staged.is_some(), staged.unwrap_or_default());
+        let mut report = assessment.report(self.args.report.all);
+        report.stage_page(&self.args.page, &mut staged)?;
+        if !is_acceptable && self.args.page.is_requested() {
             staged.notes.push("no other file written".to_owned());
         }
-        report.outcome = staged.describe(if is_sound { NOTHING } else { "no file written" });
-        let mut outputs = files.outputs().into_iter();
-        let to_stderr = outputs.any(|(_, output)| output == Some(&Output::Stdout));
-        report.print(&self.args.report, to_stderr)?;
-        staged.commit()?;
-        Ok(verdict)
+        report.advice.push(staged.describe(if is_acceptable {
+            NO_FILE_WRITTEN
+        } else {
+            "no file written"
+        }));
+        let to_stderr = self.files.outputs().iter().any(|(_, it)| *it == Some(&Output::Stdout));
+        report.print(&assessment.json(), self.args.report.format, to_stderr)?;
+        staged.commit().map(|()| assessment.verdict)
     }
 }
 
-/// The maximum number of plans that are tried before all bases without a quorum are left out.
-const TRIES: usize = 4;
-
-/// Makes a plan, and makes it again without the bases that `OpenIO` can't change. Returns these too.
-/// `replan` gets the bases to leave out, and `plan_of` returns the plan in its result. `is_complete`
-/// says whether the plan restores each quorum that it can.
-///
-/// Such a base has no quorum, and gets none or only by a detour. If one is left out, others can move
-/// in its place. So all bases that a complete plan doesn't restore are left out at once.
-pub(crate) fn without_fixed<T, E>(
-    (mapping, cluster): Placement<'_>,
-    is_complete: bool,
-    plan_of: impl Fn(&T) -> Option<&Plan>,
-    mut replan: impl FnMut(&[Base]) -> Result<T, E>,
-) -> Result<(T, Vec<Base>), E> {
-    let mut stopped = mapping.bases_without_quorum(cluster);
-    let mut fixed = Vec::new();
-    let mut tries = 0;
-    loop {
-        let made = replan(&fixed)?;
-        let Some(plan) = plan_of(&made).filter(|_| !stopped.is_empty()) else {
-            return Ok((made, fixed));
-        };
-        let mut idle = plan.bases_without_steps(mapping, cluster).unwrap_or_default();
-        idle.retain(|(_, reason)| *reason == WithoutSteps::NoElection);
-        let is_idle = |base: &Base| idle.binary_search_by_key(base, |(idle, _)| *idle).is_ok();
-        if !stopped.iter().any(is_idle) {
-            return Ok((made, fixed));
-        }
-        tries += 1;
-        let after = mapping.apply(plan).ok().filter(|_| is_complete);
-        let still = after.map(|after| after.bases_without_quorum(cluster)).unwrap_or_default();
-        let is_fixed =
-            |base: &mut Base| tries == TRIES || is_idle(base) || still.binary_search(base).is_ok();
-        fixed.extend(stopped.extract_if(.., is_fixed));
-        fixed.sort_unstable();
-    }
-}
-
-/// Whether a rebalance with these options would leave fewer problems in a mapping with this `state`.
-/// Bases without a copy or a master can't move.
-fn is_repairable(
-    (mapping, topology): Placement<'_>,
-    state: &CheckReport,
-    (options, checked): (&RebalanceOptions, &CheckOptions),
-) -> bool {
-    let fixed = [mapping.dead_bases(topology), mapping.stuck_bases(topology)].concat();
-    let problems = |state: &CheckReport| (state.breaches(), state.outside_band());
-    let plan = mapping.rebalance(topology, &options.clone().hold_bases(fixed));
-    let after = plan.ok().and_then(|plan| mapping.apply(&plan).ok());
-    after.is_some_and(|after| problems(&after.check(topology, checked)) < problems(state))
-}
-
-impl PlanArgs {
-    /// The rules. With `--keep-tolerance`, they have caps with which the cluster survives as much as
-    /// before, and keeps its data in the same losses.
-    pub(crate) fn keep(&self, rules: Rules, before: Placement<'_>) -> Result<Rules, Failure> {
-        if !self.keep_tolerance {
-            return Ok(rules);
-        }
-        let was = check_undamaged(before, rules, None);
-        let kept = keep(rules, |level| was.tolerated(level), Level::ALL.into_iter());
-        kept.map(|rules| keep_data(rules, &spread_undamaged(before, rules, None))).map_err(
-            |obstacle| {
-                Failure::new(format!("--keep-tolerance: {obstacle}"))
-                    .hint("leave it out: the report then says which losses --at-most can prevent")
-            },
-        )
-    }
-
-    /// Adds to a failure that the caps of `--keep-tolerance` may be its reason.
-    pub(crate) fn refused(&self, failure: Failure) -> Failure {
-        if self.keep_tolerance && failure.is_unmet() {
-            return failure.hint(
-                "leave out --keep-tolerance: the report then says what can be lost after the plan",
-            );
-        }
-        failure
-    }
+fn check_options(options: &RebalanceOptions) -> CheckOptions {
+    CheckOptions::new(options.get_rules()).tolerance(options.get_tolerance()).examples(EXAMPLES)
 }

@@ -8,14 +8,15 @@ use std::num::NonZeroU16;
 
 use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
 
-use crate::report::{Cell, Judged, Table, WIDE, bar};
-use crate::styles::{BAD, GOOD, PLAIN};
-use crate::words::{agree, grouped, natural, plural};
+use crate::report::table::{Cell, Table, bar};
+use crate::report::{Checks, WIDE};
+use crate::terminal::{BAD, GOOD, PLAIN};
+use crate::words::{agree, grouped, natural_key, plural};
 
-/// The maximum number of rows that are all shown in a large cluster.
+/// In a large cluster, a table with more rows is shortened.
 const SHORT: usize = 8;
 
-/// The number of rows of a longer table. Only rows with problems are shown.
+/// The maximum number of rows of a shortened table. It has only rows with problems.
 const WORST: usize = 5;
 
 /// The minimum number of equal rows that the text shows as one.
@@ -42,16 +43,16 @@ struct Row<'a> {
 
 impl<'a> Row<'a> {
     /// The row of a service, from its loads before and after a plan.
-    fn of_service(judged: Judged<'_>, loads: [Option<&'a ServiceLoad>; 2]) -> Option<Self> {
+    fn for_service(checks: Checks<'_>, loads: [Option<&'a ServiceLoad>; 2]) -> Option<Self> {
         let [before, after] = loads;
-        // The service as it is, and as it is after the plan.
+        // A service can be in only one of the two checks.
         let (now, then) = (before.or(after)?, after.or(before)?);
         let load = |load: Option<&ServiceLoad>| load.map_or(0, ServiceLoad::load);
         Some(Self {
             name: now.name(),
             location: now.location(),
             weight: then.weight().zip(then.load_by_weight()),
-            before: judged.before.map(|_| load(before)),
+            before: checks.before.map(|_| load(before)),
             load: load(after),
             band: then.band(),
             unavailable: 0,
@@ -61,7 +62,7 @@ impl<'a> Row<'a> {
                 Some(_) if !now.is_up() => "down",
                 Some(_) if !then.is_up() => "lost",
                 Some(_) if !now.is_available() => "unavailable",
-                // Services that are available after the plan have a share.
+                // An available service with an empty band is drained by the plan.
                 Some(_) if then.band().is_some_and(|band| band.ceil == 0) => "drained",
                 Some(_) => "",
             },
@@ -74,8 +75,9 @@ impl<'a> Row<'a> {
         values(self) == values(other)
     }
 
-    /// Whether the load is in this band, before a plan too, and there is nothing else to show.
-    fn is_settled_in(&self, band: Band) -> bool {
+    /// Whether the row has this band, its load is in it before and after the plan, and it has no
+    /// note or weight.
+    fn is_plain_in(&self, band: Band) -> bool {
         self.band == Some(band)
             && self.misplaced() + self.unavailable_before == 0
             && self.before.is_none_or(|before| band.distance(before) == 0)
@@ -112,24 +114,20 @@ impl<'a> Row<'a> {
     }
 
     fn cells(&self) -> Vec<Cell> {
-        let unavailable = |load: u64| match load {
-            0 => Cell::default(),
-            load => Cell::styled(load, BAD),
-        };
         vec![
             Cell::new(self.name),
-            Cell::of(self.location),
-            Cell::of(self.weight.map(|(weight, _)| weight)),
-            Cell::of(self.before),
+            Cell::optional(self.location),
+            Cell::optional(self.weight.map(|(weight, _)| weight)),
+            Cell::optional(self.before),
             Cell::new(self.load),
-            Cell::of(self.weight.map(|(_, load)| match load.to_f64() {
+            Cell::optional(self.weight.map(|(_, load)| match load.to_f64() {
                 load if load < 1.0 => format!("{load:.4}"),
                 load => format!("{load:.2}"),
             })),
-            Cell::of(self.band),
+            Cell::optional(self.band),
             self.difference(),
-            unavailable(self.unavailable_before),
-            unavailable(self.unavailable),
+            Cell::positive(self.unavailable_before).bad(),
+            Cell::positive(self.unavailable).bad(),
         ]
     }
 
@@ -144,7 +142,7 @@ impl<'a> Row<'a> {
 /// The loads of all domains of a level, or of all services.
 #[derive(Debug)]
 pub(crate) struct Loads<'a> {
-    judged: Judged<'a>,
+    checks: Checks<'a>,
     /// `service`, or the level.
     noun: String,
     rows: Vec<Row<'a>>,
@@ -152,9 +150,9 @@ pub(crate) struct Loads<'a> {
 
 impl<'a> Loads<'a> {
     /// The domains of a level, in the order of their locations.
-    pub(crate) fn of_domains(judged: Judged<'a>, level: Level) -> Self {
-        let before = judged.before.map_or(&[][..], |before| before.domain_loads(level));
-        let rows = judged.state.domain_loads(level).iter().enumerate().map(|(place, domain)| Row {
+    pub(crate) fn for_domains(checks: Checks<'a>, level: Level) -> Self {
+        let before = checks.before.map_or(&[][..], |before| before.domain_loads(level));
+        let rows = checks.state.domain_loads(level).iter().enumerate().map(|(place, domain)| Row {
             name: domain.name(),
             location: None,
             weight: None,
@@ -166,27 +164,27 @@ impl<'a> Loads<'a> {
             note: "",
         });
         let mut rows: Vec<_> = rows.collect();
-        rows.sort_by_cached_key(|row| natural(row.name));
-        Self { judged, noun: level.to_string(), rows }
+        rows.sort_by_cached_key(|row| natural_key(row.name));
+        Self { checks, noun: level.to_string(), rows }
     }
 
     /// All services in the order of their locations, then the unknown ones.
-    pub(crate) fn of_services(judged: Judged<'a>) -> Self {
-        let mut rank = vec![usize::MAX; judged.topology.services().len()];
-        for (place, service) in judged.topology.by_location().iter().enumerate() {
+    pub(crate) fn for_services(checks: Checks<'a>) -> Self {
+        let mut rank = vec![usize::MAX; checks.topology.services().len()];
+        for (place, service) in checks.topology.by_location().iter().enumerate() {
             rank[service.index()] = place;
         }
         let mut pairs = BTreeMap::<_, [Option<&ServiceLoad>; 2]>::new();
-        for (side, state) in [judged.before, Some(judged.state)].into_iter().enumerate() {
+        for (side, state) in [checks.before, Some(checks.state)].into_iter().enumerate() {
             for load in state.map_or(&[][..], CheckReport::loads) {
                 let rank = load.service().map_or(usize::MAX, |service| rank[service.index()]);
                 pairs.entry((rank, load.name())).or_default()[side] = Some(load);
             }
         }
         let mut rows = Vec::with_capacity(pairs.len());
-        rows.extend(pairs.into_values().filter_map(|loads| Row::of_service(judged, loads)));
-        rows.sort_by_cached_key(|row| (row.location.is_none(), natural(&row.place())));
-        Self { judged, noun: "service".to_owned(), rows }
+        rows.extend(pairs.into_values().filter_map(|loads| Row::for_service(checks, loads)));
+        rows.sort_by_cached_key(|row| (row.location.is_none(), natural_key(&row.place())));
+        Self { checks, noun: "service".to_owned(), rows }
     }
 
     /// The location of each row.
@@ -196,29 +194,25 @@ impl<'a> Loads<'a> {
 
     /// The table of all rows, without bars.
     pub(crate) fn table(&self) -> Table {
-        self.table_of(self.rows.iter().map(Row::cells))
+        self.table_with(self.rows.iter().map(Row::cells))
     }
 
-    fn table_of(&self, rows: impl Iterator<Item = Vec<Cell>>) -> Table {
-        let load = if self.judged.before.is_some() { ">after" } else { ">load" };
+    fn table_with(&self, rows: impl Iterator<Item = Vec<Cell>>) -> Table {
+        let load = if self.checks.before.is_some() { ">after" } else { ">load" };
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
         let judgements = [">band", ">off", ">unavailable before", ">unavailable"];
-        let mut table = Table::new(names.into_iter().chain(judgements));
-        for row in rows {
-            table.push(row);
-        }
-        table
+        Table::new(names.into_iter().chain(judgements)).rows(rows)
     }
 
     /// The table as text with bars. A long table is shortened to its worst rows and a summary,
     /// and equal rows to one line, unless `all` is set.
     pub(crate) fn text(&self, all: bool) -> String {
         let band = self.rows.first().and_then(|row| row.band);
-        let are_settled = band.is_some_and(|it| self.rows.iter().all(|row| row.is_settled_in(it)));
-        if !all && are_settled && self.rows.len() >= EQUAL {
+        let are_plain = band.is_some_and(|it| self.rows.iter().all(|row| row.is_plain_in(it)));
+        if !all && are_plain && self.rows.len() >= EQUAL {
             return self.summary(0);
         }
-        let most = match self.judged.topology.services().len() {
+        let most = match self.checks.topology.services().len() {
             _ if all => usize::MAX,
             services if services > WIDE => SHORT,
             _ => WIDE,
@@ -233,7 +227,7 @@ impl<'a> Loads<'a> {
         let lengths = shown.iter().map(|row| row.load.max(row.band.map_or(0, |band| band.floor)));
         let longest = lengths.max().unwrap_or(0);
         let lines = merged(&shown, if all || !is_short { usize::MAX } else { EQUAL });
-        let mut table = self.table_of(lines.iter().map(|&(row, count)| {
+        let mut table = self.table_with(lines.iter().map(|&(row, count)| {
             let mut cells = row.cells();
             if count > 1 {
                 (cells[0], cells[1]) = (Cell::new(plural(count, &self.noun)), Cell::new("each"));
@@ -281,8 +275,8 @@ impl<'a> Loads<'a> {
     }
 }
 
-/// The lines for some rows, each with the number of rows that it stands for. At least `least` equal
-/// services are one line, below the others. Services with a note keep their names.
+/// Merges groups of at least `least` equal services into one line each, below the other rows.
+/// Returns each line with its number of rows. Services with a note are never merged.
 fn merged<'a, 'b>(rows: &[&'a Row<'b>], least: usize) -> Vec<(&'a Row<'b>, usize)> {
     let (mut single, mut groups) = (Vec::new(), Vec::<(&Row<'_>, usize)>::new());
     for &row in rows {

@@ -6,13 +6,13 @@ use anstyle::Style;
 use meta0::Band;
 use unicode_width::UnicodeWidthStr;
 
-use crate::shown::Shown;
-use crate::styles::{BAD, PLAIN, STRONG};
+use crate::terminal::{BAD, PLAIN, STRONG};
+use crate::words::{escaped, if_any};
 
 /// The minimum and maximum length of a bar, in characters.
 const BAR: std::ops::RangeInclusive<usize> = 8..=24;
 
-/// The length of a line that bars should keep: the width of a narrow terminal.
+/// The width of a narrow terminal. Bars are shortened to fit into it.
 const LINE: usize = 80;
 
 /// A text in a table. Control characters are escaped.
@@ -28,12 +28,22 @@ impl Cell {
     }
 
     /// An empty cell for `None`.
-    pub(crate) fn of(text: Option<impl fmt::Display>) -> Self {
+    pub(crate) fn optional(text: Option<impl fmt::Display>) -> Self {
         text.map_or_else(Self::default, Self::new)
     }
 
+    /// An empty cell for 0.
+    pub(crate) fn positive<N: fmt::Display + Copy + Default + PartialEq>(count: N) -> Self {
+        Self::new(if_any(count, |count| count.to_string()))
+    }
+
+    /// The same text in the style of a problem.
+    pub(crate) fn bad(self) -> Self {
+        Self { style: if self.text.is_empty() { PLAIN } else { BAD }, ..self }
+    }
+
     pub(crate) fn styled(text: impl fmt::Display, style: Style) -> Self {
-        Self { text: Shown(&text.to_string()).to_string(), style }
+        Self { text: escaped(&text.to_string()), style }
     }
 
     pub(crate) fn text(&self) -> &str {
@@ -63,8 +73,14 @@ impl Table {
         table
     }
 
-    pub(crate) fn push(&mut self, row: Vec<Cell>) {
-        self.rows.push(row);
+    /// Adds rows below the others.
+    pub(crate) fn rows(mut self, rows: impl IntoIterator<Item: Into<Vec<Cell>>>) -> Self {
+        self.rows.extend(rows.into_iter().map(Into::into));
+        self
+    }
+
+    pub(crate) const fn has_rows(&self) -> bool {
+        self.rows.len() > 1
     }
 
     /// Adds a column with a cell for each row.
@@ -117,7 +133,7 @@ impl fmt::Display for Table {
                 let (before, after) = if is_right { (padding, 0) } else { (0, padding) };
                 gap += before;
                 if !text.is_empty() {
-                    // The width of a format argument has a maximum, names have none.
+                    // Not `{:gap$}`: such a width has a maximum, and a name can be longer.
                     write!(f, "{}{style}{text}{style:#}", " ".repeat(gap))?;
                     gap = 0;
                 }

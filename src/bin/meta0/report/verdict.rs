@@ -8,7 +8,7 @@ use anstyle::Style;
 use meta0::{CheckReport, Plan, Progress};
 use serde::Serialize;
 
-use crate::styles::{BAD, STRONG};
+use crate::terminal::{BAD, STRONG};
 
 /// Prints as the first word of a report. Serializes as `ok` and `verdict`, for a flattened field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -17,7 +17,7 @@ pub(crate) struct Verdict {
     ok: bool,
     #[serde(rename = "verdict")]
     name: &'static str,
-    /// The name of the word, if `verdict` only says that a question was answered.
+    /// The name of the original verdict, after [`Self::as_finding`].
     #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<&'static str>,
     #[serde(skip)]
@@ -35,7 +35,7 @@ impl Verdict {
     /// The result is valid and balanced, but the cluster survives less than before, or there are
     /// problems that the user excluded.
     pub(crate) const OK_BUT: Self = Self::new(true, "ok_but", "OK, BUT", BAD);
-    /// The question is answered, and a loss can stop bases or has left them short of replicas.
+    /// A loss can stop bases, or has already left them short of replicas.
     pub(crate) const AT_RISK: Self = Self::new(true, "at_risk", "AT RISK", BAD);
     /// The mapping has problems.
     pub(crate) const NOT_OK: Self = Self::new(false, "not_ok", "NOT OK", BAD);
@@ -52,8 +52,8 @@ impl Verdict {
         Self { ok, name, finding: None, word, style, status: None }
     }
 
-    /// The same word as the answer to a question. Programs get the verdict `done`, and the word as
-    /// `finding`.
+    /// The verdict of a command that only answers a question. Its JSON has the verdict `done`, and
+    /// this verdict as `finding`.
     pub(crate) const fn as_finding(self) -> Self {
         Self { name: Self::DONE.name, finding: Some(self.name), ..self }
     }
@@ -68,7 +68,7 @@ impl Verdict {
 
     /// The verdict on a plan. `after` is the check of the new mapping, and `has_losses` says
     /// whether the cluster then survives less than before. A restricted plan can leave problems.
-    pub(crate) fn of_plan(
+    pub(crate) fn for_plan(
         plan: &Plan,
         after: &CheckReport,
         has_losses: bool,
@@ -83,7 +83,7 @@ impl Verdict {
         }
     }
 
-    pub(crate) const fn of_progress(progress: &Progress) -> Self {
+    pub(crate) const fn for_progress(progress: &Progress) -> Self {
         match () {
             () if progress.is_done() => Self::DONE,
             () if !progress.is_on_the_way() => Self::FOREIGN,
@@ -91,7 +91,7 @@ impl Verdict {
         }
     }
 
-    /// The same word, with which only [`Self::OK`] has status 0.
+    /// The verdict for `--strict`: only [`Self::OK`] has exit status 0.
     pub(crate) fn strict(self) -> Self {
         Self { ok: self == Self::OK, ..self }
     }
@@ -104,6 +104,11 @@ impl Verdict {
     /// The exit status.
     pub(crate) fn status(self) -> ExitCode {
         ExitCode::from(self.status.unwrap_or(u8::from(!self.ok)))
+    }
+
+    /// The head of a report without its first word. The text must have no colours.
+    pub(crate) fn strip_from(self, head: &str) -> &str {
+        head.strip_prefix(self.word).unwrap_or(head).trim_start_matches([':', ' '])
     }
 }
 

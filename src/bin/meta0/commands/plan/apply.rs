@@ -3,10 +3,10 @@
 use clap::{Args, ValueHint};
 
 use crate::args::{FormatArgs, Hidden, ListArgs, WaveArgs, at_least};
-use crate::commands::plan::files::{PlanFileArgs, finish};
+use crate::commands::plan::{PlanFileArgs, finish};
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::planning::{Files, cluster_of_names, misfit};
+use crate::planning::{PlanFiles, assumed_cluster};
 use crate::report::Verdict;
 
 const HELP: &str = "\
@@ -38,24 +38,24 @@ pub(crate) struct ApplyArgs {
     partial: bool,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
     let no_plan = WaveArgs::default();
-    let files = Files::new(args.file.mapping()?, Some(&args.output), args.partial, &no_plan);
-    let files = files.beside(&args.file.inputs())?;
+    let files = PlanFiles::new(args.file.mapping()?, Some(&args.output), args.partial, &no_plan);
+    let files = files.checked_against(&args.file.inputs())?;
     let (plan, before) = args.file.read_to_apply()?;
     let all = plan.waves().len();
     let waves = args.waves.unwrap_or(all);
     if waves > all {
         return Err(Failure::new(format!("--waves {waves}: the plan has only {all}")));
     }
-    let (first, _) = plan.split_at(&before, waves).map_err(|error| misfit(&error))?;
-    let after = before.apply(&first).map_err(|error| misfit(&error))?;
-    let up = cluster_of_names(&before, &after)?;
+    let (first, _) = plan.split_at(&before, waves)?;
+    let after = before.apply(&first)?;
+    let up = assumed_cluster(&before, &after)?;
     let staged = files.stage(&first, (&before, &up), &after)?;
     let title = &format!("{waves} of {all} wave{}", if all == 1 { "" } else { "s" });
-    finish("plan apply", title, &first, &[], staged, args.shape.format)
+    finish("plan apply", title, &first, &[], staged, args.report.format)
 }

@@ -1,7 +1,6 @@
-//! `meta0 plan`: the commands for plan files.
+//! `meta0 plan`: the commands for plan files, and the input and output that they share.
 
 mod apply;
-mod files;
 mod rest_undo;
 mod run;
 mod runner;
@@ -10,10 +9,19 @@ mod status;
 mod verify;
 mod waves;
 
-use clap::{Args, Subcommand};
+use std::collections::BTreeSet;
 
+use clap::{Arg, Args, Subcommand, ValueHint};
+use meta0::{Base, Change, Location, Plan, PrefixMapping, Service, Topology};
+use serde::Serialize;
+
+use crate::args::{Format, Hidden, RuleArgs, missing_input};
 use crate::failure::Failure;
-use crate::report::Verdict;
+use crate::input::Input;
+use crate::output::{Named, Staged, reject_shared_stdin};
+use crate::planning::{NO_FILE_WRITTEN, WrittenFile};
+use crate::report::{PlanCounts, Report, Verdict};
+use crate::words::{agree, first_bases, quoted_path};
 
 const HELP: &str = "\
 Example: write a plan, verify it, and carry it out:
@@ -64,4 +72,163 @@ pub(crate) fn run(args: PlanCommandArgs) -> Result<Verdict, Failure> {
         PlanCommand::Waves(args) => waves::run(args),
         PlanCommand::Runner(args) => runner::run(&args),
     }
+}
+
+/// A plan file and a mapping.
+#[derive(Debug, Args)]
+#[command(mut_args(show_namespace))]
+pub(super) struct PlanFileArgs {
+    /// Plan file; - is standard input
+    #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
+    pub(super) plan: Input,
+
+    /// A plan file has its own rules, but not the weights of the services.
+    #[command(flatten)]
+    pub(super) rules: Hidden<RuleArgs>,
+
+    /// Mapping that the plan was made for; - is standard input
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
+    mapping: Option<Input>,
+}
+
+fn show_namespace(option: Arg) -> Arg {
+    let is_used = matches!(option.get_long(), Some("namespace" | "proxy"));
+    if is_used { option.hide(false) } else { option }
+}
+
+impl PlanFileArgs {
+    pub(super) const fn inputs(&self) -> [Named<'_, Input>; 2] {
+        [("PLAN", Some(&self.plan)), ("--mapping", self.mapping.as_ref())]
+    }
+
+    /// Fetches the mapping and `services` from the namespace, unless a file is named for the
+    /// mapping.
+    pub(super) fn fetch(&mut self, services: Option<&mut Option<Input>>) -> Result<(), Failure> {
+        if self.mapping.is_some() {
+            return Ok(());
+        }
+        let mut rules = self.rules.0.clone().unwrap_or_default();
+        rules.read_file()?;
+        rules.fetch(services, Some(&mut self.mapping))
+    }
+
+    pub(super) fn mapping(&self) -> Result<&Input, Failure> {
+        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping"))
+    }
+
+    pub(super) fn read(&self) -> Result<(Plan, PrefixMapping), Failure> {
+        reject_shared_stdin(&self.inputs())?;
+        let plan = self.plan.read_plan()?;
+        let now = self.mapping()?.read_mapping(plan.digits(), known_services(&plan).as_ref())?;
+        reject_other_mapping(&plan, self.mapping()?, &now)?;
+        Ok((plan, now))
+    }
+
+    /// Reads the files for a command that applies the plan. Fails if somebody edited its changes.
+    pub(super) fn read_to_apply(&self) -> Result<(Plan, PrefixMapping), Failure> {
+        let (plan, before) = self.read()?;
+        let after = before
+            .apply(&plan)
+            .map_err(|error| Failure::impossible("the plan does not fit the mapping", &error))?;
+        if after.digest() == plan.digest_afterwards() {
+            return Ok((plan, before));
+        }
+        let message =
+            format!("{}: its changes don't lead to the mapping of `digest_after`", self.plan);
+        Err(Failure::new(message).hint("somebody edited the file: make a new plan"))
+    }
+}
+
+/// The services that a plan knows by both ID and address, so that a mapping can use either name.
+/// `None` if there are none.
+pub(super) fn known_services(plan: &Plan) -> Option<Topology> {
+    let service = |(id, address)| Service::new(address, Location::of_host(address)).with_id(id);
+    let services: Vec<_> = plan.replaced_names().map(service).collect();
+    if services.is_empty() { None } else { Topology::new(services).ok() }
+}
+
+/// Fails if a mapping has none of the services of a plan, or lacks bases whose replicas it moves.
+pub(super) fn reject_other_mapping(
+    plan: &Plan,
+    file: &Input,
+    mapping: &PrefixMapping,
+) -> Result<(), Failure> {
+    reject_other_cluster(plan, file, mapping.names())?;
+    let is_missing = |change: &Change<'_>| {
+        change.from.is_some() && change.to.is_some() && mapping.services_of(change.base).len() == 0
+    };
+    let missing = plan.changes().filter(is_missing).map(|change| change.base);
+    let missing: Vec<_> = missing.collect::<BTreeSet<_>>().into_iter().collect();
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let are_missing = agree(missing.len(), "base of the plan is", "bases of the plan are");
+    let some = first_bases(&missing);
+    Err(Failure::new(format!(
+        "{are_missing} missing from {file} ({some}): is it a truncated dump?"
+    ))
+    .hint("dump the mapping again"))
+}
+
+/// Fails if a file has none of the services of a plan. `names` are the services of the file.
+pub(super) fn reject_other_cluster<'a>(
+    plan: &Plan,
+    file: &Input,
+    names: impl Iterator<Item = &'a str>,
+) -> Result<(), Failure> {
+    let names: BTreeSet<_> = names.collect();
+    let is_known = |name: Option<&str>| name.is_some_and(|name| names.contains(name));
+    // Only moves count. The file may lack the service of an addition or a removal for a good
+    // reason.
+    let has_both = |change: &Change<'_>| change.from.is_some() && change.to.is_some();
+    let mut moves = plan.changes().filter(has_both).peekable();
+    if moves.peek().is_none() || moves.any(|it| is_known(it.from) || is_known(it.to)) {
+        return Ok(());
+    }
+    Err(Failure::new(format!("{file} has none of the services of the plan"))
+        .hint("the plan is probably for another cluster: use files of the same cluster"))
+}
+
+/// A hint with the command that lists all changes since the plan was made.
+pub(super) fn diff_hint(plan: &Plan, now: &Input) -> String {
+    let now = match now {
+        Input::File(path) => quoted_path(path),
+        _ => "NOW".to_owned(),
+    };
+    format!(
+        "`meta0 diff OLD {now} --digits {} --plan -` lists all changes since the plan was made. OLD \
+         is the mapping that it was made for",
+        plan.digits()
+    )
+}
+
+/// The keys of the JSON for the commands that write files.
+#[derive(Debug, Serialize)]
+pub(super) struct Json<'a> {
+    #[serde(flatten)]
+    pub(super) plan: PlanCounts,
+    pub(super) files: &'a [WrittenFile],
+    /// The bases that somebody else changed.
+    #[serde(skip_serializing_if = "<[Base]>::is_empty")]
+    pub(super) foreign: &'a [Base],
+}
+
+/// Reports a plan that is derived from another one, and commits its files. `title` describes the
+/// plan, as in `way back`. `foreign` are the bases that somebody else changed.
+pub(super) fn finish(
+    command: &'static str,
+    title: &str,
+    plan: &Plan,
+    foreign: &[Base],
+    staged: Staged<'_>,
+    format: Format,
+) -> Result<Verdict, Failure> {
+    let files = staged.files().map(|(kind, output)| {
+        let emptied = if kind == "mapping" { staged.emptied.clone() } else { Vec::new() };
+        WrittenFile { kind, path: output.to_string(), emptied }
+    });
+    let files: Vec<_> = files.collect();
+    let json = Json { plan: PlanCounts::new(plan), files: &files, foreign };
+    let text = format!("{title}: {plan}\n{}\n", staged.describe(NO_FILE_WRITTEN));
+    Report::new(command, Verdict::DONE, text).print_and_commit(&json, format, staged)
 }

@@ -3,18 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, ValueHint};
-use meta0::{Base, BreachKind, CheckOptions, Plan, PrefixMapping, Rules, Topology, WithoutSteps};
+use meta0::{
+    Base, BreachKind, CheckOptions, Plan, PrefixMapping, Progress, Rules, Topology, WithoutSteps,
+};
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, WaveArgs, order};
-use crate::commands::plan::files::{
-    PlanFileArgs, diff_hint, finish, known_services, refuse_other_mapping,
+use crate::commands::plan::{
+    PlanFileArgs, diff_hint, finish, known_services, reject_other_mapping,
 };
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
-use crate::output::{Output, one_stdin};
-use crate::planning::{Files, cluster_of_names, misfit, of_interrupted, of_unchanged};
+use crate::output::{Output, reject_shared_stdin};
+use crate::planning::{PlanFiles, assumed_cluster, interrupted_note, no_steps_notes};
 use crate::report::Verdict;
-use crate::words::{agree, first_bases, first_names};
+use crate::topology::{find_service, takes_replicas};
+use crate::words::{agree, first_bases, first_names, some_bases};
 
 pub(super) const REST_HELP: &str = "\
 Example: continue an interrupted plan with the current services:
@@ -57,68 +60,54 @@ pub(crate) struct RestUndoArgs {
     waves: WaveArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Failure> {
     args.file.fetch(Some(&mut args.services))?;
     let [plan, mapping] = args.file.inputs();
     let inputs = [plan, mapping, ("--services", args.services.as_ref())];
-    let files = Files::new(args.file.mapping()?, args.output.as_ref(), args.partial, &args.waves);
-    let files = files.named_by(args.file.rules.0.as_ref()).beside(&inputs)?;
-    one_stdin(&inputs)?;
-    args.refuse_steps_without_services()?;
+    let files =
+        PlanFiles::new(args.file.mapping()?, args.output.as_ref(), args.partial, &args.waves);
+    let files = files.named_by(args.file.rules.0.as_ref()).checked_against(&inputs)?;
+    reject_shared_stdin(&inputs)?;
+    args.reject_steps_without_services()?;
     let old = args.file.plan.read_plan()?;
     let cluster = args.services.as_ref().map(Input::read_topology).transpose()?;
     let known = cluster.clone().or_else(|| known_services(&old));
     let now = args.file.mapping()?.read_mapping(old.digits(), known.as_ref())?;
-    refuse_other_mapping(&old, args.file.mapping()?, &now)?;
-    let made = if is_undo { old.undo_around(&now) } else { old.rest_around(&now) };
-    let (whole, left_out) = made.map_err(|error| Failure::unmet("no plan", &error))?;
-    let progress = old.progress(&now);
-    let foreign = progress.foreign();
-    let mut notes: Vec<_> = args.of_unused().into_iter().collect();
-    let interrupted = of_interrupted(&args.file.plan);
-    notes.extend(interrupted.map(|note| [note.text, note.hint.unwrap_or_default()].join(": ")));
-    if progress.is_elsewhere_changed() != Some(false) {
-        notes.push(changed_by_others(foreign, &diff_hint(&old, args.file.mapping()?)));
-        notes.extend(
-            args.services.is_none().then(|| {
-                "without --services, rules for racks and sites are not checked".to_owned()
-            }),
-        );
-    }
-    let started_empty: Vec<_> =
-        left_out.into_iter().filter(|base| foreign.binary_search(base).is_err()).collect();
-    notes.extend(of_left_out(
-        &started_empty,
-        "the way back would overwrite old copies that have data",
-    ));
-    let plan = match &cluster {
-        Some(cluster) => {
-            notes.extend(of_impossible(&whole, (&now, cluster))?);
-            let possible =
-                if is_undo { old.undo_on(&now, cluster) } else { old.rest_on(&now, cluster) };
-            possible.map_err(|error| Failure::unmet("no plan", &error))?.0
-        }
-        None => whole,
+    reject_other_mapping(&old, args.file.mapping()?, &now)?;
+    let derive = |cluster| {
+        let derived = match (cluster, is_undo) {
+            (None, true) => old.undo_around(&now),
+            (None, false) => old.rest_around(&now),
+            (Some(cluster), true) => old.undo_on(&now, cluster),
+            (Some(cluster), false) => old.rest_on(&now, cluster),
+        };
+        derived.map_err(|error| Failure::impossible("no plan", &error))
     };
-    let after = now.apply(&plan).map_err(|error| misfit(&error))?;
-    let up = cluster.clone().map_or_else(|| cluster_of_names(&now, &after), Ok)?;
+    let (mut plan, left_out) = derive(None)?;
+    let progress = old.progress(&now);
+    let mut notes = args.state_notes(&old, &progress, left_out)?;
+    if let Some(cluster) = &cluster {
+        notes.extend(blocked_notes(&plan, (&now, cluster))?);
+        (plan, _) = derive(Some(cluster))?;
+    }
+    let after = now.apply(&plan)?;
+    let up = cluster.clone().map_or_else(|| assumed_cluster(&now, &after), Ok)?;
     let harmed = match (progress.is_elsewhere_changed(), old.goal()) {
         (Some(false), _) | (_, None) => Vec::new(),
         // On the way back, drained services get their replicas again.
         (_, Some(goal)) if is_undo => harmed_bases(goal.rules(), [&now, &after], &up),
         (_, Some(goal)) => harmed_bases(goal.rules(), [&now, &after], &old.target(&up)),
     };
-    let plan = if is_undo {
-        notes.extend(of_harmed(&harmed));
-        plan
+    if is_undo {
+        notes.extend(harmed_note(&harmed));
     } else {
-        notes.extend(of_left_out(&harmed, "the rest of the plan would break a rule there"));
-        plan.without_bases(&now, &harmed).map_err(|error| misfit(&error))?
-    };
-    let after = now.apply(&plan).map_err(|error| misfit(&error))?;
+        notes.extend(left_out_note(&harmed, "the rest of the plan would break a rule there"));
+        plan = plan.without_bases(&now, &harmed)?;
+    }
+    let after = now.apply(&plan)?;
     let plan = plan.with_namespace(old.namespace().unwrap_or_default());
     let plan = files.waves.arrange(plan, (&now, &up));
     let mut staged = files.stage(&plan, (&now, &up), &after)?;
@@ -130,7 +119,7 @@ pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Fail
     });
     let (command, title) =
         if is_undo { ("plan undo", "way back") } else { ("plan rest", "remaining") };
-    finish(command, title, &plan, foreign, staged, args.shape.format)
+    finish(command, title, &plan, progress.foreign(), staged, args.report.format)
 }
 
 /// The bases that keep some rule in the first mapping, and break it in the second one.
@@ -147,19 +136,15 @@ fn harmed_bases(rules: Rules, mappings: [&PrefixMapping; 2], cluster: &Topology)
     harmed.into_iter().collect()
 }
 
-/// A note about bases that an undo takes back to a state that breaks a rule. This can be the state
-/// before the plan, or the result of changes by others.
-fn of_harmed(bases: &[Base]) -> Option<String> {
-    let keep = agree(
-        bases.len(),
-        "base keeps a rule now, but breaks it after the way back",
-        "bases keep a rule now, but break it after the way back",
-    );
-    (!bases.is_empty()).then(|| format!("{keep} ({})", first_bases(bases)))
+/// A note about bases that break a rule after an undo. Either they broke it before the plan, or
+/// somebody else changed them.
+fn harmed_note(bases: &[Base]) -> Option<String> {
+    let one = "base keeps a rule now, but breaks it after the way back";
+    some_bases(bases, one, "bases keep a rule now, but break it after the way back")
 }
 
 impl RestUndoArgs {
-    fn refuse_steps_without_services(&self) -> Result<(), Failure> {
+    fn reject_steps_without_services(&self) -> Result<(), Failure> {
         if !self.waves.steps || self.services.is_some() {
             return Ok(());
         }
@@ -167,26 +152,47 @@ impl RestUndoArgs {
         Err(Failure::new(text).hint("`openio cluster list meta1 -f json` prints the services"))
     }
 
-    /// A note about options that have no effect here.
-    fn of_unused(&self) -> Option<String> {
-        let rules = self.file.rules.0.as_ref()?;
-        (!rules.drain.is_empty() || !rules.hold.is_empty()).then(|| {
-            "--drain and --hold have no effect on a plan that is already made: make a new one with \
-             them"
-                .to_owned()
-        })
+    /// Notes about options without effect, and about what happened since the `old` plan was made.
+    /// `left_out` are the bases that the new plan leaves as they are.
+    fn state_notes(
+        &self,
+        old: &Plan,
+        progress: &Progress,
+        mut left_out: Vec<Base>,
+    ) -> Result<Vec<String>, Failure> {
+        let (mut notes, foreign) = (Vec::new(), progress.foreign());
+        if self.file.rules.0.iter().any(|rules| !rules.drain.is_empty() || !rules.hold.is_empty()) {
+            let text = "--drain and --hold have no effect on a plan that is already made: make a new \
+                        one with them";
+            notes.push(text.to_owned());
+        }
+        let interrupted = interrupted_note(&self.file.plan);
+        notes.extend(interrupted.map(|note| [note.text, note.hint.unwrap_or_default()].join(": ")));
+        if progress.is_elsewhere_changed() != Some(false) {
+            let changed = left_out_note(foreign, "somebody else made changes there")
+                .unwrap_or_else(|| "somebody else changed replicas outside the plan".to_owned());
+            let hint = diff_hint(old, self.file.mapping()?);
+            notes.push(format!("{changed}. Check the resulting mapping. {hint}"));
+            let unchecked = "without --services, rules for racks and sites are not checked";
+            notes.extend(self.services.is_none().then(|| unchecked.to_owned()));
+        }
+        // The other bases that are left out have started empty.
+        left_out.retain(|base| foreign.binary_search(base).is_err());
+        let reason = "the way back would overwrite old copies that have data";
+        notes.extend(left_out_note(&left_out, reason));
+        Ok(notes)
     }
 }
 
 /// A note about bases that the new plan leaves out.
-fn of_left_out(bases: &[Base], reason: &str) -> Option<String> {
+fn left_out_note(bases: &[Base], reason: &str) -> Option<String> {
     let stay = agree(bases.len(), "base stays as it is", "bases stay as they are");
     (!bases.is_empty()).then(|| format!("{stay}, since {reason} ({})", first_bases(bases)))
 }
 
 /// Notes about the bases that the current services don't allow to change.
-fn of_impossible(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
-    let all = plan.bases_without_steps(now, cluster).map_err(|error| misfit(&error))?;
+fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
+    let all = plan.bases_without_steps(now, cluster)?;
     let intended: Vec<_> = plan.starting_empty().collect();
     let today = plan.clone().starting_on(now, cluster);
     let dead = today.starting_empty().filter(|base| intended.binary_search(base).is_err());
@@ -197,31 +203,21 @@ fn of_impossible(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<Strin
             down.insert(*base, service.as_str());
         }
     }
-    // A server that only changed its address may be down, but not gone.
+    // A change of address may go to a service that is down, but not to one that the list lacks.
     let targets = plan.changes().filter_map(|change| Some((change.base, change.to?)));
     down.extend(targets.filter(|(_, name)| cluster.find(name).is_none()));
     let bases: Vec<_> = down.keys().copied().collect();
     let down = first_names(&down.into_values().collect::<BTreeSet<_>>());
     let notes = [
-        of_left_out(&dead, "none of its services is up, so there is nothing to copy"),
-        of_left_out(&bases, &format!("a service in the plan is down: {down}")),
+        left_out_note(&dead, "none of its services is up, so there is nothing to copy"),
+        left_out_note(&bases, &format!("a service in the plan is down: {down}")),
     ];
-    Ok(notes.into_iter().flatten().chain(of_unchanged(&all)).collect())
-}
-
-/// A note about changes by somebody else since the plan was made.
-fn changed_by_others(foreign: &[Base], diff_hint: &str) -> String {
-    let left = of_left_out(foreign, "somebody else made changes there")
-        .unwrap_or_else(|| "somebody else changed replicas outside the plan".to_owned());
-    format!("{left}. Check the resulting mapping. {diff_hint}")
+    Ok(notes.into_iter().flatten().chain(no_steps_notes(&all)).collect())
 }
 
 /// A note about replicas that go to services that are locked or have score 0.
 fn locked_targets(plan: &Plan, cluster: &Topology) -> Option<String> {
-    let is_locked = |name: &str| {
-        let service = cluster.find(name).and_then(|service| cluster.service(service));
-        service.is_some_and(|it| !it.is_available() || it.is_put_locked())
-    };
+    let is_locked = |name: &str| find_service(cluster, name).is_some_and(|it| !takes_replicas(it));
     let (go, names) = targets(plan, is_locked)?;
     Some(format!(
         "{go} to locked services or ones with score 0 ({names}). Unlock them, or make a new plan"
@@ -236,9 +232,10 @@ fn empty_targets(plan: &Plan, now: &PrefixMapping) -> Option<String> {
     ))
 }
 
-/// The number of replicas that go to some services, as `2 replicas go`, and the names of these.
-fn targets(plan: &Plan, is_meant: impl Fn(&str) -> bool) -> Option<(String, String)> {
-    let targets = plan.changes().filter_map(|change| change.to).filter(|name| is_meant(name));
+/// Counts the replicas that go to the services that `counts` accepts. Returns a phrase such as `2
+/// replicas go`, and the names of these services.
+fn targets(plan: &Plan, counts: impl Fn(&str) -> bool) -> Option<(String, String)> {
+    let targets = plan.changes().filter_map(|change| change.to).filter(|name| counts(name));
     let targets: Vec<_> = targets.collect();
     let names = first_names(&targets.iter().copied().collect::<BTreeSet<_>>());
     (!targets.is_empty()).then(|| (agree(targets.len(), "replica goes", "replicas go"), names))

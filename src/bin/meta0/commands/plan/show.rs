@@ -5,13 +5,12 @@ use std::fmt::Display;
 
 use clap::{Args, ValueHint};
 use meta0::{Base, Goal, Plan};
-use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, ListArgs, RuleArgs};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::report::{Answer, Verdict, minimum};
-use crate::words::{agree, first_of, if_any, plural};
+use crate::report::{Report, Verdict, minimum};
+use crate::words::{agree, first_n, if_any, plural};
 
 const HELP: &str = "\
 Example:
@@ -34,7 +33,7 @@ pub(crate) struct ShowArgs {
     _rules: Hidden<RuleArgs>,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 
     /// Show all services, bases and waves
     #[arg(long, help_heading = "Output")]
@@ -47,15 +46,10 @@ const SHOWN: usize = 16;
 const MORE: &str = " (--all shows them)";
 
 pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
-    #[derive(Serialize)]
-    struct Object<T> {
-        plan: T,
-    }
     let plan = args.plan.read_plan()?;
-    let found = Object { plan: plan.summary() };
-    let answer = Answer::new("plan show", Verdict::DONE, &found);
-    let most = if args.all { usize::MAX } else { SHOWN };
-    answer.print(args.shape.format, false, || text(&plan, most))
+    let text = text(&plan, if args.all { usize::MAX } else { SHOWN });
+    let json = BTreeMap::from([("plan", plan.summary())]);
+    Report::new("plan show", Verdict::DONE, text).print(&json, args.report.format, false)
 }
 
 fn text(plan: &Plan, most: usize) -> String {
@@ -69,16 +63,16 @@ fn text(plan: &Plan, most: usize) -> String {
         ("to", format!("mapping {:016x}", plan.digest_afterwards())),
         ("digits", plan.digits().to_string()),
     ];
-    // Only the summary has the origin of a plan without a goal, and a custom strategy.
+    // Only the summary says what made a plan without a goal, and names a custom strategy.
     let summary = serde_json::to_value(plan.summary()).unwrap_or_default();
     let word = |key: &str| summary[key].as_str().unwrap_or_default();
     match plan.goal() {
-        Some(goal) => lines.extend(of_goal(goal, most)),
+        Some(goal) => lines.extend(goal_lines(goal, most)),
         None => lines.push(("made by", origin(word("command")).to_owned())),
     }
     lines.push(("strategy", word("strategy").to_owned()));
     lines.extend(weights(plan, most).into_iter().map(|text| ("weight", text)));
-    lines.extend(of_changes(plan, most));
+    lines.extend(change_lines(plan, most));
     let lines = lines.into_iter().map(|(name, value)| (name.to_owned(), value));
     let waves = plan.waves().enumerate().take(most);
     let waves =
@@ -91,7 +85,7 @@ fn text(plan: &Plan, most: usize) -> String {
 }
 
 /// The names and values of a goal. A value can be empty.
-fn of_goal(goal: &Goal, most: usize) -> Vec<(&'static str, String)> {
+fn goal_lines(goal: &Goal, most: usize) -> Vec<(&'static str, String)> {
     let moves =
         |limit: Option<usize>, of| limit.map(|it| plural(it, "move") + of).unwrap_or_default();
     let bases = |bases: &[Base]| names(bases.iter().map(|base| base.first_prefix()), most);
@@ -147,8 +141,8 @@ fn weights(plan: &Plan, most: usize) -> Vec<String> {
     texts.chain([if_any(more, |more| plural(more, "more weight") + MORE)]).collect()
 }
 
-/// What is special about the changes of a plan. A value can be empty.
-fn of_changes(plan: &Plan, most: usize) -> [(&'static str, String); 3] {
+/// The lines about replaced IDs, copies and dead bases. A value can be empty.
+fn change_lines(plan: &Plan, most: usize) -> [(&'static str, String); 3] {
     let renamed = plan.replaced_names().map(|(name, address)| format!("{name} is {address}"));
     let copies = if plan.has_copies() { "" } else { "none: services only get new addresses" };
     let empty = plan.starting_empty();
@@ -169,5 +163,5 @@ fn names(
 ) -> String {
     let names = names.into_iter();
     let more = if names.len() > most { MORE } else { "" };
-    first_of(most, names) + more
+    first_n(most, names) + more
 }

@@ -5,12 +5,11 @@ use meta0::{Goal, Verified, VerifyError};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};
-use crate::commands::plan::files::{PlanFileArgs, refuse_other_cluster};
+use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
-use crate::losses::{Loss, lost};
-use crate::output::one_stdin;
-use crate::planning::misfit;
-use crate::report::{Answer, Verdict, print_if_quiet};
+use crate::output::reject_shared_stdin;
+use crate::report::{Report, Verdict};
+use crate::safety::{ToleranceDrop, new_losses};
 use crate::words::grouped;
 
 const HELP: &str = "\
@@ -25,7 +24,7 @@ The exit status is 0 only if every claim of the plan is true.";
 /// the plan's certificate. Use the services and the mapping that the plan was made for.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_arg("add", |add| add.hide(true).value_parser(refuse_added)))]
+#[command(mut_arg("add", |add| add.hide(true).value_parser(reject_added)))]
 #[command(mut_args(show_weights))]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
@@ -35,10 +34,10 @@ pub(crate) struct VerifyArgs {
     cluster: ClusterArgs,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
-/// Shows the only rules that have an effect here: a plan file has all others.
+/// Shows the options for weights in the help. The plan file has all other rules.
 fn show_weights(option: Arg) -> Arg {
     match option.get_long() {
         Some("rules") => option.hide(false).help("Rules file with the weights of the services"),
@@ -47,7 +46,7 @@ fn show_weights(option: Arg) -> Arg {
     }
 }
 
-fn refuse_added(_: &str) -> Result<Locations, &'static str> {
+fn reject_added(_: &str) -> Result<Locations, &'static str> {
     Err("a plan is verified with real services only")
 }
 
@@ -61,17 +60,17 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let mut rules = args.file.rules.0.clone().unwrap_or_default();
     let [plan, mapping] = args.file.inputs();
     let services = args.cluster.input();
-    one_stdin(&[plan, services, mapping, rules.input()])?;
+    reject_shared_stdin(&[plan, services, mapping, rules.input()])?;
     rules.read_file()?;
     let (plan, text) = args.file.plan.read_plan_and_text()?;
     let (cluster, mapping) = args.cluster.read_with(args.file.mapping()?, plan.digits())?;
     let cluster = &rules.weigh(&cluster, Some(&mapping))?;
     let names = cluster.services().iter().flat_map(|it| it.id().into_iter().chain([it.address()]));
     if let (_, Some(file)) = services {
-        refuse_other_cluster(&plan, file, names)?;
+        reject_other_cluster(&plan, file, names)?;
     }
     let verified = plan.verify(&mapping, cluster).map_err(|error| {
-        let failure = Failure::unmet("not verified", &error);
+        let failure = Failure::impossible("not verified", &error);
         match error {
             VerifyError::Weight { .. } => {
                 failure.hint("use --weight, --weight-from and --rules as for the plan")
@@ -89,42 +88,36 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let steps = match plan.verify_steps(text, &mapping, cluster) {
         Err(error) if error.has_outdated_steps() => None,
         steps => Some(steps.map_err(|error| {
-            let failure = Failure::unmet("steps not verified", &error);
-            failure.hint("somebody edited them, or other services are up now. `meta0 plan rest` writes new ones")
+            let hint = "somebody edited them, or other services are up now. `meta0 plan rest` \
+                        writes new ones";
+            Failure::impossible("steps not verified", &error).hint(hint)
         })?),
     };
-    let after = mapping.apply(&plan).map_err(|error| misfit(&error))?;
+    let after = mapping.apply(&plan)?;
     let rules = plan.goal().map(Goal::rules).unwrap_or_default();
-    let losses = lost(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
-    let lost = losses.iter().map(|loss| format!("losses: {loss}\n"));
-    let lost = lost.collect::<String>();
-    print_if_quiet(&lost)?;
-    let text = || {
-        let steps = match steps {
-            Some(0) => String::new(),
-            Some(steps) => format!("steps: all {} belong to the plan\n", grouped(steps)),
-            None => format!("steps: {OUTDATED}\n"),
-        };
-        format!("{verified}\n{steps}{lost}")
-    };
+    let losses = new_losses(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
     let verdict = if losses.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
-    let found = Found {
-        verified: &verified,
-        steps: steps.unwrap_or_default(),
-        outdated_steps: steps.is_none(),
-        losses: &losses,
+    let steps_line = match steps {
+        Some(0) => String::new(),
+        Some(steps) => format!("steps: all {} belong to the plan\n", grouped(steps)),
+        None => format!("steps: {OUTDATED}\n"),
     };
-    Answer::new("plan verify", verdict, &found).print(args.shape.format, false, text)
+    let mut report = Report::new("plan verify", verdict, format!("{verified}\n{steps_line}"));
+    report.if_quiet.extend(losses.iter().map(|loss| format!("losses: {loss}\n")));
+    report.head += &report.if_quiet;
+    let json =
+        Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
+    report.print(&json, args.report.format, false)
 }
 
 #[derive(Debug, Serialize)]
-struct Found<'a> {
+struct Json {
     #[serde(flatten)]
-    verified: &'a Verified,
+    verified: Verified,
     /// The number of steps in the file.
     steps: usize,
     /// Whether the file has the steps of an earlier release.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     outdated_steps: bool,
-    losses: &'a [Loss],
+    losses: Vec<ToleranceDrop>,
 }

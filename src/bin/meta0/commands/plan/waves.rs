@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 
 use crate::args::{FormatArgs, Hidden, ListArgs};
-use crate::commands::plan::files::{Found, PlanFileArgs};
+use crate::commands::plan::{Json, PlanFileArgs};
 use crate::failure::Failure;
-use crate::output::write_new;
-use crate::planning::{Written, misfit, of_unsaid};
-use crate::report::{Answer, PlanCounts, Verdict};
-use crate::shown::Shown;
+use crate::output::write_folder;
+use crate::planning::{WrittenFile, emptied_note};
+use crate::report::{PlanCounts, Report, Verdict};
+use crate::words::escaped;
 
 const HELP: &str = "\
 Example:
@@ -34,31 +34,34 @@ pub(crate) struct WavesArgs {
     dir: PathBuf,
 
     #[command(flatten)]
-    shape: FormatArgs,
+    report: FormatArgs,
 }
 
 pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
     let (plan, before) = args.file.read_to_apply()?;
-    let dir = Shown(&args.dir.to_string_lossy()).to_string();
+    let dir = escaped(&args.dir.to_string_lossy());
     let (mut files, mut texts) = (Vec::new(), Vec::new());
-    let waves = plan.wave_partials(&before).map_err(|error| misfit(&error))?;
+    let waves = plan.wave_partials(&before)?;
     for (number, wave) in waves.enumerate() {
         let name = format!("wave-{:04}", number + 1);
         for (kind, path, partial) in [
             ("wave", format!("{name}.json"), wave.forward),
             ("rollback", format!("{name}.rollback.json"), wave.rollback),
         ] {
-            files.push(Written { kind, path: path.clone(), unsaid: partial.unsaid().to_vec() });
+            files.push(WrittenFile {
+                kind,
+                path: path.clone(),
+                emptied: partial.unsaid().to_vec(),
+            });
             texts.push((path, partial.into_json().unwrap_or_else(|| "{}".to_owned())));
         }
     }
-    write_new("--dir", &args.dir, &texts)?;
-    let text = || {
-        let note = |file: &Written| Some(format!("{}: {}\n", file.path, of_unsaid(&file.unsaid)?));
-        let lines: String = files.iter().filter_map(note).collect();
-        format!("{plan}\n{lines}{} files written to {dir}\n", files.len())
-    };
-    let found = Found { plan: PlanCounts::of(&plan), files: &files, foreign: &[] };
-    Answer::new("plan waves", Verdict::DONE, &found).print(args.shape.format, false, text)
+    write_folder("--dir", &args.dir, &texts)?;
+    let note =
+        |file: &WrittenFile| Some(format!("{}: {}\n", file.path, emptied_note(&file.emptied)?));
+    let notes: String = files.iter().filter_map(note).collect();
+    let text = format!("{plan}\n{notes}{} files written to {dir}\n", files.len());
+    let json = Json { plan: PlanCounts::new(&plan), files: &files, foreign: &[] };
+    Report::new("plan waves", Verdict::DONE, text).print(&json, args.report.format, false)
 }

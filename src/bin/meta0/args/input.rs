@@ -1,0 +1,228 @@
+//! The arguments for the input of a command: the cluster, its mapping and the rules.
+
+use std::fmt;
+use std::str::FromStr;
+
+use clap::{Args, ValueHint};
+use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Topology};
+
+use crate::args::confirm::{ConfirmArgs, Inspection, inspect};
+use crate::args::name;
+use crate::args::rules::RuleArgs;
+use crate::failure::Failure;
+use crate::input::{Cluster, Input};
+use crate::output::{Named, Output, reject_shared_stdin};
+use crate::parallel::both;
+
+#[derive(Debug, Args)]
+pub(crate) struct InputArgs {
+    #[command(flatten)]
+    pub(crate) cluster: ClusterArgs,
+
+    /// Current mapping: output of `openio directory dump`; - is standard input
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
+    mapping: Option<Input>,
+
+    #[command(flatten)]
+    pub(crate) rules: RuleArgs,
+
+    #[command(flatten)]
+    pub(crate) confirm: ConfirmArgs,
+}
+
+impl InputArgs {
+    pub(crate) fn inputs(&self) -> [Named<'_, Input>; 3] {
+        [self.cluster.input(), ("--mapping", self.mapping.as_ref()), self.rules.input()]
+    }
+
+    /// Reads the rules file. Then fetches the services and the mapping, unless files are named for
+    /// them.
+    pub(crate) fn open(&mut self) -> Result<(), Failure> {
+        self.rules.read_file()?;
+        self.fetch()
+    }
+
+    /// The second half of [`Self::open`], for a command that reads the rules file itself.
+    pub(crate) fn fetch(&mut self) -> Result<(), Failure> {
+        self.rules.fetch(Some(self.cluster.services_mut()), Some(&mut self.mapping))?;
+        self.cluster.services().map(drop)
+    }
+
+    pub(crate) fn mapping(&self) -> Result<&Input, Failure> {
+        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping"))
+    }
+
+    /// Reads the cluster with its weights, and the mapping. Service IDs become addresses.
+    pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
+        let (cluster, mapping) = self.cluster.read_with(self.mapping()?, self.rules.digits())?;
+        let topology = self.rules.weigh(&cluster, Some(&mapping))?;
+        let obsolete =
+            self.rules.obsolete_note(Naming { cluster: &topology, mapping: Some(&mapping) });
+        Ok((Cluster { topology, obsolete, ..cluster }, mapping))
+    }
+
+    /// Reads the cluster and its mapping, and checks whether they look like a mistake.
+    pub(crate) fn inspect(
+        &self,
+        leavers: &[String],
+    ) -> Result<(Cluster, PrefixMapping, Inspection), Failure> {
+        let (cluster, mapping) = self.read()?;
+        let inspection = inspect(self.confirm, &self.rules, &cluster.topology, &mapping, leavers)?;
+        Ok((cluster, mapping, inspection))
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ClusterArgs {
+    #[command(flatten)]
+    list: ListArgs,
+
+    #[command(flatten)]
+    what_if: WhatIfArgs,
+}
+
+/// The list of services, and how to read it.
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    file: ServicesArgs,
+
+    #[command(flatten)]
+    location: LocationArgs,
+}
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Input")]
+pub(crate) struct ServicesArgs {
+    /// Services: output of `openio cluster list meta1 -f json` or of the conscience; - is standard
+    /// input
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) services: Option<Input>,
+}
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Input")]
+pub(crate) struct LocationArgs {
+    /// Use the host of the address (10.0.0.1 of 10.0.0.1:6001) for services without a location.
+    /// Take locations as hosts if all are bare host names
+    #[arg(long)]
+    location_from_address: bool,
+}
+
+impl LocationArgs {
+    /// What to do with services without a location.
+    pub(crate) const fn missing(&self) -> MissingLocation {
+        if self.location_from_address { MissingLocation::UseHost } else { MissingLocation::Refuse }
+    }
+}
+
+impl ClusterArgs {
+    pub(crate) const fn input(&self) -> Named<'_, Input> {
+        ("--services", self.list.file.services.as_ref())
+    }
+
+    fn services(&self) -> Result<&Input, Failure> {
+        self.list.file.services.as_ref().ok_or_else(|| missing_input("--services"))
+    }
+
+    pub(crate) const fn services_mut(&mut self) -> &mut Option<Input> {
+        &mut self.list.file.services
+    }
+
+    /// Whether there are planned services.
+    pub(crate) const fn has_added(&self) -> bool {
+        !self.what_if.add.is_empty()
+    }
+
+    /// Adds planned services, as --add does.
+    pub(crate) fn add(&mut self, planned: &[Locations]) {
+        self.what_if.add.extend_from_slice(planned);
+    }
+
+    /// Reads the cluster, changed by --add and --down.
+    pub(crate) fn read(&self) -> Result<Cluster, Failure> {
+        let cluster = self.services()?.read_cluster(self.list.location.missing())?;
+        Ok(Cluster { topology: self.what_if.apply(cluster.topology)?, ..cluster })
+    }
+
+    /// Fails if an output is given with --add, since added services have no addresses yet.
+    pub(crate) fn reject_outputs<'a>(
+        &self,
+        outputs: impl IntoIterator<Item = Named<'a, Output>>,
+    ) -> Result<(), Failure> {
+        let named = outputs.into_iter().find(|(_, output)| output.is_some());
+        match named.filter(|_| self.has_added()) {
+            Some((name, _)) => Err(Failure::new(format!(
+                "{name} can't be used with --add: the added services have no addresses yet"
+            ))
+            .hint(format!("leave out {name}, or start the services and list them again"))),
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn read_with(
+        &self,
+        mapping: &Input,
+        digits: Digits,
+    ) -> Result<(Cluster, PrefixMapping), Failure> {
+        reject_shared_stdin(&[self.input(), ("--mapping", Some(mapping))])?;
+        let (plain, cluster) = both(|| mapping.read_plain_mapping(digits), || self.read());
+        let cluster = cluster?;
+        let mapping = mapping.finish_mapping(plain?, digits, Some(&cluster.topology))?;
+        Ok((cluster, mapping))
+    }
+}
+
+#[derive(Debug, Clone, Default, Args)]
+#[command(next_help_heading = "What if")]
+pub(crate) struct WhatIfArgs {
+    /// Add a planned service at each location: 'par1.r09.h{1..4}.d{1,2}'. Can be repeated. No plan
+    /// or mapping can be written, since planned services have no addresses
+    #[arg(long, value_name = "LOCATIONS")]
+    pub(crate) add: Vec<Locations>,
+
+    /// Treat services as down. Can be repeated
+    #[arg(long, value_name = "SERVICE", value_parser = name())]
+    down: Vec<String>,
+}
+
+impl WhatIfArgs {
+    pub(crate) fn apply(&self, mut cluster: Topology) -> Result<Topology, Failure> {
+        if !self.add.is_empty() {
+            let locations = self.add.iter().flat_map(|added| added.locations.iter().cloned());
+            cluster =
+                cluster.imagine(locations).map_err(|error| Failure::because("--add", &error))?;
+        }
+        let naming = Naming { cluster: &cluster, mapping: None };
+        let down = naming.services("--down", &self.down)?;
+        Ok(cluster.with_down(&down))
+    }
+}
+
+/// Locations from a pattern with braces, such as `par1.r09.h{1..4}`. Prints as the pattern.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Locations {
+    pattern: String,
+    pub(crate) locations: Vec<Location>,
+}
+
+impl fmt::Display for Locations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.pattern)
+    }
+}
+
+impl FromStr for Locations {
+    type Err = String;
+
+    fn from_str(pattern: &str) -> Result<Self, String> {
+        let locations = Location::expand(pattern).map_err(|error| error.reason)?;
+        Ok(Self { pattern: pattern.to_owned(), locations })
+    }
+}
+
+/// The error if the user names neither a file nor a namespace for an input.
+pub(crate) fn missing_input(option: &str) -> Failure {
+    Failure::new(format!("{option} <FILE> is missing"))
+        .hint("name this file, or a running namespace with --namespace NS and --proxy HOST:PORT")
+}

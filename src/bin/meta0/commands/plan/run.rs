@@ -1,0 +1,447 @@
+//! `meta0 plan run`: carries out a plan on a running namespace.
+
+use std::fmt::Display;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, ValueHint, value_parser};
+use meta0::{Plan, Preview, Run, RunError, RunOptions, RunReport, Step, StepKind};
+use percent_encoding::percent_decode_str;
+use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
+use serde::{Deserialize, Serialize};
+
+use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, RuleArgs, at_least, file};
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::live::{
+    Driver, Event, Namespace, NamespaceArgs, confirm, leftover_notes, rounded, stuck_notes,
+};
+use crate::notes::{LAST_COPIES, Note, to_text};
+use crate::output::{interrupt, is_quiet, print_text, print_with};
+use crate::planning::Journal;
+use crate::report::{Report, Verdict};
+use crate::terminal::wrap;
+use crate::words::{agree, escaped, first_names, grouped, if_any, plural, some_bases};
+
+const HELP: &str = "\
+Example: look at what it would do, then do it:
+  meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006 --dry-run
+  meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006
+
+After any stop, the same command continues. Ctrl-C stops at a clean point.
+
+Exit status:
+  0    done
+  1    changes are left: the time is up, or bases are stuck
+  2    not started: nothing was changed
+  130  interrupted";
+
+const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each \
+                     has a cache to flush";
+
+const NAMESPACE: &str =
+    "Namespace, if the plan file doesn't name it. Without --proxy, its proxy is that of sds.conf";
+
+/// Carry out a plan on a running namespace.
+///
+/// Each base gets its new service before it loses an old one, and no copy is given up before the
+/// others were seen to be up to date. Only the proxies that you name are contacted.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_arg("proxy", |it| it.help(PROXY).help_heading(None)))]
+#[command(mut_arg("namespace", |it| it.help(NAMESPACE).help_heading(None)))]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
+pub(crate) struct RunArgs {
+    /// Plan file. It needs no steps
+    #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
+    plan: PathBuf,
+
+    #[command(flatten)]
+    live: NamespaceArgs,
+
+    /// Rules file that names the namespace and its proxies [default: `$META0_RULES`]
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
+    rules: Option<Input>,
+
+    /// Check the namespace, print the requests, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+
+    /// Don't ask before the first change
+    #[arg(short, long)]
+    yes: bool,
+
+    /// Begin no change after this time, such as 2h or 30m
+    #[arg(long = "for", value_name = "TIME", value_parser = duration, help_heading = "Parts")]
+    limit: Option<Duration>,
+
+    /// Only wave N, counted from 1
+    #[arg(long, value_name = "N", value_parser = at_least(1), help_heading = "Parts")]
+    wave: Option<usize>,
+
+    /// Take back what is done of the plan
+    #[arg(long, help_heading = "Parts")]
+    back: bool,
+
+    /// Begin no change: only finish half-done ones, or take them back with --back
+    #[arg(long, help_heading = "Parts")]
+    settle: bool,
+
+    /// Also remove the old copies of bases that were restored or started empty
+    #[arg(long, help_heading = "Safety")]
+    remove_kept: bool,
+
+    /// Go on if somebody else changed replicas that the plan doesn't move
+    #[arg(long, help_heading = "Safety")]
+    allow_changed: bool,
+
+    /// Maximum number of requests at the same time
+    #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Pace")]
+    #[arg(value_parser = value_parser!(u16).range(1..=9999))]
+    jobs: u16,
+
+    /// Usual number of bases that begin a change together
+    #[arg(long, value_name = "N", default_value_t = 200, help_heading = "Pace")]
+    #[arg(value_parser = at_least(1))]
+    batch: usize,
+
+    /// How long to wait for a service that stops answering
+    #[arg(long, value_name = "TIME", default_value = "60s", help_heading = "Pace")]
+    #[arg(value_parser = duration)]
+    patience: Duration,
+
+    /// Maximum time of one request
+    #[arg(long, value_name = "TIME", default_value = "70s", help_heading = "Pace")]
+    #[arg(value_parser = duration)]
+    timeout: Duration,
+
+    #[command(flatten)]
+    report: FormatArgs,
+}
+
+/// Parses a time with units, or a number of seconds.
+fn duration(text: &str) -> Result<Duration, &'static str> {
+    let time = text.parse().map(Duration::from_secs).or_else(|_| humantime::parse_duration(text));
+    let time = time.ok().filter(|time| !time.is_zero() && *time <= Duration::from_hours(24 * 28));
+    time.ok_or("expected a time above 0 and up to 28 days, such as 90s, 30m or 2h")
+}
+
+pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
+    if args.plan.as_os_str() == "-" {
+        return Err(Failure::new("the plan has to be a file: its journal is written beside it"));
+    }
+    let file = Input::File(args.plan.clone());
+    let plan = file.read_large_plan()?;
+    let mut rules = RuleArgs { file: args.rules.clone(), ..RuleArgs::default() };
+    rules.live = args.live.clone();
+    // With --proxy, the rules file of `META0_RULES` is ignored.
+    if args.rules.is_some() || args.live.proxy.is_empty() {
+        rules.read_file()?;
+    }
+    let live = rules.live;
+    // The user has to name the namespace or a proxy. A plan file alone never causes a request.
+    live.require("plan run")?;
+    let name = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
+    let namespace = NamespaceArgs { namespace: name, ..live }.find("plan run")?;
+    let subject = Reporter { args, namespace: &namespace, waves: plan.waves().len() };
+    let run = Run::new(&plan, &args.options(&namespace));
+    let mut driver = Driver::new(run, &namespace.proxies, args.jobs, args.timeout);
+    drop(plan);
+    let preview = match driver.until_event(|_| {}) {
+        Event::Preview(preview) => preview,
+        Event::End(result) => {
+            return result.map_err(|error| subject.refusal(&error)).map(|_| Verdict::DONE);
+        }
+    };
+    if args.dry_run {
+        return subject.print_dry_run(&preview, driver.run.steps());
+    }
+    let mut journal = Journal::open(&args.plan)?;
+    confirm(args.yes, |asks| subject.print_preview(&preview, asks))?;
+    journal.begin()?;
+    let report = driver.carry_out(args.limit).map_err(|error| subject.refusal(&error))?;
+    let is_half_changed = report.stuck.iter().any(|stuck| stuck.half_changed);
+    if !is_half_changed && report.failure.is_none() {
+        // An error is harmless: the journal then still marks the plan as interrupted.
+        _ = journal.end(!report.stopped && args.wave.is_none());
+    }
+    let verdict = subject.print(&preview, &report, driver.start.elapsed())?;
+    interrupt().filter(|_| !verdict.is_ok()).map_or(Ok(verdict), |signal| {
+        Err(Failure::interrupted(signal, "interrupted: the same command continues"))
+    })
+}
+
+impl RunArgs {
+    fn options(&self, namespace: &Namespace) -> RunOptions {
+        let options = namespace
+            .options()
+            .jobs(self.jobs.into())
+            .batch(self.batch)
+            .patience(self.patience)
+            .back(self.back)
+            .settle(self.settle)
+            .remove_kept(self.remove_kept)
+            .allow_changed(self.allow_changed);
+        self.wave.into_iter().fold(options, |options, wave| options.wave(wave - 1))
+    }
+}
+
+/// The name of the namespace, from the arguments, the plan or its steps. Fails if they differ.
+fn namespace_name(file: &Input, plan: &Plan, given: Option<&String>) -> Result<String, Failure> {
+    // The default name in steps is not the user's choice, so a given name overrides it.
+    let counts = |name: &String| name != DEFAULT_NAMESPACE || given.is_none();
+    let in_file = match plan.namespace() {
+        Some(name) => Some(name.to_owned()),
+        None => file.read_plan_as::<Steps>()?.and_then(Steps::namespace).filter(counts),
+    };
+    match (in_file, given) {
+        (Some(own), Some(given)) if own != *given => {
+            let (own, given) = (escaped(&own), escaped(given));
+            Err(Failure::new(format!("{file} is for the namespace {own}, not {given}")))
+        }
+        (own, given) => own.or_else(|| given.cloned()).ok_or_else(|| {
+            Failure::new(format!("{file} doesn't name its namespace")).hint("add --namespace NS")
+        }),
+    }
+}
+
+/// The first step of a plan file.
+#[derive(Deserialize)]
+struct Steps {
+    #[serde(deserialize_with = "first_step")]
+    steps: Option<StepRoute>,
+}
+
+#[derive(Deserialize)]
+struct StepRoute {
+    route: String,
+}
+
+impl Steps {
+    fn namespace(self) -> Option<String> {
+        let route = self.steps?.route;
+        let name = route.strip_prefix("/v3.0/")?.split('/').next()?;
+        Some(percent_decode_str(name).decode_utf8().ok()?.into_owned())
+    }
+}
+
+fn first_step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<StepRoute>, D::Error> {
+    struct First;
+
+    impl<'de> Visitor<'de> for First {
+        type Value = Option<StepRoute>;
+
+        fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            f.write_str("steps")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut steps: A) -> Result<Self::Value, A::Error> {
+            let first = steps.next_element()?;
+            while steps.next_element::<IgnoredAny>()?.is_some() {}
+            Ok(first)
+        }
+    }
+    deserializer.deserialize_seq(First)
+}
+
+const COMMAND: &str = "plan run";
+
+/// Prints the preview, the errors and the result of a run.
+struct Reporter<'a> {
+    args: &'a RunArgs,
+    namespace: &'a Namespace,
+    /// The number of waves of the plan.
+    waves: usize,
+}
+
+#[derive(Serialize)]
+struct Json<'a> {
+    namespace: &'a str,
+    back: bool,
+    dry_run: bool,
+    #[serde(flatten)]
+    preview: &'a Preview,
+    #[serde(flatten)]
+    report: Option<&'a RunReport>,
+    /// The number of requests of a dry run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    requests: Option<usize>,
+}
+
+impl Reporter<'_> {
+    fn json<'a>(&'a self, preview: &'a Preview, report: Option<&'a RunReport>) -> Json<'a> {
+        let RunArgs { back, dry_run, .. } = *self.args;
+        Json { namespace: &self.namespace.name, back, dry_run, preview, report, requests: None }
+    }
+
+    /// The failure for a run that did not begin.
+    fn refusal(&self, error: &RunError) -> Failure {
+        let failure = |text: &dyn Display| Failure::new(format!("{text}. Nothing was changed"));
+        let anew = "run it with --settle if it was interrupted. Then `meta0 plan rest` plans what is \
+                    left, and `meta0 plan undo` the way back";
+        let Namespace { name, proxies, .. } = self.namespace;
+        match error {
+            RunError::Proxy { proxy, message } => {
+                failure(&format!("{}: {message}", proxies[*proxy]))
+                    .hint(format!("check that this is a proxy of the namespace {name}"))
+            }
+            RunError::OtherDigits { namespace, .. } => {
+                failure(error).hint(format!("make a new plan with --digits {namespace}"))
+            }
+            RunError::OtherMapping { foreign } if foreign.is_empty() => failure(error)
+                .hint(format!("--allow-changed goes on with this plan. Otherwise, {anew}")),
+            RunError::OtherMapping { .. } => failure(error).hint(anew),
+            RunError::WaveOrder { wave } => {
+                let text = format!("wave {} has to come first", grouped(wave + 1));
+                failure(&text).hint(format!("use --wave {}", wave + 1))
+            }
+            _ => failure(error),
+        }
+    }
+
+    /// What the run will do, and its risks.
+    fn preview(&self, preview: &Preview) -> String {
+        let Self { args, namespace, waves } = *self;
+        let wave =
+            args.wave.map(|wave| format!(" of wave {} of {}", grouped(wave), grouped(waves)));
+        let verb = if args.back { "take back" } else { "make" };
+        let half = if args.settle { "half-done change" } else { "change" };
+        let done = if_any(preview.done_before, |done| format!("; {} made before", grouped(done)));
+        let line = format!(
+            "{}{} to {verb} in the namespace {}, through {}{}\n",
+            plural(preview.changes, half),
+            wave.unwrap_or_default(),
+            escaped(&namespace.name),
+            agree(namespace.proxies.len(), "proxy", "proxies"),
+            if args.back { "" } else { &done },
+        );
+        line + &to_text(&self.risks(preview))
+    }
+
+    fn risks(&self, preview: &Preview) -> Vec<Note> {
+        let down = agree(preview.down.len(), "service is", "services are");
+        let down = Note::new("down", format!("{down} down: {}", first_names(&preview.down)));
+        let mut notes = Vec::from_iter((!preview.down.is_empty()).then_some(down));
+        let mut add = |about, bases: Option<String>, more: &str| {
+            notes.extend(bases.map(|bases| Note::new(about, bases + more)));
+        };
+        let bases = some_bases(&preview.restored, "base has no quorum", "bases have no quorum");
+        add(
+            LAST_COPIES,
+            bases,
+            ". Each is restored from a replica that may lack the latest writes",
+        );
+        let (one, several) = ("dead base starts empty", "dead bases start empty");
+        add(LAST_COPIES, some_bases(&preview.starting_empty, one, several), "");
+        let (one, several) = ("base returns to its old copies", "bases return to their old copies");
+        let risk = ". Clients will not see what was written since the empty start. Stop them first, or \
+                    save the old files: a request during the link can overwrite these";
+        add(LAST_COPIES, some_bases(&preview.returning, one, several), risk);
+        let bases = some_bases(&preview.blocked, "base can't change", "bases can't change");
+        add("blocked", bases, " with the services that are up");
+        let bases = some_bases(&preview.foreign, "base is left out", "bases are left out");
+        add("foreign", bases, ", since somebody else made changes there");
+        if self.namespace.is_from_conf {
+            let text = "only the proxy of sds.conf is flushed: clients of others can get errors";
+            notes.push(Note::with_hint("proxies", text, "name every proxy with --proxy"));
+        }
+        let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
+        notes.extend(self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept)));
+        notes
+    }
+
+    /// Prints the preview on standard error. With `--quiet` and no question to follow, prints only
+    /// the risks for data.
+    fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
+        let text = if is_quiet() && !asks {
+            to_text(self.risks(preview).iter().filter(|note| note.is_urgent()))
+        } else {
+            self.preview(preview)
+        };
+        print_text(&wrap(text, true), true)
+    }
+
+    fn print_dry_run(
+        &self,
+        preview: &Preview,
+        steps: impl Iterator<Item = Step>,
+    ) -> Result<Verdict, Failure> {
+        let proxies = |step: &Step| {
+            &self.namespace.proxies
+                [..if step.kind() == StepKind::Flush { self.namespace.proxies.len() } else { 1 }]
+        };
+        if self.args.report.format == Format::Json || is_quiet() {
+            let requests = Some(steps.map(|step| proxies(&step).len()).sum());
+            let report =
+                Report::new(COMMAND, Verdict::OK, String::new()).notes(self.risks(preview));
+            return report.print(
+                &Json { requests, ..self.json(preview, None) },
+                Format::Json,
+                false,
+            );
+        }
+        print_text(&wrap(format!("dry run: {}", self.preview(preview)), false), false)?;
+        print_with(|out| {
+            for step in steps {
+                let query = step.query().map(|query| format!("?{query}")).unwrap_or_default();
+                let body =
+                    step.body().map(|body| format!(" {}", escaped(body))).unwrap_or_default();
+                for proxy in proxies(&step) {
+                    writeln!(out, "{} {proxy}{}{query}{body}", step.method(), step.route())?;
+                }
+            }
+            Ok(())
+        })?;
+        Ok(Verdict::OK)
+    }
+
+    /// Prints the result of a run that took this time.
+    fn print(
+        &self,
+        preview: &Preview,
+        report: &RunReport,
+        time: Duration,
+    ) -> Result<Verdict, Failure> {
+        let verdict = match () {
+            () if report.has_problems() => Verdict::NOT_OK,
+            () if report.is_complete() => Verdict::DONE,
+            () => Verdict::OPEN,
+        };
+        let made = if self.args.back { "taken back" } else { "made" };
+        let done = match preview.changes {
+            0 if report.stopped => "no change was left to make".to_owned(),
+            0 => "no change was left to make; the replicas were checked".to_owned(),
+            all if report.left == 0 => format!("{} {made}", plural(all, "change")),
+            all => format!("{} of {} {made}", grouped(report.done), plural(all, "change")),
+        };
+        let stuck = if_any(report.stuck.len(), |stuck| {
+            format!("; {} stuck", agree(stuck, "base is", "bases are"))
+        });
+        let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
+        let (problems, leftovers) = (self.problems(report), leftover_notes(report));
+        let mut text = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
+        text.extend(problems.iter().map(|note| note.labelled("problem")));
+        let mut result = Report::new(COMMAND, verdict, text + &to_text(&leftovers));
+        result.if_quiet = to_text(&problems);
+        result.notes = [self.risks(preview), problems, leftovers].concat();
+        result.print(&self.json(preview, Some(report)), self.args.report.format, false)
+    }
+
+    fn problems(&self, report: &RunReport) -> Vec<Note> {
+        let failure = report.failure.as_ref().map(|it| format!("the run gave up: {it}"));
+        let hint = "correct this, and repeat the command";
+        let mut notes = Vec::from_iter(failure.map(|text| Note::with_hint("failure", text, hint)));
+        notes.extend(stuck_notes(report));
+        let half: Vec<_> =
+            report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
+        let half = some_bases(&half, "base is half changed", "bases are half changed");
+        let hint = "keep the plan file: only a run of it finishes them";
+        notes.extend(half.map(|text| Note::with_hint("half_changed", text, hint)));
+        notes.extend(report.unflushed.iter().map(|&proxy| {
+            let proxy = &self.namespace.proxies[proxy];
+            let text = format!("{proxy} was not flushed, so its clients can get errors");
+            Note::with_hint("unflushed", text, "restart this proxy, or repeat the command")
+        }));
+        notes
+    }
+}

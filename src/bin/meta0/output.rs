@@ -1,0 +1,376 @@
+//! Writes files and standard output, and checks that no output replaces an input.
+//!
+//! Files are written completely or not at all. [`Staged::add`] writes to a temporary file beside
+//! the output, and [`Staged::commit`] renames it at the end of a run. Pipes and devices can't be
+//! replaced, so they are written at once.
+
+use std::ffi::OsString;
+use std::fmt;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, BufWriter, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock, OnceLock};
+
+use meta0::Base;
+use same_file::Handle;
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::flag;
+use tempfile::{Builder, NamedTempFile};
+
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::terminal;
+use crate::words::escaped;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Output {
+    Stdout,
+    File(PathBuf),
+}
+
+impl From<OsString> for Output {
+    fn from(path: OsString) -> Self {
+        if path == "-" || path == "/dev/stdout" { Self::Stdout } else { Self::File(path.into()) }
+    }
+}
+
+impl fmt::Display for Output {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Stdout => f.write_str("standard output"),
+            Self::File(path) => escaped(&path.to_string_lossy()).fmt(f),
+        }
+    }
+}
+
+/// A temporary file and the path that it gets. `None` if the output is already written.
+type Temporary = Option<(NamedTempFile, PathBuf)>;
+
+/// The output files of a command, by their kind, such as `plan`.
+#[derive(Debug, Default)]
+#[must_use = "only `commit` writes the files"]
+pub(crate) struct Staged<'a> {
+    files: Vec<(&'static str, &'a Output, Temporary)>,
+    /// The bases that lose their last replica. A mapping file can't express this.
+    pub(crate) emptied: Vec<Base>,
+    /// Lines about the files, for the report.
+    pub(crate) notes: Vec<String>,
+    /// The command to run next, as a line of the text.
+    pub(crate) next: Option<String>,
+}
+
+impl<'a> Staged<'a> {
+    /// Writes an output to a temporary file, if the user named one.
+    pub(crate) fn add(
+        &mut self,
+        kind: &'static str,
+        output: Option<&'a Output>,
+        content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), Failure> {
+        let Some(output) = output else { return Ok(()) };
+        // A page is written in thousands of small pieces, so it needs a buffer.
+        let content = |out: &mut dyn Write| {
+            let mut out = BufWriter::new(out);
+            content(&mut out)?;
+            out.flush()
+        };
+        let temporary = match output {
+            Output::Stdout => {
+                terminal::end_progress();
+                ignore_closed_pipe(to_stdout(content)).map(|()| None)
+            }
+            Output::File(path) => stage_file(path, content),
+        };
+        self.files.push((kind, output, temporary.map_err(|error| cant_write(output, &error))?));
+        Ok(())
+    }
+
+    /// The kind of each file, and the output that the user named.
+    pub(crate) fn files(&self) -> impl Iterator<Item = (&'static str, &'a Output)> {
+        self.files.iter().map(|&(kind, output, _)| (kind, output))
+    }
+
+    /// Whether a file goes to standard output. The report then goes to standard error.
+    pub(crate) fn use_stdout(&self) -> bool {
+        self.files().any(|(_, output)| *output == Output::Stdout)
+    }
+
+    /// A line for each file, such as `plan written to plan.json`, and the notes. `nothing` is the
+    /// text if there is no file.
+    pub(crate) fn describe(&self, nothing: &str) -> String {
+        let nothing = self.files.is_empty().then(|| nothing.to_owned());
+        let lines = self.files().map(|(kind, output)| format!("{kind} written to {output}"));
+        let notes = self.next.iter().chain(&self.notes).cloned();
+        let lines = nothing.into_iter().chain(lines).chain(notes);
+        lines.collect::<Vec<_>>().join("\n")
+    }
+
+    /// Renames all temporary files to their paths, unless the program was interrupted before.
+    pub(crate) fn commit(self) -> Result<(), Failure> {
+        fail_if_interrupted()?;
+        for (file, path) in self.files.into_iter().filter_map(|(_, _, temporary)| temporary) {
+            file.persist(&path).map_err(|error| cant_write(path.display(), &error.error))?;
+        }
+        Ok(())
+    }
+}
+
+/// Writes to standard output. On a terminal, it adds a missing newline at the end.
+fn to_stdout(content: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+    let mut stdout = io::stdout().lock();
+    if !stdout.is_terminal() {
+        return content(&mut stdout);
+    }
+    let mut text = Vec::new();
+    content(&mut text)?;
+    if text.last().is_some_and(|&last| last != b'\n') {
+        text.push(b'\n');
+    }
+    stdout.write_all(&text)
+}
+
+pub(crate) fn cant_write(what: impl fmt::Display, error: &io::Error) -> Failure {
+    Failure::because(format_args!("can't write {what}"), error)
+}
+
+fn stage_file(
+    path: &Path,
+    content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<Temporary> {
+    // Replaces the file that a link points to, not the link.
+    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let old = fs::metadata(&path).ok();
+    if old.as_ref().is_some_and(|old| !old.is_file()) {
+        let mut file = OpenOptions::new().write(true).open(&path)?;
+        return ignore_closed_pipe(content(&mut file)).map(|()| None);
+    }
+    let (builder, folder) = temporary_beside(&path, 0o666)?;
+    let mut file = builder.tempfile_in(folder)?;
+    if let Some(old) = old {
+        file.as_file().set_permissions(old.permissions())?;
+    }
+    content(&mut file as &mut NamedTempFile<File>)?;
+    Ok(Some((file, path)))
+}
+
+/// Prepares a temporary file or folder in the folder of `path`, which is returned too. The umask
+/// applies to `mode`, as for any new file.
+fn temporary_beside(path: &Path, mode: u32) -> io::Result<(Builder<'static, 'static>, &Path)> {
+    let folder = folder_of(path);
+    if !folder.is_dir() {
+        let message = format!("there is no folder {}", folder.display());
+        return Err(io::Error::new(io::ErrorKind::NotFound, message));
+    }
+    let mut builder = Builder::new();
+    builder.prefix(".meta0-");
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(mode));
+    #[cfg(not(unix))]
+    let _ = mode;
+    watch_interrupts();
+    Ok((builder, folder))
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."))
+}
+
+/// Writes to standard output, even with `--quiet`.
+pub(crate) fn print_with(
+    content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> Result<(), Failure> {
+    Staged::default().add("", Some(&Output::Stdout), content)
+}
+
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Suppresses all reports, for `--quiet`.
+pub(crate) fn be_quiet() {
+    IS_QUIET.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn is_quiet() -> bool {
+    IS_QUIET.load(Ordering::Relaxed)
+}
+
+/// Prints a text, even with `--quiet`.
+pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
+    terminal::end_progress();
+    let (name, mut out): (_, Box<dyn Write>) = if to_stderr {
+        ("standard error", Box::new(anstream::stderr().lock()))
+    } else {
+        ("standard output", Box::new(anstream::stdout().lock()))
+    };
+    let result = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    ignore_closed_pipe(result)
+        .map_err(|error| Failure::because(format_args!("can't write {name}"), &error))
+}
+
+/// The input that came from a namespace, in words. Every report ends with it.
+pub(crate) static SOURCE: OnceLock<String> = OnceLock::new();
+
+/// Ignores the error of a pipe whose reader has ended, as in `meta0 … | head`.
+fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        result => result,
+    }
+}
+
+/// The number of the signal that was received, or 0.
+///
+/// By default, an interrupt ends the program at once and leaves its temporary files behind. So from
+/// the first temporary file on, an interrupt is only recorded, and no file is renamed after it. A
+/// second interrupt ends the program at once.
+static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(|| {
+    let (signal, is_second) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
+    for (number, value) in [(SIGINT, 2), (SIGTERM, 15)] {
+        // Handlers run in the order of their registration. A signal without handlers still ends the
+        // program.
+        let _ = flag::register_conditional_default(number, Arc::clone(&is_second))
+            .and_then(|_| flag::register(number, Arc::clone(&is_second)))
+            .and_then(|_| flag::register_usize(number, Arc::clone(&signal), value));
+    }
+    signal
+});
+
+/// Records interrupts from here on. Call it before you create a temporary file.
+pub(crate) fn watch_interrupts() {
+    LazyLock::force(&SIGNAL);
+}
+
+/// Fails if there was an interrupt.
+fn fail_if_interrupted() -> Result<(), Failure> {
+    let failure = |signal| Failure::interrupted(signal, "interrupted: no file was written");
+    interrupt().map(failure).map_or(Ok(()), Err)
+}
+
+/// The number of the signal, if there was an interrupt.
+pub(crate) fn interrupt() -> Option<usize> {
+    Some(SIGNAL.load(Ordering::Relaxed)).filter(|&signal| signal != 0)
+}
+
+/// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty.
+/// They are written to a temporary folder beside it, which is renamed at the end.
+pub(crate) fn write_folder(
+    option: &str,
+    dir: &Path,
+    files: &[(String, String)],
+) -> Result<(), Failure> {
+    let cant_write = |error| cant_write(dir.display(), &error);
+    reject_used(option, dir)?;
+    let (builder, parent) = temporary_beside(dir, 0o777).map_err(cant_write)?;
+    let temporary = builder.tempdir_in(parent).map_err(cant_write)?;
+    for (name, text) in files {
+        fs::write(temporary.path().join(name), text).map_err(cant_write)?;
+    }
+    fail_if_interrupted()?;
+    // This also replaces an empty folder.
+    fs::rename(temporary.path(), dir).map_err(cant_write)?;
+    let _ = temporary.keep();
+    Ok(())
+}
+
+/// Fails if `dir` is a file, or a folder that is not empty.
+fn reject_used(option: &str, dir: &Path) -> Result<(), Failure> {
+    let is_empty = fs::read_dir(dir).map(|mut entries| entries.next().is_none());
+    let problem = match is_empty {
+        Ok(false) => "is not empty",
+        Err(_) if dir.exists() => "is not a readable folder",
+        Ok(true) | Err(_) => return Ok(()),
+    };
+    Err(Failure::new(format!("{} {problem}", dir.display()))
+        .hint(format!("give {option} a new or empty folder")))
+}
+
+/// The name of an argument, and its value if it is given.
+pub(crate) type Named<'a, T> = (&'a str, Option<&'a T>);
+
+pub(crate) fn reject_shared_stdin(inputs: &[Named<'_, Input>]) -> Result<(), Failure> {
+    let mut stdin = inputs.iter().filter(|(_, input)| *input == Some(&Input::Stdin));
+    match (stdin.next(), stdin.next()) {
+        (Some((first, _)), Some((second, _))) => {
+            Err(Failure::new(format!("{first} and {second} can't both be standard input"))
+                .hint("give a file for one of them"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Fails if an output would replace an input or another output.
+pub(crate) fn reject_overwrites(
+    inputs: &[Named<'_, Input>],
+    outputs: &[Named<'_, Output>],
+) -> Result<(), Failure> {
+    let inputs: Vec<_> = inputs
+        .iter()
+        .filter_map(|&(name, input)| Some((name, Target::from_input(input?)?)))
+        .filter(|(_, target)| matches!(target, Target::File(_)))
+        .collect();
+    let mut earlier: Vec<(&str, Target)> = Vec::new();
+    for &(name, output) in outputs {
+        let Some(output) = output else { continue };
+        let Some(target) = Target::from_output(output) else { continue };
+        if let Some((input, _)) = inputs.iter().find(|(_, input)| *input == target) {
+            return Err(Failure::new(format!("{name} {output} is the same file as {input}"))
+                .hint(format!("give {name} another file")));
+        }
+        if let Some((other, _)) = earlier.iter().find(|(_, other)| *other == target) {
+            return Err(Failure::new(format!("{other} and {name} are the same file"))
+                .hint("give another file to one of them"));
+        }
+        earlier.push((name, target));
+    }
+    Ok(())
+}
+
+/// What a path refers to. Two paths of one file have equal targets, since links are followed.
+#[derive(Debug, PartialEq, Eq)]
+enum Target {
+    /// A regular file.
+    File(Handle),
+    /// A pipe, a device, or a file that doesn't exist yet, with its absolute path.
+    Path(PathBuf),
+    /// Standard output, if it isn't redirected to a regular file.
+    Stdout,
+}
+
+impl Target {
+    fn from_input(input: &Input) -> Option<Self> {
+        match input {
+            Input::Stdin => Self::from_stream(Handle::stdin()),
+            Input::File(path) => Self::from_path(path),
+            Input::Text { .. } => None,
+        }
+    }
+
+    fn from_output(output: &Output) -> Option<Self> {
+        match output {
+            Output::Stdout => Self::from_stream(Handle::stdout()).or(Some(Self::Stdout)),
+            Output::File(path) => Self::from_path(path),
+        }
+    }
+
+    /// The regular file that a stream is redirected to, if it is.
+    fn from_stream(stream: io::Result<Handle>) -> Option<Self> {
+        let stream = stream.ok()?;
+        let is_file = stream.as_file().metadata().is_ok_and(|metadata| metadata.is_file());
+        is_file.then_some(Self::File(stream))
+    }
+
+    /// `None` if the folder doesn't exist. Writing the file reports this error later.
+    fn from_path(path: &Path) -> Option<Self> {
+        // A pipe must not be opened here: if it is closed again, its writer fails.
+        if path.is_file()
+            && let Ok(file) = Handle::from_path(path)
+        {
+            return Some(Self::File(file));
+        }
+        let full = fs::canonicalize(path).ok().or_else(|| {
+            let folder = fs::canonicalize(folder_of(path)).ok()?;
+            Some(folder.join(path.file_name()?))
+        });
+        full.map(Self::Path)
+    }
+}
