@@ -102,7 +102,7 @@ pub(crate) struct Course {
 
 /// A point in a course.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Station {
+pub(crate) struct CoursePoint {
     /// The number of completed changes.
     pub(crate) done: usize,
     /// Whether the base has both the old and the new service of the next change.
@@ -134,13 +134,14 @@ impl Course {
     }
 
     /// The point at which the base has exactly these services. `None` if there is no such point.
-    pub(crate) fn station(&self, row: &Peers) -> Option<Station> {
+    pub(crate) fn point(&self, row: &Peers) -> Option<CoursePoint> {
         let is_between = |rows: &[Peers]| rows[0].union(&rows[1]).eq(row);
         match self.rows.iter().rposition(|other| other == row) {
-            Some(done) => Some(Station { done, is_joined: false }),
-            None => {
-                Some(Station { done: self.rows.windows(2).rposition(is_between)?, is_joined: true })
-            }
+            Some(done) => Some(CoursePoint { done, is_joined: false }),
+            None => Some(CoursePoint {
+                done: self.rows.windows(2).rposition(is_between)?,
+                is_joined: true,
+            }),
         }
     }
 

@@ -19,7 +19,7 @@ mod wave;
 pub use apply::ApplyError;
 pub(crate) use apply::Weights;
 pub use course::WithoutSteps;
-pub(crate) use course::{Course, Courses, Method, Peers, Station, has_quorum};
+pub(crate) use course::{Course, CoursePoint, Courses, Method, Peers, has_quorum};
 pub use diff::DiffError;
 pub use file::PlanFileError;
 pub use partial::{Partial, WavePartial};

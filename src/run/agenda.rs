@@ -7,7 +7,7 @@ use super::report::{Preview, RunError};
 use super::state::{Link, State};
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::{Course, Courses, Method, Peers, Plan, Station};
+use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan};
 
 /// A job that has not begun.
 #[derive(Debug, Clone, Copy)]
@@ -40,7 +40,7 @@ struct Standing {
     base: Base,
     row: Peers,
     course: Course,
-    station: Station,
+    point: CoursePoint,
 }
 
 impl Agenda {
@@ -97,7 +97,7 @@ impl Agenda {
         bases.filter(|base| self.left_out.binary_search(base).is_err()).filter_map(|base| {
             let (row, course) =
                 (mapping.services_of(base).map(str::to_owned).collect(), self.courses.get(base));
-            Some(Standing { base, station: course.station(&row)?, row, course })
+            Some(Standing { base, point: course.point(&row)?, row, course })
         })
     }
 
@@ -106,7 +106,7 @@ impl Agenda {
         let bases = self.courses.plan().changed_bases();
         let is_foreign = |base: &Base| {
             self.left_out.binary_search(base).is_err()
-                && self.courses.get(*base).station(&state.row(*base)).is_none()
+                && self.courses.get(*base).point(&state.row(*base)).is_none()
         };
         bases.filter(is_foreign).collect()
     }
@@ -117,9 +117,9 @@ impl Agenda {
 
     /// The changes of a base that the run has yet to make.
     fn open(&self, standing: &Standing) -> impl Iterator<Item = PendingJob> {
-        let Standing { base, course, station, .. } = standing;
-        let count = if self.is_settling { usize::from(station.is_joined) } else { usize::MAX };
-        let changes = course.waves.iter().enumerate().skip(station.done).take(count);
+        let Standing { base, course, point, .. } = standing;
+        let count = if self.is_settling { usize::from(point.is_joined) } else { usize::MAX };
+        let changes = course.waves.iter().enumerate().skip(point.done).take(count);
         let changes = changes.filter(|(_, wave)| self.covers(**wave));
         changes.map(|(done, &wave)| PendingJob { base: *base, goal: done + 1, wave: Some(wave) })
     }
@@ -136,7 +136,7 @@ impl Agenda {
     /// to the first open change. They are checked first, and the other finished bases last.
     pub(super) fn items(&self, mapping: &PrefixMapping, recent: usize) -> VecDeque<PendingJob> {
         let mut checks = Vec::new();
-        for Standing { base, course, station: Station { done, is_joined }, .. } in
+        for Standing { base, course, point: CoursePoint { done, is_joined }, .. } in
             self.standings(mapping)
         {
             let seen = if self.is_settling { &course.waves[..] } else { &course.waves[..done] };
@@ -164,8 +164,8 @@ impl Agenda {
     /// service, they have the last base that it received.
     pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<Link> {
         let (mut links, mut last) = (Vec::new(), BTreeMap::new());
-        for Standing { base, row, course, station } in self.standings(mapping) {
-            let Some(begun) = (station.done + usize::from(station.is_joined)).checked_sub(1) else {
+        for Standing { base, row, course, point } in self.standings(mapping) {
+            let Some(begun) = (point.done + usize::from(point.is_joined)).checked_sub(1) else {
                 continue;
             };
             if self.is_back && self.starts_empty(base) {
@@ -196,21 +196,21 @@ impl Agenda {
         };
         let mut earlier: Option<usize> = None;
         for standing in self.standings(&state.mapping) {
-            let Standing { base, ref row, ref course, station } = standing;
-            let method = course.method(row, station.done, |service| !state.dead.contains(service));
-            let next = course.waves.get(station.done).copied();
+            let Standing { base, ref row, ref course, point } = standing;
+            let method = course.method(row, point.done, |service| !state.dead.contains(service));
+            let next = course.waves.get(point.done).copied();
             if method.is_ok() && !self.is_settling && next.is_some() && next < self.wave {
                 earlier = next.into_iter().chain(earlier).min();
             }
             let changes = self.open(&standing).count();
             preview.changes += changes;
-            preview.done_before += station.done;
+            preview.done_before += point.done;
             if changes == 0 {
                 continue;
             }
             // A receiver that is down may return during the run.
-            let later = course
-                .method(row, station.done, |it| !row.contains(it) || !state.dead.contains(it));
+            let later =
+                course.method(row, point.done, |it| !row.contains(it) || !state.dead.contains(it));
             let is_dead = method == Ok(Method::StartEmpty);
             match (later, self.starts_empty(base)) {
                 (_, true) if self.is_back => preview.returning.push(base),

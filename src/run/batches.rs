@@ -171,7 +171,7 @@ impl Queue {
         let course = agenda.courses.get(base);
         let is_needed = handle.lock(|exchange, state| {
             let is_stuck = state.outcomes.get(&base).is_some_and(|it| it.hindrance.is_some());
-            let is_done = course.station(&state.row(base)).is_some_and(|it| it.done >= goal);
+            let is_done = course.point(&state.row(base)).is_some_and(|it| it.done >= goal);
             if self.begun.contains(&base) && (is_stuck || is_done) {
                 state.progress.parts_done += parts(&item);
                 state.progress.begun += usize::from(wave.is_some());

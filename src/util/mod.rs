@@ -1,22 +1,14 @@
 //! Small tools that know nothing about clusters: typed indices, lists, and parts of messages and of
 //! JSON.
 
-mod byte_offset;
 mod index;
+mod json;
 mod lists;
-mod objects;
-mod padded;
-mod plural;
-mod shown;
-mod words;
+mod text;
 
-pub use words::WordError;
+pub use text::WordError;
 
-pub(crate) use byte_offset::byte_offset;
 pub(crate) use index::{Id, LIMIT, Name, Node, Place, PlanName, Unit, renumbered};
+pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
-pub(crate) use objects::{distinct, serialize_object};
-pub(crate) use padded::padded;
-pub(crate) use plural::{grouped, plural};
-pub(crate) use shown::Shown;
-pub(crate) use words::{Listed, first_few, read_word};
+pub(crate) use text::{Listed, Shown, first_few, grouped, padded, plural, read_word};

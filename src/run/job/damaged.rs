@@ -2,7 +2,7 @@
 //! addresses. Here the link comes first. The job then finds a master, and stores the peers.
 
 use super::Job;
-use crate::plan::{Method, Peers, Station, has_quorum};
+use crate::plan::{CoursePoint, Method, Peers, has_quorum};
 use crate::run::replicas::{Files, only};
 use crate::run::report::Hindrance;
 
@@ -11,13 +11,13 @@ impl Job {
     pub(super) async fn bypass_master(
         &mut self,
         row: &Peers,
-        station: Station,
+        point: CoursePoint,
         files: &Files,
     ) -> Result<bool, Hindrance> {
         if self.starts_empty && self.is_back {
             return self.return_to_data(row, files).await.map(|()| true);
         }
-        let method = self.course.method(row, station.done, |service| files.up.contains(service));
+        let method = self.course.method(row, point.done, |service| files.up.contains(service));
         if self.starts_empty && !files.up.is_disjoint(row) {
             return Err(Hindrance::Returned);
         }

@@ -28,7 +28,7 @@ use super::report::{Hindrance, Retention};
 use super::state::{GRACE, Handle, Link, Outcome, pause};
 use super::view::View;
 use crate::cluster::Base;
-use crate::plan::{Course, Peers, Station, has_quorum};
+use crate::plan::{Course, CoursePoint, Peers, has_quorum};
 
 /// The number of looks after which a base that gets nowhere counts as failing.
 const LOOKS: u32 = 4;
@@ -102,13 +102,12 @@ impl Job {
     }
 
     /// The point that the base has reached.
-    fn station(&self) -> Option<Station> {
-        self.course.station(&self.handle().with(|state| state.row(self.replicas.base)))
+    fn point(&self) -> Option<CoursePoint> {
+        self.course.point(&self.handle().with(|state| state.row(self.replicas.base)))
     }
 
     fn has_reached(&self, aim: Aim) -> bool {
-        self.station()
-            .is_some_and(|station| matches!(aim, Aim::Forward(goal) if station.done >= goal))
+        self.point().is_some_and(|point| matches!(aim, Aim::Forward(goal) if point.done >= goal))
     }
 
     /// Brings the base to its aim. If that fails, takes back the change that has begun. Returns
@@ -119,7 +118,7 @@ impl Job {
         self.files = self.replicas.files(&services).await.ok();
         let (patience, is_stopping) =
             self.handle().with(|it| (it.options.patience, it.stop.is_some()));
-        if is_stopping && !self.station().is_some_and(|station| station.is_joined) {
+        if is_stopping && !self.point().is_some_and(|point| point.is_joined) {
             return None;
         }
         if let Err(hindrance) = self.reach(patience).await {
@@ -202,7 +201,7 @@ impl Job {
     }
 
     /// The row to reach next.
-    fn target(&self, row: &Peers, Station { done, is_joined }: Station) -> Peers {
+    fn target(&self, row: &Peers, CoursePoint { done, is_joined }: CoursePoint) -> Peers {
         let may_begin = self.outcome.is_half_changed || self.handle().with(|it| it.stop.is_none());
         match self.aim {
             Aim::Forward(goal) if is_joined || (done < goal && may_begin) => {
@@ -221,16 +220,16 @@ impl Job {
 
     /// Looks at the base, and does the next thing.
     async fn advance(&mut self, row: &Peers) -> Result<AfterLook, Hindrance> {
-        let station = self.course.station(row).ok_or(Hindrance::Foreign)?;
-        self.outcome.is_half_changed |= station.is_joined;
+        let point = self.course.point(row).ok_or(Hindrance::Foreign)?;
+        self.outcome.is_half_changed |= point.is_joined;
         let files = match self.files.take() {
             Some(files) => files,
             None => self.replicas.files(&self.course.services()).await?,
         };
-        let target = self.target(row, station);
+        let target = self.target(row, point);
         if target != *row
             && matches!(self.aim, Aim::Forward(_))
-            && self.bypass_master(row, station, &files).await?
+            && self.bypass_master(row, point, &files).await?
         {
             return Ok(AfterLook::Again);
         }
@@ -279,7 +278,7 @@ impl Job {
             view.elect(&self.replicas, stale, row).await;
             return Ok(AfterLook::Again);
         }
-        self.outcome.is_half_changed = station.is_joined;
+        self.outcome.is_half_changed = point.is_joined;
         match one_nearer(row, &target) {
             Some(next) => self.change_peers(&view, &next, files).await,
             None => self.finish(&view).await,
@@ -313,7 +312,7 @@ impl Job {
         // If the base has no file, an old copy is the only one.
         let old = files.held.iter().filter(|_| self.course.has_copies);
         self.outcome.old_copies = old.map(|it| (it.clone(), Retention::Kept)).collect();
-        self.outcome.is_half_changed = self.course.station(row).is_none_or(|it| it.is_joined);
+        self.outcome.is_half_changed = self.course.point(row).is_none_or(|it| it.is_joined);
         Ok(AfterLook::End)
     }
 
@@ -346,7 +345,7 @@ impl Job {
         if !self.course.has_copies {
             return Peers::new();
         }
-        let done = self.course.station(row).map_or(0, |station| station.done);
+        let done = self.course.point(row).map_or(0, |point| point.done);
         let is_last = self.aim == Aim::Retreat || self.handle().with(|it| it.options.settle);
         let last = if is_last { self.course.waves.len().min(done + 1) } else { done };
         self.course.rows[..=last].iter().flatten().cloned().collect()

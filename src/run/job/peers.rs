@@ -23,7 +23,7 @@ impl Job {
         let (all, common) = (&(row | stored) | cached, &(row & stored) & cached);
         let extra = &all - row;
         let is_on_course =
-            |peers: &Peers| self.course.has_copies && self.course.station(peers).is_some();
+            |peers: &Peers| self.course.has_copies && self.course.point(peers).is_some();
         if is_adjacent(&all, &common) {
             // One service is being added or dropped.
             let next = if (&all - &common).is_subset(target) { &all } else { &common };
@@ -154,7 +154,7 @@ impl Job {
 
     /// The services that can send the base: first the one that the plan has chosen.
     pub(super) fn sources(&self, row: &Peers, files: &Files) -> Vec<String> {
-        let done = self.course.station(row).map_or(0, |station| station.done);
+        let done = self.course.point(row).map_or(0, |point| point.done);
         let chosen = self.course.senders.get(done).and_then(Option::as_ref);
         let mut sources: Vec<_> = row.intersection(&files.held).cloned().collect();
         sources.sort_by_key(|service| Some(service) != chosen);

@@ -1,8 +1,7 @@
-//! Reads values from the words that they print as, and prints lists of names.
+//! Parts of messages: numbers, lists, padding, and text from input. Also reads values from the words
+//! that they print as.
 
-use std::fmt;
-
-use crate::util::shown::Shown;
+use std::fmt::{self, Write};
 
 /// Finds the value that prints as `text`. Its words can be joined by `-` or `_`, as in options and
 /// keys.
@@ -68,15 +67,58 @@ impl WordError {
     }
 }
 
+/// A number with its noun: `1 base`, `10,923 bases`.
+pub(crate) fn plural(count: u64, noun: &str) -> String {
+    format!("{} {noun}{}", grouped(count), if count == 1 { "" } else { "s" })
+}
+
+/// A number with commas between groups of three digits: `10,923`.
+pub(crate) fn grouped(number: u64) -> String {
+    let digits = number.to_string();
+    let mut text = String::new();
+    for (place, digit) in digits.chars().enumerate() {
+        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
+/// Prints a text with harmless escapes in place of control characters and of invisible marks that
+/// change the direction of writing, such as `\n` and `\u{202e}`.
+///
+/// Addresses come from dumps. An address with a line break could forge a line of a report. Text
+/// that is already escaped stays as it is.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Shown<'a>(pub(crate) &'a str);
+
+impl fmt::Display for Shown<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.chars().try_for_each(|letter| match letter {
+            '"' | '\'' | '\\' => f.write_char(letter),
+            _ => letter.escape_debug().fmt(f),
+        })
+    }
+}
+
+/// Prints a short value with the width of its format, such as `{:<24}`.
+pub(crate) fn padded(f: &mut fmt::Formatter<'_>, text: fmt::Arguments<'_>) -> fmt::Result {
+    match (f.width(), f.precision()) {
+        (None, None) => f.write_fmt(text),
+        _ => f.pad(&text.to_string()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use serde::Serialize;
+    use serde::de::DeserializeOwned;
     use std::fmt::{Debug, Display};
     use std::str::FromStr;
 
-    use serde::Serialize;
-    use serde::de::DeserializeOwned;
-
     use super::*;
+    use crate::{Band, Digits, Level, Prefix, Ratio, Rules, Service};
     use crate::{BreachKind, Harm, ServiceState, StepKind, Strategy};
 
     fn assert_reads<T>(all: &[T])
@@ -106,5 +148,27 @@ mod tests {
         assert_reads(ServiceState::ALL);
         assert_reads(StepKind::ALL);
         assert_reads(Strategy::ALL);
+    }
+
+    #[test]
+    fn digits_stand_in_groups_of_three() {
+        let numbers = [0, 1, 999, 1_000, 10_923, 1_234_567];
+        assert_eq!(numbers.map(grouped), ["0", "1", "999", "1,000", "10,923", "1,234,567"]);
+        assert_eq!([plural(1, "base"), plural(2_000, "base")], ["1 base", "2,000 bases"]);
+    }
+
+    #[test]
+    fn short_values_are_as_wide_as_asked() {
+        let service = Service::new("a", "h.d".parse().unwrap());
+        assert_eq!(format!("{:<8}|{:>4}|", service.location(), Ratio::new(7, 2)), "h.d     | 7/2|");
+        assert_eq!(format!("{service:>9}|{:^6}|", Prefix::new(0xAF)), "  a (h.d)| 00AF |");
+        let [none, two] = [0, 2].map(|digits| Digits::new(digits).unwrap().base(0).unwrap());
+        assert_eq!(format!("{none:<4}|{two:<4}|{:<5}|", Level::Host), "    |00  |host |");
+        let rules = Rules::new(3).unwrap();
+        assert_eq!(format!("{rules:>40}"), format!("{:>40}", rules.to_string()));
+        assert_eq!(
+            format!("{:>6}|{:<4}|", Band { floor: 2, ceil: 4 }, Band { floor: 1, ceil: 1 }),
+            "  2..4|1   |"
+        );
     }
 }
