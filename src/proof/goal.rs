@@ -255,9 +255,7 @@ impl RebalanceOptions {
         self.max_moves_per_base = Some(most);
         self
     }
-}
 
-impl RebalanceOptions {
     /// The rules.
     #[must_use]
     pub const fn get_rules(&self) -> Rules {
@@ -439,9 +437,7 @@ impl DecommissionOptions {
         self.strategy = strategy;
         self
     }
-}
 
-impl DecommissionOptions {
     /// The rules.
     #[must_use]
     pub const fn get_rules(&self) -> Rules {

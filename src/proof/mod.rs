@@ -6,4 +6,6 @@ mod goal;
 pub use certificate::{Budget, Certificate, CertificateError};
 pub use goal::{DecommissionOptions, Goal, RebalanceOptions, Strategy};
 
-pub(crate) use certificate::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT, Terms, WrongResult};
+pub(crate) use certificate::{
+    Counts, DOMAIN_WEIGHT, Numbers, Role, SERVICE_WEIGHT, Terms, WrongResult,
+};

@@ -1,5 +1,5 @@
-//! What a plan with a maximum number of moves leaves undone, and the least that any plan with as
-//! many moves leaves.
+//! Compares the result of a limited plan with the best result that any plan with as many moves can
+//! have.
 //!
 //! # Bases
 //!
@@ -7,15 +7,15 @@
 //! that the base lacks beside those of its own that the rules let it keep. So a number of moves
 //! repairs the most bases if those that need the fewest moves come first.
 //!
-//! Restoring quorums comes before this. It concerns the bases without a quorum that still have a
-//! replica up, from which the others can be copied. Of `n` replicas, `n / 2 + 1` must be up, and a
-//! plan leaves no base with fewer replicas than it has, up to the number that the rules want. This,
-//! too, gives a number of moves for each base, and again those that need the fewest come first. The
-//! moves that repair a base also restore its quorum.
+//! Quorums come before repairs. They concern the bases that have no quorum but still have a replica
+//! up, from which the others can be copied. Of `n` replicas, `n / 2 + 1` must be up, and a plan
+//! leaves each base as many replicas as it had, up to the wanted number. So each quorum also needs
+//! a known number of moves, and those that need the fewest come first. The moves that repair a base
+//! also restore its quorum.
 //!
-//! So two limits hold for the number of repaired bases. A plan that restores the most quorums
-//! repairs no more than the moves that are left then can. And no plan repairs more than all moves
-//! could if quorums did not come first.
+//! So two limits hold for the number of repaired bases. A plan that restores the most quorums has
+//! only the remaining moves for repairs. And no plan repairs more bases than one that ignores
+//! quorums.
 //!
 //! # Replicas
 //!
@@ -39,19 +39,20 @@
 //!
 //! # How many replicas are misplaced
 //!
-//! Bottom-up, each service and domain passes a number of replicas on to its parent: the number that
-//! it has if its band allows this, or else the nearest number that it allows. The replicas that it
-//! passes on without having them are misplaced, and no others are. This follows from a claim: a
-//! node that could pass on `k` replicas without more misplaced ones needs `max(0, x - k)` more of
-//! them to pass on `x`. The claim is true for a service. It is true for a domain if it is true for
-//! its parts, since either all of them can be asked for more replicas, or all for fewer.
+//! From the bottom up, each service and domain passes its load on to its parent, limited to the
+//! range that its band allows. If it passes on more replicas than it has, the difference is
+//! misplaced. No other replicas are.
+//!
+//! This follows from a claim: if a node can pass on `k` replicas without more misplaced ones, it
+//! needs `max(0, x - k)` more to pass on `x`. The claim is true for a service. It is true for a
+//! domain if it is true for its parts, since either all parts pass on more replicas, or all pass on
+//! fewer.
 
 use std::fmt;
 
-use super::SERVICE_WEIGHT;
-use super::census::{Invalid, Needs};
-use super::numbers::Numbers;
+use super::census::{Invalid, RepairCost};
 use super::terms::{Node, Terms};
+use super::{Numbers, SERVICE_WEIGHT};
 use crate::mapping::PrefixMapping;
 use crate::placement::Band;
 use crate::util::{grouped, plural};
@@ -90,20 +91,21 @@ impl Terms<'_> {
         }
         let mut nodes = Vec::new();
         self.for_each_node(numbers, |node| nodes.push(node));
-        let [(bases, misplaced_before), (still, misplaced)] =
+        let [(bases, misplaced_before), (left_invalid, misplaced)] =
             self.censuses(after, changed).map(|it| (it.invalid, self.misplaced(&nodes, &it.loads)));
         let (least_to_revive, least_to_mend) = least_left(&bases, moves);
         let (lacking, spread) = (bound.saturating_sub(moves), self.spread(numbers));
         let at_least = misplaced_before.saturating_sub(moves);
-        let next = still.keys().filter_map(|base| base.revival).min();
-        let next = next.or_else(|| still.keys().map(|base| base.price).filter(|it| *it > 0).min());
+        let next = left_invalid.keys().filter_map(|base| base.quorum_moves).min();
+        let next =
+            next.or_else(|| left_invalid.keys().map(|base| base.price).filter(|it| *it > 0).min());
         Some(Budget {
             moves,
             to_revive_before: count_to_revive(&bases),
-            to_revive: count_to_revive(&still),
+            to_revive: count_to_revive(&left_invalid),
             least_to_revive,
             to_mend_before: bases.values().sum(),
-            to_mend: still.values().sum(),
+            to_mend: left_invalid.values().sum(),
             least_to_mend,
             misplaced_before,
             misplaced,
@@ -123,13 +125,13 @@ impl Terms<'_> {
         if self.is_soft || !self.names.up.contains(&false) {
             return (0, 0);
         }
-        let revivals = self.mapping.rows().filter_map(|row| self.revival(row, &self.names));
-        revivals.fold((0, 0), |(bases, moves), revival| (bases + 1, moves + revival))
+        let needs = self.mapping.rows().filter_map(|row| self.quorum_moves(row, &self.names));
+        needs.fold((0, 0), |(bases, moves), quorum_moves| (bases + 1, moves + quorum_moves))
     }
 
     /// The largest difference between the numbers of two services that can get replicas.
     fn spread(&self, numbers: &Numbers) -> usize {
-        let services = numbers.services.iter().zip(&self.parts.open);
+        let services = numbers.services.iter().zip(&self.roles.open);
         let numbers = services.filter(|(_, is_open)| **is_open).map(|(number, _)| *number);
         let (least, most) = numbers.fold((i64::MAX, i64::MIN), |(a, b), n| (a.min(n), b.max(n)));
         if least > most { 0 } else { usize::try_from(most.abs_diff(least)).unwrap_or(usize::MAX) }
@@ -138,47 +140,52 @@ impl Terms<'_> {
     /// The number of misplaced replicas for these loads, which are by place.
     fn misplaced(&self, nodes: &[Node], loads: &[u64]) -> usize {
         // The parts that are in no domain yet, each at its first place.
-        let mut parts = vec![Passed::default(); loads.len()];
+        let mut parts = vec![LoadRange::default(); loads.len()];
         let mut misplaced = 0;
         for node in nodes.iter().rev() {
             let Band { floor, ceil } = node.band;
             let here = &mut parts[node.start..node.end];
-            let Passed { least, most, now } = if node.weight == SERVICE_WEIGHT {
-                Passed { least: floor, most: ceil, now: loads[node.start] }
+            let LoadRange { least, most, now } = if node.weight == SERVICE_WEIGHT {
+                LoadRange { least: floor, most: ceil, now: loads[node.start] }
             } else {
-                let all = here.iter().copied().fold(Passed::default(), Passed::and);
-                Passed { least: all.least.max(floor), most: all.most.min(ceil), ..all }
+                let all = here.iter().copied().fold(LoadRange::default(), LoadRange::and);
+                LoadRange { least: all.least.max(floor), most: all.most.min(ceil), ..all }
             };
             misplaced += least.saturating_sub(now);
-            here.fill(Passed::default());
-            here[0] = Passed { least, most, now: now.min(most).max(least) };
+            here.fill(LoadRange::default());
+            here[0] = LoadRange { least, most, now: now.min(most).max(least) };
         }
-        let now = parts.into_iter().fold(Passed::default(), Passed::and).now;
+        let now = parts.into_iter().fold(LoadRange::default(), LoadRange::and).now;
         let all = (self.mapping.num_bases() * self.replicas) as u64;
         usize::try_from(misplaced + all.saturating_sub(now)).unwrap_or(usize::MAX)
     }
 }
 
 fn count_to_revive(bases: &Invalid) -> usize {
-    bases.iter().filter(|(base, _)| base.revival.is_some()).map(|(_, count)| count).sum()
+    bases.iter().filter(|(base, _)| base.quorum_moves.is_some()).map(|(_, count)| count).sum()
 }
 
 /// The minimum number of bases whose quorum this many moves don't restore, and the minimum number
 /// of bases that a plan with the most restored quorums does not repair.
 fn least_left(bases: &Invalid, moves: usize) -> (usize, usize) {
-    let (revived, left) = afford(bases, |base| base.revival, moves);
-    let is_by_revival = |base: Needs| base.revival == Some(base.price);
-    let rest = |base: Needs| base.price - base.revival.unwrap_or(0);
-    let (by_revival, _) = afford(bases, |base| is_by_revival(base).then_some(0), 0);
-    let (others, _) = afford(bases, |base| (!is_by_revival(base)).then(|| rest(base)), left);
+    let (restored, left) = afford(bases, |base| base.quorum_moves, moves);
+    let is_repaired_by_quorum = |base: RepairCost| base.quorum_moves == Some(base.price);
+    let rest = |base: RepairCost| base.price - base.quorum_moves.unwrap_or(0);
+    let (repaired_by_quorum, _) = afford(bases, |base| is_repaired_by_quorum(base).then_some(0), 0);
+    let (others, _) =
+        afford(bases, |base| (!is_repaired_by_quorum(base)).then(|| rest(base)), left);
     let (most, _) = afford(bases, |base| Some(base.price), moves);
-    let repaired = most.min(by_revival.min(revived) + others);
-    (count_to_revive(bases) - revived, bases.values().sum::<usize>() - repaired)
+    let repaired = most.min(repaired_by_quorum.min(restored) + others);
+    (count_to_revive(bases) - restored, bases.values().sum::<usize>() - repaired)
 }
 
-/// The number of bases whose price this many moves can pay, the lowest first, and the number of moves
-/// that are left. Bases without a price don't count.
-fn afford(bases: &Invalid, price: impl Fn(Needs) -> Option<usize>, moves: usize) -> (usize, usize) {
+/// The number of bases that this many moves are enough for, the cheapest first, and the number of
+/// moves that are left. Bases without a price don't count.
+fn afford(
+    bases: &Invalid,
+    price: impl Fn(RepairCost) -> Option<usize>,
+    moves: usize,
+) -> (usize, usize) {
     let mut prices: Vec<_> =
         bases.iter().filter_map(|(&base, &count)| Some((price(base)?, count))).collect();
     prices.sort_unstable();
@@ -191,13 +198,13 @@ fn afford(bases: &Invalid, price: impl Fn(Needs) -> Option<usize>, moves: usize)
 /// The minimum and maximum number of replicas that a service or domain can pass on, and the number
 /// that it passes on.
 #[derive(Debug, Clone, Copy, Default)]
-struct Passed {
+struct LoadRange {
     least: u64,
     most: u64,
     now: u64,
 }
 
-impl Passed {
+impl LoadRange {
     const fn and(self, other: Self) -> Self {
         Self {
             least: self.least.saturating_add(other.least),
@@ -302,8 +309,8 @@ impl fmt::Display for Budget {
             |some: usize, all, noun| format!("{} of {}", grouped(some as u64), count(all, noun));
         // A plan from a file may give extra replicas to a base that needed no repair.
         let repaired = self.to_mend_before.saturating_sub(self.to_mend);
-        let revived = self.to_revive_before - self.to_revive;
-        let revived = of(revived, self.to_revive_before, "base");
+        let restored = self.to_revive_before - self.to_revive;
+        let restored = of(restored, self.to_revive_before, "base");
         // The new replicas of repaired bases can be misplaced, too.
         let misplaced = match self.misplaced_before {
             before if self.misplaced > before => count(self.misplaced, "replica"),
@@ -311,7 +318,7 @@ impl fmt::Display for Budget {
         };
         let s = if self.moves == 1 { "s" } else { "" };
         let results = [
-            (self.to_revive_before, format!("restore{s} the quorum of {revived}")),
+            (self.to_revive_before, format!("restore{s} the quorum of {restored}")),
             (
                 self.to_mend_before,
                 format!("repair{s} {}", of(repaired, self.to_mend_before, "invalid base")),

@@ -29,8 +29,8 @@
 //! each replica outside a band. The bound, minus what a plan pays for such replicas, is a lower
 //! bound on the moves of all plans whose loads are no further outside.
 //!
-//! The minimum of a base is found with a greedy choice ([`greed`]). For nearly all bases, a sum
-//! gives the same result without it ([`savings`]). A plan does the following:
+//! A greedy choice finds the minimum of a base ([`greedy`]). For nearly all bases, a sum gives the
+//! same result faster ([`savings`]). The goal decides which replicas a base places:
 //!
 //! - A rebalance moves replicas that are not held. Each base places as many replicas as it lacks
 //!   beside the held ones. If these leave it no room, [`waiver`] finds its result.
@@ -39,13 +39,8 @@
 
 mod bound;
 mod budget;
-mod caps;
 mod census;
-mod format;
-mod greed;
-mod numbers;
-mod outcome;
-mod parts;
+mod greedy;
 mod savings;
 mod terms;
 mod waiver;
@@ -55,31 +50,30 @@ mod tests;
 
 pub use budget::Budget;
 
-pub(crate) use self::numbers::Numbers;
-pub(crate) use self::outcome::WrongResult;
-pub(crate) use self::terms::Terms;
+pub(crate) use bound::WrongResult;
+pub(crate) use terms::{Counts, Role, Terms};
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use serde::de::{Error, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::cluster::{Base, Digits, Level, Topology};
-use crate::mapping::PrefixMapping;
+use crate::cluster::{Base, Digits, Domain, Level, Topology};
+use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
 use crate::util::Shown;
 
-/// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` has the proof
-/// that loads of services come before those of domains, and both before moves.
+/// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` proves that these
+/// weights rank the loads of services first, then those of domains, then moves.
 pub(crate) const SERVICE_WEIGHT: i64 = 1 << 40;
 
 /// The cost of a replica outside the band of a domain.
 pub(crate) const DOMAIN_WEIGHT: i64 = 1 << 20;
 
 /// The largest absolute value of a number in a certificate, so that no sum overflows.
-const MOST: i64 = 1 << 60;
+const MAX_NUMBER: i64 = 1 << 60;
 
 /// Numbers for services, domains and the root, which prove a lower bound on the moves of every
 /// plan.
@@ -120,22 +114,22 @@ const MOST: i64 = 1 << 60;
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Certificate {
-    #[serde(deserialize_with = "format::root")]
+    #[serde(deserialize_with = "read_root")]
     root: i64,
-    #[serde(deserialize_with = "format::named")]
-    site: Named,
-    #[serde(deserialize_with = "format::named")]
-    rack: Named,
-    #[serde(deserialize_with = "format::named")]
-    host: Named,
-    #[serde(deserialize_with = "format::named")]
-    volume: Named,
-    #[serde(deserialize_with = "format::named")]
-    service: Named,
+    #[serde(deserialize_with = "read_named")]
+    site: NamedNumbers,
+    #[serde(deserialize_with = "read_named")]
+    rack: NamedNumbers,
+    #[serde(deserialize_with = "read_named")]
+    host: NamedNumbers,
+    #[serde(deserialize_with = "read_named")]
+    volume: NamedNumbers,
+    #[serde(deserialize_with = "read_named")]
+    service: NamedNumbers,
 }
 
-/// Numbers by name. None is 0.
-type Named = BTreeMap<Box<str>, i64>;
+/// Numbers by name. Zeros are left out.
+type NamedNumbers = BTreeMap<Box<str>, i64>;
 
 impl Certificate {
     /// The number of the root.
@@ -168,7 +162,7 @@ impl Certificate {
     ///
     /// [`CertificateError::TooLarge`] if the number is outside `-2^60..=2^60`.
     pub fn with_root(mut self, number: i64) -> Result<Self, CertificateError> {
-        self.root = within(number)?;
+        self.root = check_range(number)?;
         Ok(self)
     }
 
@@ -226,30 +220,57 @@ impl Certificate {
         let numbers = self.numbers(topology)?;
         Ok(Terms::new((mapping, places), topology, shares, goal)?.bound(&numbers, None))
     }
+
+    /// The numbers by place and domain.
+    ///
+    /// # Errors
+    ///
+    /// [`CertificateError`] for a name that the topology lacks.
+    pub(crate) fn numbers(&self, topology: &Topology) -> Result<Numbers, CertificateError> {
+        let mut numbers = Numbers::zeros(topology);
+        numbers.root = self.root;
+        for level in Level::ALL.into_iter().filter(|level| self.domains(*level).len() > 0) {
+            let here = topology.domains(level).iter().zip(&mut numbers.domains[level.index()]);
+            let here = here.map(|(domain, number)| (padded_name(topology, domain), number));
+            let mut here: BTreeMap<_, _> = here.collect();
+            for (name, number) in self.domains(level) {
+                let unknown = || CertificateError::UnknownDomain { level, name: name.to_owned() };
+                **here.get_mut(name).ok_or_else(unknown)? = number;
+            }
+        }
+        for (address, number) in self.services() {
+            let service = topology.find(address);
+            let service = service.filter(|&service| topology.at(service).address() == address);
+            let unknown = || CertificateError::UnknownService { service: address.to_owned() };
+            let place = topology.place(service.ok_or_else(unknown)?);
+            numbers.services[place.index()] = number;
+        }
+        Ok(numbers)
+    }
 }
 
 impl Goal {
-    /// The topology, in which the services that the goal drains are drained.
+    /// The topology after the services of the goal are drained.
     pub(crate) fn drained(
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Result<Topology, CertificateError> {
-        let (services, _) = parts::resolve(mapping, topology, self.drained_names())?;
+        let (services, _) = terms::resolve(mapping, topology, self.drained_names())?;
         Ok(if services.is_empty() { topology.clone() } else { topology.drained(&services) })
     }
 }
 
-fn within(number: i64) -> Result<i64, CertificateError> {
-    if (-MOST..=MOST).contains(&number) {
+fn check_range(number: i64) -> Result<i64, CertificateError> {
+    if (-MAX_NUMBER..=MAX_NUMBER).contains(&number) {
         Ok(number)
     } else {
         Err(CertificateError::TooLarge { number })
     }
 }
 
-fn set(numbers: &mut Named, name: &str, number: i64) -> Result<(), CertificateError> {
-    match within(number)? {
+fn set(numbers: &mut NamedNumbers, name: &str, number: i64) -> Result<(), CertificateError> {
+    match check_range(number)? {
         0 => numbers.remove(name),
         number => numbers.insert(name.into(), number),
     };
@@ -268,11 +289,84 @@ impl fmt::Display for Certificate {
     }
 }
 
-/// Why a certificate can't prove a bound.
+/// A number for each service, each domain and the root of a topology.
 #[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Numbers {
+    /// By place.
+    pub(crate) services: Vec<i64>,
+    /// By level, in the order of [`Topology::domains`].
+    pub(crate) domains: [Vec<i64>; 4],
+    pub(crate) root: i64,
+}
+
+impl Numbers {
+    fn zeros(topology: &Topology) -> Self {
+        let zeros = |level| vec![0; topology.domains(level).len()];
+        let services = vec![0; topology.services().len()];
+        Self { services, domains: Level::ALL.map(zeros), root: 0 }
+    }
+
+    /// The same numbers by name.
+    pub(crate) fn by_name(&self, topology: &Topology) -> Certificate {
+        let [site, rack, host, volume] = Level::ALL.map(|level| {
+            let here = topology.domains(level).iter().zip(&self.domains[level.index()]);
+            let named = here.filter(|(_, number)| **number != 0);
+            named.map(|(domain, number)| (padded_name(topology, domain), *number)).collect()
+        });
+        let services = topology.by_place().zip(&self.services).filter(|(_, number)| **number != 0);
+        let service = services.map(|(it, number)| (it.address().into(), *number)).collect();
+        Certificate { root: self.root, site, rack, host, volume, service }
+    }
+}
+
+/// The tokens of a domain down to its level, separated by dots. Missing tokens are empty:
+/// `site.rack`, or `..host1` without site and rack.
+fn padded_name(topology: &Topology, domain: &Domain) -> Box<str> {
+    let first = topology.members(domain)[0];
+    let location = topology.at(first).location();
+    let levels = &Level::ALL[..=domain.level().index()];
+    let tokens: Vec<_> = levels.iter().map(|&level| location.token(level).unwrap_or("")).collect();
+    tokens.join(".").into()
+}
+
+/// Reads the number of the root.
+fn read_root<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error> {
+    check_range(i64::deserialize(deserializer)?).map_err(D::Error::custom)
+}
+
+/// Reads an object with a number for each name. Each name may occur once.
+fn read_named<'de, D: Deserializer<'de>>(deserializer: D) -> Result<NamedNumbers, D::Error> {
+    deserializer.deserialize_map(NamedVisitor)
+}
+
+struct NamedVisitor;
+
+impl<'de> Visitor<'de> for NamedVisitor {
+    type Value = NamedNumbers;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object of names and whole numbers")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<NamedNumbers, A::Error> {
+        let mut numbers = Vec::new();
+        while let Some((name, number)) = map.next_entry::<Box<str>, i64>()? {
+            numbers.push((name, check_range(number).map_err(A::Error::custom)?));
+        }
+        numbers.sort_unstable();
+        if let Some(pair) = numbers.windows(2).find(|pair| pair[0].0 == pair[1].0) {
+            return Err(A::Error::custom(format_args!("{:?} has two numbers", pair[0].0)));
+        }
+        Ok(numbers.into_iter().filter(|(_, number)| *number != 0).collect())
+    }
+}
+
+/// Why a certificate can't prove a bound.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CertificateError {
     /// There is a number for a domain that the topology lacks.
+    #[error("the certificate has a number for {level} {name:?}, which has no services")]
     UnknownDomain {
         /// The level of the domain.
         level: Level,
@@ -280,16 +374,19 @@ pub enum CertificateError {
         name: String,
     },
     /// A name in the certificate or in the goal stands for no service.
+    #[error("the certificate has a number for {service:?}, which is not a service")]
     UnknownService {
         /// The name.
         service: String,
     },
     /// A number is outside `-2^60..=2^60`.
+    #[error("the certificate has the number {number}: expected -2^60 to 2^60")]
     TooLarge {
         /// The number.
         number: i64,
     },
     /// A base has another number of digits than the mapping.
+    #[error("{}", fmt::from_fn(|f| write_other_digits(f, *base, *digits)))]
     OtherDigits {
         /// The base.
         base: Base,
@@ -297,30 +394,6 @@ pub enum CertificateError {
         digits: Digits,
     },
     /// The topology can't satisfy the rules, as this proves.
+    #[error("{0}")]
     Unsatisfiable(Unsatisfiable),
 }
-
-impl fmt::Display for CertificateError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::UnknownDomain { level, name } => {
-                write!(
-                    f,
-                    "the certificate has a number for {level} {name:?}, which has no services"
-                )
-            }
-            Self::UnknownService { service } => {
-                write!(f, "the certificate has a number for {service:?}, which is not a service")
-            }
-            Self::TooLarge { number } => {
-                write!(f, "the certificate has the number {number}: expected -2^60 to 2^60")
-            }
-            Self::OtherDigits { base, digits } => {
-                crate::mapping::write_other_digits(f, *base, *digits)
-            }
-            Self::Unsatisfiable(proof) => proof.fmt(f),
-        }
-    }
-}
-
-impl Error for CertificateError {}

@@ -1,33 +1,32 @@
-//! Finds the minimum terms of nearly all bases without a greedy choice, from what their own
-//! services save.
+//! Finds the minimum terms of nearly all bases by a sum, without a greedy choice.
 //!
-//! Let the *rate* be the cost of the most expensive service that the greedy choice takes for a base
-//! that has no replicas yet and should have the full number. An *exclusive* domain can have at most
-//! one replica of a base. Compared with the rate, it *saves* the difference to its cheapest
-//! service, or nothing if that costs more. Let a base place `n` services. No two of them are in one
-//! exclusive domain, so they cost at least
+//! The *rate* is the cost of the most expensive service that the greedy choice takes for an empty
+//! base. An *exclusive* domain can have at most one replica of a base. Such a domain *saves* the rate
+//! minus the cost of its cheapest service, or 0 if this is negative.
+//!
+//! Suppose that a base places `n` services. No two of them are in one exclusive domain, so they cost
+//! at least
 //!
 //! ```text
-//! n * rate - sum over the domains without a fixed replica of  what each saves the base
+//! n * rate - the savings of all domains without a fixed replica of the base
 //! ```
 //!
 //! If at most `n` domains save anything, a base that takes these services and fills up at the rate
 //! has exactly this cost. It can fill up in two cases:
 //!
-//! - No other caps bind. Then there are as many domains with a service at the rate or below as the
-//!   base should have replicas, and each fixed replica is in at most one of them.
-//! - Other caps bind, but apart from own services, nothing is cheaper than the rate, and all
-//!   replicas of the base keep the caps. The rate is then the bar, for which
-//!   [`greed`](super::greed) has the proof.
+//! - No other caps bind. Then at least as many domains as the base has replicas offer a service at
+//!   the rate or below. Each fixed replica blocks at most one of them.
+//! - Other caps bind, but only own services are cheaper than the rate, and all replicas of the base
+//!   keep the caps. The rate is then the minimum cost, and [`greedy`](super::greedy) has the proof.
 //!
-//! If a fixed replica of a base is down, the base may have to place more replicas than it lacks, to
-//! have as many up as before. These bases, and all that neither case covers, are left to greed. The
-//! savings of domains are the same for all bases, except for their own services and their fixed
-//! replicas. So the minimum of a base is a sum over its row.
+//! The savings of a domain are the same for all bases that have no replica in it. So the minimum of
+//! a base is a sum over its row.
+//!
+//! The greedy choice is needed for bases that neither case covers. It is also needed if a fixed
+//! replica is down, since the base may then have to place more replicas than it lacks.
 
-use super::caps::Caps;
-use super::greed::Greed;
-use super::parts::{NameParts, Part};
+use super::greedy::{Caps, Greedy};
+use super::terms::{NameRoles, Role};
 use crate::mapping::{PrefixMapping, by_width, map_row};
 use crate::util::{Name, Place};
 
@@ -38,12 +37,12 @@ struct Effect {
     /// highest `rank` counts.
     domain: u32,
     rank: i64,
-    /// The change in what the domain saves.
+    /// The change in the savings of the domain.
     saves: i64,
     /// The change in the number of domains that save anything.
     savers: i32,
     is_fixed: bool,
-    /// Whether it stays and is down, so that its base may have to place one more.
+    /// Whether the replica is fixed and down. Its base may then have to place one more.
     is_down: bool,
     place: Place,
 }
@@ -71,7 +70,7 @@ pub(super) struct Savings<'a> {
     effects: Vec<Effect>,
     replicas: usize,
     rate: i64,
-    /// What the domains save a base without replicas, and the number of domains that save anything.
+    /// The total savings for an empty base, and the number of domains that save anything.
     saved_at_first: i128,
     savers_at_first: i32,
     /// The sum of the minimum terms.
@@ -80,39 +79,39 @@ pub(super) struct Savings<'a> {
     pub(super) placed: usize,
     /// The number of fixed replicas of each name.
     pub(super) fixed: Vec<u32>,
-    /// The bases that are left to greed.
+    /// The bases that need the greedy choice.
     pub(super) others: Vec<usize>,
 }
 
 impl<'a> Savings<'a> {
-    /// `None` if the rate proves nothing. Then all bases are left to greed.
-    pub(super) fn new(greed: &mut Greed<'a>, names: &NameParts, replicas: usize) -> Option<Self> {
-        let rate = greed.first(replicas).get(replicas.checked_sub(1)?)?.cost;
-        let caps = greed.caps;
-        if caps.has_wider() && rate != greed.bar() {
+    /// Returns `None` if no base can be summed this way.
+    pub(super) fn new(greedy: &mut Greedy<'a>, names: &NameRoles, replicas: usize) -> Option<Self> {
+        let rate = greedy.first(replicas).get(replicas.checked_sub(1)?)?.cost;
+        let caps = greedy.caps;
+        if caps.has_wider() && rate != greedy.min_cost() {
             return None;
         }
         let less_than_rate = |cost: i64| rate.saturating_sub(cost).max(0);
-        // What each domain saves a base that has no replica in it.
+        // The savings of each domain for a base that has no replica in it.
         let mut at_first = vec![0; caps.exclusive_domains()];
-        for offer in &greed.offers {
+        for offer in &greedy.offers {
             at_first[usize::from(caps.exclusive_domain(offer.place))] = less_than_rate(offer.cost);
         }
-        let effect = |((&place, &part), &is_up): ((&Place, &Part), &bool)| {
-            let is_fixed = part == Part::Fixed;
+        let effect = |((&place, &role), &is_up): ((&Place, &Role), &bool)| {
+            let is_fixed = role == Role::Fixed;
             let is_down = is_fixed && !is_up;
-            if part == Part::Leaving || place.is_none() {
+            if role == Role::Leaving || place.is_none() {
                 return Effect { is_fixed, is_down, ..Effect::NONE };
             }
             let domain = caps.exclusive_domain(place);
             let already = at_first[usize::from(domain)];
-            let more = (less_than_rate(-greed.prices[place.index()]) - already).max(0);
+            let more = (less_than_rate(-greedy.prices[place.index()]) - already).max(0);
             let (saves, rank) = if is_fixed { (-already, i64::MAX) } else { (more, more) };
             let change = i32::from(already + saves > 0) - i32::from(already > 0);
             Effect { domain: domain.into(), rank, saves, savers: change, is_fixed, is_down, place }
         };
         Some(Self {
-            effects: names.place.iter().zip(&names.part).zip(&names.up).map(effect).collect(),
+            effects: names.place.iter().zip(&names.role).zip(&names.up).map(effect).collect(),
             fixed: vec![0; names.place.len()],
             replicas,
             rate,
@@ -125,12 +124,12 @@ impl<'a> Savings<'a> {
         })
     }
 
-    /// Adds the bases of a mapping. Those for which `is_left` is true are left to greed.
-    pub(super) fn add_all(&mut self, mapping: &PrefixMapping, is_left: impl Fn(usize) -> bool) {
+    /// Adds the bases of a mapping. Frozen bases are left to the greedy choice.
+    pub(super) fn add_all(&mut self, mapping: &PrefixMapping, is_frozen: impl Fn(usize) -> bool) {
         by_width!(mapping.width(), WIDTH => {
             let has_wider = self.caps.has_wider();
             for (base, row) in mapping.table().as_chunks::<WIDTH>().0.iter().enumerate() {
-                if is_left(base) || !self.add(row, has_wider) {
+                if is_frozen(base) || !self.add(row, has_wider) {
                     self.others.push(base);
                 }
             }

@@ -1,24 +1,25 @@
-//! The terms of a bound: what a goal asks of a mapping, and the services and domains with their
-//! bands.
+//! The terms of a goal: the role of each replica, the caps of each base, and the band of each load.
+//!
+//! They are computed from the mapping, the topology and the goal alone.
 
-use super::caps::Caps;
-use super::numbers::Numbers;
-use super::parts::{NameParts, Parts};
-use super::{CertificateError, DOMAIN_WEIGHT, SERVICE_WEIGHT};
-use crate::cluster::{Level, ServiceIndex, Topology};
-use crate::mapping::PrefixMapping;
+use std::collections::BTreeMap;
+
+use super::greedy::Caps;
+use super::{CertificateError, DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
+use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
+use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::placement::{Band, DomainCaps, RuleCaps, Shares};
 use crate::proof::goal::Goal;
-use crate::util::Place;
+use crate::util::{Name, Place};
 
-/// What a goal asks of a mapping, computed from the inputs alone.
+/// The requirements that a goal sets for a mapping.
 #[derive(Debug)]
 pub(crate) struct Terms<'a> {
     pub(super) mapping: &'a PrefixMapping,
     pub(super) topology: &'a Topology,
     shares: &'a Shares,
-    pub(super) parts: Parts,
-    pub(super) names: NameParts,
+    pub(super) roles: Roles,
+    pub(super) names: NameRoles,
     pub(super) caps: Caps,
     pub(super) by_rule: Vec<RuleCaps>,
     pub(super) replicas: usize,
@@ -27,18 +28,18 @@ pub(crate) struct Terms<'a> {
 }
 
 impl<'a> Terms<'a> {
-    /// The terms for a mapping that names known services by their addresses, and whose names have
-    /// these places. In the topology and the shares, the drained services must be unavailable.
+    /// Computes the terms. The mapping must name known services by address, and `places` has the
+    /// place of each name. Drained services must be unavailable in the topology and the shares.
     pub(crate) fn new(
         (mapping, places): (&'a PrefixMapping, Vec<Place>),
         topology: &'a Topology,
         shares: &'a Shares,
         goal: &Goal,
     ) -> Result<Self, CertificateError> {
-        let parts = Parts::new(mapping, topology, &places, goal)?;
+        let roles = Roles::new(mapping, topology, &places, goal)?;
         let caps = DomainCaps::new(topology, goal.rules(), Some(shares));
         Ok(Self {
-            names: NameParts::new(mapping, topology, places, &parts),
+            names: NameRoles::new(mapping, topology, places, &roles),
             caps: Caps::new(topology, &caps),
             by_rule: caps.by_rule,
             replicas: goal.rules().replicas().into(),
@@ -46,19 +47,19 @@ impl<'a> Terms<'a> {
             mapping,
             topology,
             shares,
-            parts,
+            roles,
         })
     }
 
-    /// The names of another mapping for the same goal.
-    pub(super) fn names_of(&self, mapping: &PrefixMapping) -> NameParts {
+    /// The roles of the names of another mapping, for the same goal.
+    pub(super) fn name_roles(&self, mapping: &PrefixMapping) -> NameRoles {
         let places = self.topology.locate(mapping.boxed_names());
-        NameParts::new(mapping, self.topology, places, &self.parts)
+        NameRoles::new(mapping, self.topology, places, &self.roles)
     }
 
-    /// The loads of services by place, from those of the names of a mapping.
-    pub(super) fn by_place(&self, names: &NameParts, loads: Vec<u32>) -> Vec<u64> {
-        let mut by_place = vec![0; self.parts.open.len()];
+    /// Turns loads by name into loads by place.
+    pub(super) fn by_place(&self, names: &NameRoles, loads: Vec<u32>) -> Vec<u64> {
+        let mut by_place = vec![0; self.roles.open.len()];
         for (place, load) in names.place.iter().zip(loads) {
             if let Some(sum) = by_place.get_mut(place.index()) {
                 *sum += u64::from(load);
@@ -67,8 +68,8 @@ impl<'a> Terms<'a> {
         by_place
     }
 
-    /// These loads by place, with 0 for unavailable services.
-    pub(super) fn of_available(&self, mut loads: Vec<u64>) -> Vec<u64> {
+    /// Sets the loads of unavailable services to 0. The loads are by place.
+    pub(super) fn without_unavailable(&self, mut loads: Vec<u64>) -> Vec<u64> {
         for (load, service) in loads.iter_mut().zip(self.topology.by_place()) {
             if !service.is_available() {
                 *load = 0;
@@ -106,21 +107,255 @@ impl<'a> Terms<'a> {
 
     /// Whether all replicas of a base stay.
     pub(crate) fn is_still(&self, base: usize) -> bool {
-        self.parts.is_still(base)
+        self.roles.is_frozen(base)
     }
 
     /// Whether a service of the topology can get replicas.
     pub(crate) fn is_open(&self, service: ServiceIndex) -> bool {
-        self.parts.open[self.topology.place(service).index()]
+        self.roles.open[self.topology.place(service).index()]
     }
 }
 
-/// A service or a domain: the range of its places, its band, its number minus that of its parent,
-/// and the cost of a replica outside its band.
+/// A service or a domain. Its places are `start..end`.
 pub(super) struct Node {
     pub(super) start: usize,
     pub(super) end: usize,
     pub(super) band: Band,
+    /// Its number minus the number of its parent.
     pub(super) slope: i64,
+    /// The cost of a replica outside its band.
     pub(super) weight: i64,
+}
+
+/// The role of a replica in a plan.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// It may stay or move.
+    Own,
+    /// It has to stay.
+    Fixed,
+    /// It has to leave.
+    Leaving,
+}
+
+/// The roles that a goal gives to services and bases.
+#[derive(Debug)]
+pub(super) struct Roles {
+    /// The role of each service.
+    by_place: Vec<Role>,
+    /// The roles of names that no service has. Names that are absent here are [`Role::Leaving`].
+    by_unknown_name: BTreeMap<Box<str>, Role>,
+    /// For each service by place, whether it can get replicas.
+    pub(super) open: Vec<bool>,
+    /// For each base, whether it is *frozen*: the plan must not change it. Empty if no base is
+    /// frozen.
+    frozen: Vec<bool>,
+    /// In a decommission, each base gets at most as many replicas as leave it.
+    pub(super) is_decommission: bool,
+}
+
+/// Services, and names that no service has.
+type Resolved = (Vec<ServiceIndex>, Vec<Box<str>>);
+
+/// Resolves names from a plan or from a caller: an address, an ID, a name that only the mapping
+/// has, or a location.
+pub(super) fn resolve<'a>(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    names: impl IntoIterator<Item = &'a String>,
+) -> Result<Resolved, CertificateError> {
+    let mut resolved = Resolved::default();
+    for name in names {
+        if topology.find(name).is_none() && mapping.has_name(name) {
+            resolved.1.push(name.as_str().into());
+            continue;
+        }
+        let found = topology.select(name);
+        if found.is_empty() {
+            return Err(CertificateError::UnknownService { service: name.clone() });
+        }
+        resolved.0.extend(found);
+    }
+    Ok(resolved)
+}
+
+impl Roles {
+    /// Finds the roles. The services that the goal drains must be unavailable in the topology.
+    /// `places` has the place of each name of the mapping.
+    pub(super) fn new(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        places: &[Place],
+        goal: &Goal,
+    ) -> Result<Self, CertificateError> {
+        let located = topology.by_place();
+        match goal {
+            Goal::Rebalance(options) => {
+                let available: Vec<bool> = located.map(Service::is_available).collect();
+                let role = |&is_available| if is_available { Role::Own } else { Role::Leaving };
+                let roles = Self {
+                    by_place: available.iter().map(role).collect(),
+                    by_unknown_name: BTreeMap::new(),
+                    open: available,
+                    frozen: flags(mapping, options.get_hold_bases(), false)?,
+                    is_decommission: false,
+                };
+                let mut held = resolve(mapping, topology, options.get_hold())?;
+                held.0.extend(topology.put_locked());
+                Ok(roles.with(topology, held, Role::Fixed))
+            }
+            Goal::Decommission { services, options } => {
+                let frozen = options.get_bases().map(|bases| flags(mapping, bases, true));
+                let names = mapping.boxed_names().iter().zip(places);
+                let unknown = names.filter(|(_, place)| place.is_none());
+                let roles = Self {
+                    by_place: vec![Role::Fixed; topology.services().len()],
+                    by_unknown_name: unknown.map(|(name, _)| (name.clone(), Role::Fixed)).collect(),
+                    open: located.map(|it| it.is_available() && !it.is_put_locked()).collect(),
+                    frozen: frozen.transpose()?.unwrap_or_default(),
+                    is_decommission: true,
+                };
+                let held = resolve(mapping, topology, options.get_hold())?;
+                let leaving = resolve(mapping, topology, services)?;
+                Ok(roles.with(topology, held, Role::Fixed).with(topology, leaving, Role::Leaving))
+            }
+        }
+    }
+
+    /// Sets the role of some services and unknown names. These services get no replicas.
+    fn with(mut self, topology: &Topology, (services, unknown): Resolved, role: Role) -> Self {
+        for place in services.into_iter().map(|service| topology.place(service).index()) {
+            self.by_place[place] = role;
+            self.open[place] = false;
+        }
+        self.by_unknown_name.extend(unknown.into_iter().map(|name| (name, role)));
+        self
+    }
+
+    /// Whether all replicas of a base stay.
+    pub(super) fn is_frozen(&self, base: usize) -> bool {
+        self.frozen.get(base).copied().unwrap_or(false)
+    }
+}
+
+/// A flag for each base: `!rest` for these bases, and `rest` for the others.
+fn flags(
+    mapping: &PrefixMapping,
+    bases: &[Base],
+    rest: bool,
+) -> Result<Vec<bool>, CertificateError> {
+    if bases.is_empty() && !rest {
+        return Ok(Vec::new());
+    }
+    let mut flags = vec![rest; mapping.num_bases()];
+    for &base in bases {
+        if base.digits() != mapping.digits() {
+            return Err(CertificateError::OtherDigits { base, digits: mapping.digits() });
+        }
+        flags[base.index()] = !rest;
+    }
+    Ok(flags)
+}
+
+/// The place, role and state of each name of a mapping.
+#[derive(Debug)]
+pub(super) struct NameRoles {
+    pub(super) place: Vec<Place>,
+    pub(super) role: Vec<Role>,
+    /// For each name, whether its service is up.
+    pub(super) up: Vec<bool>,
+}
+
+impl NameRoles {
+    /// `place` has the place of each name.
+    pub(super) fn new(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        place: Vec<Place>,
+        roles: &Roles,
+    ) -> Self {
+        let role = |(name, place): (&str, &Place)| match roles.by_place.get(place.index()) {
+            Some(role) => *role,
+            None => roles.by_unknown_name.get(name).copied().unwrap_or(Role::Leaving),
+        };
+        let role = mapping.names().zip(&place).map(role).collect();
+        Self { role, up: topology.are_up(&place), place }
+    }
+
+    /// Groups the replicas of a base by role.
+    pub(super) fn split(&self, row: &[Name], is_frozen: bool, split: &mut Replicas) {
+        split.clear();
+        for name in distinct(row) {
+            let role = if is_frozen { Role::Fixed } else { self.role[name.index()] };
+            split.add(role, self.place[name.index()], self.up[name.index()]);
+        }
+    }
+}
+
+/// The places of the replicas of one base, by role. Replicas on unknown services are only counted.
+#[derive(Debug, Default)]
+pub(super) struct Replicas {
+    pub(super) own: Vec<Place>,
+    pub(super) fixed: Vec<Place>,
+    pub(super) leaving: Vec<Place>,
+    pub(super) counts: Counts,
+}
+
+impl Replicas {
+    pub(super) fn clear(&mut self) {
+        self.own.clear();
+        self.fixed.clear();
+        self.leaving.clear();
+        self.counts = Counts::default();
+    }
+
+    #[inline]
+    pub(super) fn add(&mut self, role: Role, place: Place, is_up: bool) {
+        self.counts.add(role, is_up);
+        let places = match role {
+            Role::Own => &mut self.own,
+            Role::Fixed => &mut self.fixed,
+            Role::Leaving => &mut self.leaving,
+        };
+        places.extend(place.is_some().then_some(place));
+    }
+}
+
+/// The numbers of replicas of one base. A repeated name counts once.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Counts {
+    pub(crate) all: usize,
+    pub(crate) up: usize,
+    pub(crate) fixed: usize,
+    /// The fixed replicas that are up.
+    pub(crate) fixed_up: usize,
+    pub(crate) leaving: usize,
+}
+
+impl Counts {
+    #[inline]
+    pub(crate) fn add(&mut self, role: Role, is_up: bool) {
+        let is_fixed = role == Role::Fixed;
+        self.fixed += usize::from(is_fixed);
+        self.leaving += usize::from(role == Role::Leaving);
+        self.all += 1;
+        self.up += usize::from(is_up);
+        self.fixed_up += usize::from(is_fixed && is_up);
+    }
+
+    /// The minimum number of replicas on services that are up after a plan.
+    pub(crate) fn least_up(self, replicas: usize) -> usize {
+        least_up(self.all, self.up, self.fixed - self.fixed_up, replicas)
+    }
+
+    /// The number of replicas that the base places if the rules allow it. This is the number that
+    /// it lacks, or more if it needs more replicas that are up.
+    pub(super) fn wanted(self, replicas: usize, is_frozen: bool, is_decommission: bool) -> usize {
+        if is_frozen {
+            return 0;
+        }
+        let lacking_up = self.least_up(replicas).saturating_sub(self.fixed_up);
+        let lacking = replicas.saturating_sub(self.fixed).max(lacking_up);
+        if is_decommission { lacking.min(self.leaving) } else { lacking }
+    }
 }

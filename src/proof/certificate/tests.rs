@@ -4,9 +4,8 @@
 use proptest::collection::{btree_set, vec};
 use proptest::prelude::*;
 
-use super::bound::least_of_node;
-use super::caps::Caps;
-use super::greed::Greed;
+use super::bound::min_node_term;
+use super::greedy::{Caps, Greedy};
 use super::*;
 use crate::placement::Band;
 use crate::planner::tests::{Instance, capped, cluster, instance};
@@ -48,7 +47,7 @@ fn least(
         let mut places = Place::all(PLACES).filter(|place| set >> place.index() & 1 == 1);
         places.try_fold(0, |sum, place| {
             let is_own = own.contains(&place);
-            let fits = (is_own || open[place.index()]) && caps.let_in(&taken, place);
+            let fits = (is_own || open[place.index()]) && caps.allows(&taken, place);
             taken.push(place);
             fits.then(|| sum + i128::from(!is_own) - i128::from(prices[place.index()]))
         })
@@ -58,16 +57,16 @@ fn least(
 
 proptest! {
     #[test]
-    fn the_least_of_a_base_is_that_of_its_largest_sets_whatever_was_asked_before(
+    fn the_minimum_of_a_base_is_the_cost_of_its_cheapest_largest_set(
         open in vec(prop::bool::weighted(0.8), PLACES),
         prices in vec(-1..3_i64, PLACES),
         rules in [1..5_u16, 1..4_u16, 1..3_u16],
         bases in vec(held(), 1..5),
     ) {
         let caps = caps(rules);
-        let mut greed = Greed::new(&caps, &open, &prices);
+        let mut greedy = Greedy::new(&caps, &open, &prices);
         for held in bases {
-            let found = greed.least(&held.0, &held.1, held.2);
+            let found = greedy.least(&held.0, &held.1, held.2);
             let mut sets = (0..=held.2).rev().map(|count| (count, least(&caps, &open, &prices, &held, count)));
             let (placed, cost) = sets.find(|(_, least)| least.is_some()).unwrap();
             prop_assert_eq!((Some(found.cost), found.placed), (cost, placed));
@@ -75,25 +74,25 @@ proptest! {
     }
 
     #[test]
-    fn the_bar_is_met_where_so_many_cost_no_more_than_the_cheapest(
+    fn a_base_fills_at_the_minimum_cost_if_enough_services_have_it(
         open in vec(prop::bool::weighted(0.8), PLACES),
         prices in vec(0..2_i64, PLACES),
         rules in [1..5_u16, 1..4_u16, 1..3_u16],
         asked in vec(0..6_usize, 1..5),
     ) {
         let caps = caps(rules);
-        let mut greed = Greed::new(&caps, &open, &prices);
+        let mut greedy = Greedy::new(&caps, &open, &prices);
         for full in asked {
             let all = least(&caps, &open, &prices, &(Vec::new(), Vec::new(), full), full);
             let open = prices.iter().zip(&open).filter(|(_, open)| **open);
             let cheapest = open.map(|(price, _)| i128::from(1 - price)).min().unwrap_or(0);
             let all_cheapest = cheapest * i128::try_from(full).unwrap();
-            prop_assert_eq!(greed.is_bar_met(full), all == Some(all_cheapest));
+            prop_assert_eq!(greedy.can_fill_at_min_cost(full), all == Some(all_cheapest));
         }
     }
 
     #[test]
-    fn the_least_of_a_node_is_that_of_all_its_loads(
+    fn the_minimum_of_a_node_is_the_lowest_cost_of_any_load(
         (floor, width) in (0..6_u64, 0..4_u64),
         (fixed, slope, most) in (0..8_u64, -4..5_i64, 0..12_i64),
     ) {
@@ -103,7 +102,7 @@ proptest! {
             i128::from(miss) * 3 + i128::from(slope * load)
         };
         let least = (0..=most).map(cost).min();
-        prop_assert_eq!(Some(least_of_node(band, fixed, slope, 3, most)), least);
+        prop_assert_eq!(Some(min_node_term(band, fixed, slope, 3, most)), least);
     }
 }
 
@@ -116,7 +115,7 @@ fn prices() -> impl Strategy<Value = Vec<i64>> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(2048))]
     #[test]
-    fn what_is_evident_of_a_base_is_what_greed_finds(
+    fn savings_give_the_same_minimum_as_the_greedy_choice(
         instance in instance(),
         mut prices in prices(),
     ) {
@@ -125,11 +124,11 @@ proptest! {
         let Ok(shares) = Shares::new(topology, mapping.digits(), goal.rules()) else { return Ok(()) };
         let terms = Terms::new((&mapping, places), topology, &shares, &goal).unwrap();
         prices.truncate(topology.services().len());
-        let mut greed = Greed::new(&terms.caps, &terms.parts.open, &prices);
-        let found = terms.bases(&mut greed, &prices);
-        let mut wanted = terms.no_bases();
-        terms.add_by_greed(&mut wanted, &mut greed, &prices, 0..mapping.num_bases());
-        wanted.fixed_loads = terms.of_available(wanted.fixed_loads);
+        let mut greedy = Greedy::new(&terms.caps, &terms.roles.open, &prices);
+        let found = terms.bases(&mut greedy, &prices);
+        let mut wanted = terms.no_totals();
+        terms.add_greedily(&mut wanted, &mut greedy, &prices, 0..mapping.num_bases());
+        wanted.fixed_loads = terms.without_unavailable(wanted.fixed_loads);
         prop_assert_eq!(found, wanted);
     }
 

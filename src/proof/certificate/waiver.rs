@@ -5,32 +5,30 @@
 //! The sets of services that are then possible form a laminar matroid, too, so a greedy choice finds
 //! the cheapest of the largest sets. If this set is too small, some replicas *stay* that should leave.
 //!
-//! Each set of waived rules is tried. The best one leaves the fewest broken rules. Among equals, it
-//! is the one that waives the fewest, and then the first. Each replica that stays, each rule on
-//! domains that is waived or that fixed replicas break, and a wrong number of replicas count as one.
+//! Each set of waived rules is tried, and the one that leaves the fewest broken rules is used. Ties
+//! go to the set with the fewest rules, then to the first. Each of these counts as one broken rule:
+//! a replica that stays, a rule on domains that is waived or that fixed replicas break, and a wrong
+//! number of replicas.
 //!
 //! # Which services matter
 //!
-//! Trying every service for every base would take too long. The greedy choice needs only a few.
-//! There is a list for each domain that the base was in, and one for the whole cluster. Each list
-//! has the services of its domain that the greedy choice takes first if only the caps *within* the
-//! domain count. Suppose that a service is in no list. It is not in that of the whole cluster for
-//! one of two reasons:
+//! Trying every service for every base would take too long, so the greedy choice uses short lists.
+//! There is a list for the whole cluster, and one for each domain that the base was in. A list has
+//! the services that the greedy choice takes first if only the caps *within* its domain count. A
+//! service that is in no list is never needed. It is missing from the list of the cluster for one
+//! of two reasons:
 //!
 //! - The list has as many services as the widest base has replicas. Then cheaper services fill the
 //!   base.
-//! - Cheaper services fill a domain around the service up to its cap. If the base can't have more
-//!   replicas there than the cap, they leave no room for this service. If it can, it was in this
-//!   domain, which has its own list. The same argument applies to that list, and so to ever finer
-//!   domains.
+//! - Cheaper services fill a domain around the service up to its cap. If the base has to keep this
+//!   cap, they leave no room for the service. Otherwise the base was in this domain, which has its
+//!   own list. The same argument applies to that list.
 
 use std::collections::BTreeMap;
 
-use super::caps::domains;
-use super::greed::Priced;
-use super::parts::Split;
-use super::terms::Terms;
-use crate::cluster::{Level, RuleSet};
+use super::greedy::Priced;
+use super::terms::{Replicas, Terms};
+use crate::cluster::{Level, RuleSet, Topology};
 use crate::placement::RuleCaps;
 use crate::util::Place;
 
@@ -51,7 +49,7 @@ pub(super) struct Waivers<'a> {
 
 /// The result for a base.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Settled {
+pub(super) struct Waived {
     /// Its minimum term.
     pub(super) cost: i128,
     /// The number of replicas that it places.
@@ -75,69 +73,70 @@ impl<'a> Waivers<'a> {
     }
 
     /// The result for a base that should place `want` replicas, if it can.
-    pub(super) fn settle(&mut self, was: &Split, want: usize) -> Settled {
-        let had: Vec<Place> = [&was.fixed[..], &was.own, &was.gone].concat();
-        let (offers, replicas) = (self.offers(was, &had), self.terms.replicas);
-        let (may_waive, broken) = (self.broken_by(&had), self.broken_by(&was.fixed));
-        let least = was.counts.all.min(replicas).saturating_sub(was.counts.kept);
-        let least_up = was.counts.least_up(replicas).saturating_sub(was.counts.kept_up);
-        let mut gone = was.gone.clone();
-        gone.sort_by_key(|&place| !self.terms.is_up(place));
+    pub(super) fn choose(&mut self, before: &Replicas, want: usize) -> Waived {
+        let had: Vec<Place> = [&before.fixed[..], &before.own, &before.leaving].concat();
+        let (offers, replicas) = (self.offers(before, &had), self.terms.replicas);
+        let (may_waive, broken) = (self.broken_by(&had), self.broken_by(&before.fixed));
+        let least = before.counts.all.min(replicas).saturating_sub(before.counts.fixed);
+        let least_up = before.counts.least_up(replicas).saturating_sub(before.counts.fixed_up);
+        let mut leaving = before.leaving.clone();
+        leaving.sort_by_key(|&place| !self.terms.is_up(place));
         let outcomes = RuleSet::ALL
             .into_iter()
             .filter(|rules| rules.is_within(may_waive))
             .filter_map(|rules| {
-                let (mut taken, mut cost) = (was.fixed.clone(), 0);
+                let (mut taken, mut cost) = (before.fixed.clone(), 0);
                 for offer in &offers {
-                    if taken.len() - was.fixed.len() < want
-                        && self.let_in(&taken, offer.place, rules, &had)
+                    if taken.len() - before.fixed.len() < want
+                        && self.allows(&taken, offer.place, rules, &had)
                     {
                         taken.push(offer.place);
                         cost += i128::from(offer.cost);
                     }
                 }
-                let placed = taken.len() - was.fixed.len();
+                let placed = taken.len() - before.fixed.len();
                 let mut lacking_up = least_up.saturating_sub(placed);
                 let mut lacking = lacking_up.max(least.saturating_sub(placed));
                 let stay = lacking;
-                for &place in &gone {
-                    if lacking > 0 && self.let_in(&taken, place, rules, &had) {
+                for &place in &leaving {
+                    if lacking > 0 && self.allows(&taken, place, rules, &had) {
                         taken.push(place);
                         lacking -= 1;
                         lacking_up = lacking_up.saturating_sub(self.terms.is_up(place).into());
                     }
                 }
-                let is_enough = lacking_up == 0 && lacking <= was.counts.leaving - was.gone.len();
-                let is_miscounted = was.counts.kept + placed + stay != replicas;
+                let is_enough =
+                    lacking_up == 0 && lacking <= before.counts.leaving - before.leaving.len();
+                let is_miscounted = before.counts.fixed + placed + stay != replicas;
                 let wrong = rules.or(broken).len() as usize + stay + usize::from(is_miscounted);
-                is_enough.then_some((wrong, Settled { cost, placed, stay, rules }))
+                is_enough.then_some((wrong, Waived { cost, placed, stay, rules }))
             });
         let best = outcomes.min_by_key(|(wrong, _)| *wrong);
         best.expect("a base may stay as it is").1
     }
 
     /// Whether a base with this result can have these services beside its fixed ones.
-    pub(super) fn let_all(&self, was: &Split, settled: Settled, places: &[Place]) -> bool {
-        let had: Vec<Place> = [&was.fixed[..], &was.own, &was.gone].concat();
-        let mut taken = was.fixed.clone();
+    pub(super) fn allows_all(&self, before: &Replicas, waived: Waived, places: &[Place]) -> bool {
+        let had: Vec<Place> = [&before.fixed[..], &before.own, &before.leaving].concat();
+        let mut taken = before.fixed.clone();
         places.iter().all(|&place| {
-            let fits = self.let_in(&taken, place, settled.rules, &had);
+            let fits = self.allows(&taken, place, waived.rules, &had);
             taken.push(place);
             fits
         })
     }
 
-    fn let_in(&self, taken: &[Place], place: Place, waived: RuleSet, had: &[Place]) -> bool {
+    fn allows(&self, taken: &[Place], place: Place, waived: RuleSet, had: &[Place]) -> bool {
         !taken.contains(&place)
             && self.caps.iter().all(|cap| {
                 let raised =
                     if waived.has(cap.rule) { self.count(had, place, cap.level) } else { 0 };
-                self.count(taken, place, cap.level) < self.most(cap, place).max(raised)
+                self.count(taken, place, cap.level) < self.cap_at(cap, place).max(raised)
             })
     }
 
     /// The cap of the domain around a place.
-    fn most(&self, caps: &RuleCaps, around: Place) -> usize {
+    fn cap_at(&self, caps: &RuleCaps, around: Place) -> usize {
         caps.most[usize::from(self.domains[caps.level.index()][around.index()])].into()
     }
 
@@ -150,15 +149,16 @@ impl<'a> Waivers<'a> {
     /// The rules that these services break.
     fn broken_by(&self, places: &[Place]) -> RuleSet {
         let is_over = |cap: &&RuleCaps| {
-            places.iter().any(|&place| self.count(places, place, cap.level) > self.most(cap, place))
+            places
+                .iter()
+                .any(|&place| self.count(places, place, cap.level) > self.cap_at(cap, place))
         };
         self.caps.iter().filter(is_over).map(|cap| cap.rule).collect()
     }
 
-    /// The services that the base can place, the cheapest first: its own, and the others that
-    /// matter.
-    fn offers(&mut self, was: &Split, had: &[Place]) -> Vec<Priced> {
-        let mut offers: Vec<Priced> = was
+    /// The services that the base can place, the cheapest first: its own, and those in the lists.
+    fn offers(&mut self, before: &Replicas, had: &[Place]) -> Vec<Priced> {
+        let mut offers: Vec<Priced> = before
             .own
             .iter()
             .map(|&place| Priced { cost: -self.prices[place.index()], place })
@@ -186,7 +186,7 @@ impl<'a> Waivers<'a> {
     /// The services in a domain that the greedy choice takes first, with only the caps within the
     /// domain.
     fn find_cheapest(&self, domain: Option<(Level, u16)>) -> Vec<Priced> {
-        let open = &self.terms.parts.open;
+        let open = &self.terms.roles.open;
         let places = match domain {
             None => 0..open.len(),
             Some((level, number)) => {
@@ -203,11 +203,20 @@ impl<'a> Waivers<'a> {
         all.retain(|offer| {
             let fits = taken.len() < self.width
                 && self.caps.iter().filter(is_within).all(|cap| {
-                    self.count(&taken, offer.place, cap.level) < self.most(cap, offer.place)
+                    self.count(&taken, offer.place, cap.level) < self.cap_at(cap, offer.place)
                 });
             taken.extend(fits.then_some(offer.place));
             fits
         });
         all
     }
+}
+
+/// The number of the domain of each place.
+fn domains(topology: &Topology, level: Level) -> Vec<u16> {
+    let mut domains = Vec::with_capacity(topology.services().len());
+    for (number, domain) in (0..=u16::MAX).zip(topology.domains(level)) {
+        domains.resize(domain.members().end, number);
+    }
+    domains
 }
