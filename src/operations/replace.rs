@@ -196,13 +196,13 @@ impl Task<'_> {
         let place = |id| Some(self.ids.place(id)).filter(|place| place.is_some());
         let mut kept: Vec<_> = with(Role::Fixed).filter_map(place).collect();
         for place in with(Role::Own).filter_map(place) {
-            if self.caps.lets(&kept.iter().copied(), place) {
+            if self.caps.allows(&kept.iter().copied(), place) {
                 kept.push(place);
                 count += 1;
             }
         }
         let new = self.topology.place(new);
-        count < usize::from(self.replicas) && self.caps.lets(&kept.iter().copied(), new)
+        count < usize::from(self.replicas) && self.caps.allows(&kept.iter().copied(), new)
     }
 }
 

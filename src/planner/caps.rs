@@ -3,21 +3,21 @@
 //! In location order, the services of each domain are an interval of places, at every level. So all
 //! caps have the same form: a maximum number of replicas in an interval.
 //!
-//! There are two lists of caps. The solver uses those that bind: caps that follow from those of a
-//! coarser domain are left out, so the others increase with the size of the domains. The order of
+//! There are two lists of caps. The solver uses those that bind. It leaves out a cap that a coarser
+//! domain implies, so the remaining caps increase with the size of the domains. The order of
 //! changes uses the caps of each rule separately, since a base that breaks one rule may still keep
 //! another.
 
 use std::cmp::{Ordering, Reverse};
 
-use crate::cluster::{CapRule, Topology};
-use crate::placement::{DomainCaps, Tile};
+use crate::cluster::{CapRule, Level, Service, Topology};
+use crate::placement::{DomainCaps, Shares, Tile};
 use crate::util::{Id, Place};
 
-/// The domain around a place.
+/// A domain, as an interval of places with a cap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(align(8))]
-pub(crate) struct Around {
+pub(crate) struct CappedDomain {
     /// Its first place, which identifies it.
     pub(crate) first: Place,
     /// The place after its last.
@@ -26,7 +26,7 @@ pub(crate) struct Around {
     pub(crate) cap: u16,
 }
 
-impl Around {
+impl CappedDomain {
     /// All places, without a cap.
     pub(crate) const ALL: Self = Self { first: Place::new(0), end: u16::MAX, cap: u16::MAX };
 
@@ -43,7 +43,7 @@ impl Around {
         places.filter(|&place| self.has(place)).count()
     }
 
-    /// The same for a row.
+    /// The number of replicas of a row in the domain.
     #[inline]
     pub(crate) fn count_in(self, row: &[Place]) -> usize {
         let mut count = 0;
@@ -56,14 +56,14 @@ impl Around {
 
 /// Domains that cover all places, as intervals with their caps.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Tier(Vec<Around>);
+pub(crate) struct Tier(Vec<CappedDomain>);
 
 impl Tier {
     pub(super) fn new(tiles: impl IntoIterator<Item = Tile>, count: usize) -> Self {
         let mut around = Vec::with_capacity(count);
         for Tile { places, most: cap } in tiles {
             let end = u16::try_from(places.end).expect("at most 65,535 places");
-            around.resize(places.end, Around { first: Place::new(places.start), end, cap });
+            around.resize(places.end, CappedDomain { first: Place::new(places.start), end, cap });
         }
         Self(around)
     }
@@ -84,7 +84,7 @@ impl Tier {
     /// The interval of the domain around a place: its first place, and the one after its last.
     #[inline]
     pub(crate) fn interval(&self, place: Place) -> (Place, u16) {
-        let Around { first, end, .. } = self.0[place.index()];
+        let CappedDomain { first, end, .. } = self.0[place.index()];
         (first, end)
     }
 
@@ -95,13 +95,13 @@ impl Tier {
     }
 
     /// All domains, in the order of their places.
-    pub(crate) fn all(&self) -> impl Iterator<Item = Around> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = CappedDomain> {
         std::iter::successors(self.0.first(), |last| self.0.get(usize::from(last.end))).copied()
     }
 
     /// The domain around a place; `None` if there is no service at the place.
     #[inline]
-    pub(crate) fn around(&self, place: Place) -> Option<Around> {
+    pub(crate) fn around(&self, place: Place) -> Option<CappedDomain> {
         self.0.get(place.index()).copied()
     }
 }
@@ -128,8 +128,7 @@ impl Caps {
         by_rule.sort_by_key(|caps| Reverse(caps.level));
         let by_rule =
             by_rule.iter().map(|it| (it.rule, Tier::new(it.tiles(topology), count))).collect();
-        let services = topology.by_location().iter();
-        let up = services.map(|service| topology.services()[service.index()].is_up()).collect();
+        let up = topology.by_place().map(Service::is_up).collect();
         Self { tiers, by_rule, open_flags, up }
     }
 
@@ -168,7 +167,7 @@ impl Caps {
 
     /// Whether a base with replicas at `others` may have one more at `place`.
     #[inline]
-    pub(crate) fn lets(
+    pub(crate) fn allows(
         &self,
         others: &(impl Iterator<Item = Place> + Clone),
         place: Place,
@@ -178,10 +177,10 @@ impl Caps {
         })
     }
 
-    /// Whether a row may have a replica at `to` in place of the one at `from`, or beside all if that
-    /// is [`Place::NONE`]. This is faster than [`Caps::lets`].
+    /// Whether a row may have a replica at `to` in place of the one at `from`. If `from` is
+    /// [`Place::NONE`], the replica is added. This is faster than [`Caps::allows`].
     #[inline]
-    pub(crate) fn lets_replace(&self, row: &[Place], from: Place, to: Place) -> bool {
+    pub(crate) fn allows_replacing(&self, row: &[Place], from: Place, to: Place) -> bool {
         for around in self.tiers.iter().filter_map(|tier| tier.around(to)) {
             if around.count_in(row) >= usize::from(around.cap) + usize::from(around.has(from)) {
                 return false;
@@ -193,8 +192,8 @@ impl Caps {
     /// The domain that a replica of a row has to leave to make room at a place: the finest one that
     /// is full. `None` if one replica isn't enough.
     #[inline]
-    pub(crate) fn to_leave(&self, row: &[Place], place: Place) -> Option<Around> {
-        let mut finest = Around::ALL;
+    pub(crate) fn to_leave(&self, row: &[Place], place: Place) -> Option<CappedDomain> {
+        let mut finest = CappedDomain::ALL;
         for tier in self.tiers.iter().rev() {
             let around = tier.around(place)?;
             match around.count_in(row).cmp(&around.cap.into()) {
@@ -214,10 +213,65 @@ impl Caps {
     }
 }
 
+/// The floors of the domains of one level. The *floor* of a domain is its share divided by the
+/// number of bases, rounded down. A bootstrap gives every base at least this many replicas there.
+///
+/// Even caps alone allow too much. If three sites have the shares 1.01, 1.01 and 0.98, two of them
+/// have the cap 2. A bootstrap uses this for 2 % of the bases, and random moves would use it for
+/// many more. So direct moves prefer to keep the floors, without a guarantee.
+#[derive(Debug)]
+pub(crate) struct Floors {
+    /// The domains, with their floors in place of caps.
+    pub(crate) domains: Tier,
+    /// The domains with a floor above 0. There are at most as many as replicas.
+    pub(crate) large: Vec<CappedDomain>,
+}
+
+impl Floors {
+    /// The floors of the levels at which they don't follow from the even caps.
+    pub(super) fn all(
+        topology: &Topology,
+        shares: &Shares,
+        bases: usize,
+        replicas: u16,
+    ) -> Vec<Self> {
+        let floors_at = |level| {
+            let (shares, bases) = (shares.domains(level), bases as u64);
+            // If no domain has a floor, no finer one has.
+            let floors: Vec<u64> = shares.iter().map(|share| share.floor() / bases).collect();
+            floors.iter().any(|&floor| floor > 0).then_some((level, shares, floors))
+        };
+        let levels = [Level::Site, Level::Rack, Level::Host].into_iter().map_while(floors_at);
+        let needed = levels.filter_map(|(level, shares, floors)| {
+            let caps = || shares.iter().map(|share| share.ceil().div_ceil(bases as u64));
+            let room = caps().sum::<u64>() - u64::from(replicas);
+            let can_fall =
+                caps().zip(&floors).any(|(cap, &floor)| floor > cap.saturating_sub(room));
+            let domains = topology.domains(level).iter().zip(&floors);
+            let tiles = domains.map(|(domain, &floor)| Tile {
+                places: domain.members(),
+                most: u16::try_from(floor).unwrap_or(replicas),
+            });
+            let domains = can_fall.then(|| Tier::new(tiles, topology.services().len()))?;
+            Some(Self { large: domains.all().filter(|domain| domain.cap > 0).collect(), domains })
+        });
+        let mut all: Vec<_> = needed.collect();
+        all.dedup_by(|a, b| a.domains == b.domains);
+        all
+    }
+
+    /// A domain in which a row has fewer replicas than the floor. Finer levels come first.
+    #[inline]
+    pub(crate) fn lacking(levels: &[Self], row: &[Place]) -> Option<CappedDomain> {
+        let mut large = levels.iter().rev().flat_map(|level| &level.large);
+        large.find(|domain| domain.count_in(row) < domain.cap.into()).copied()
+    }
+}
+
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::cluster::{Level, Rules};
+    use crate::cluster::Rules;
     use crate::planner::tests::{caps_in, cluster};
 
     /// 12 services: 2 sites of 2 racks of 3 hosts.

@@ -1,6 +1,5 @@
 //! The reasons why there is no plan.
 
-use std::error::Error;
 use std::fmt;
 
 use crate::cluster::{Base, Digits, ServiceIndex};
@@ -22,18 +21,21 @@ use crate::util::Shown;
 /// assert_eq!(refused, RebalanceError::UnknownService { service: "b".to_owned() });
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RebalanceError {
     /// The topology can't satisfy the rules. The field has the proof.
+    #[error("{0}")]
     Unsatisfiable(Unsatisfiable),
     /// A service to drain or hold is neither in the topology nor in the mapping.
+    #[error("{}", fmt::from_fn(|f| write_nobody(f, service)))]
     UnknownService {
         /// The name, as the caller gave it.
         service: String,
     },
     /// A name has two meanings: a service, or a name that only the mapping has, and a location of
     /// other services.
+    #[error("{}", fmt::from_fn(|f| write_ambiguous(f, service, address.as_deref(), *located)))]
     AmbiguousService {
         /// The name.
         service: String,
@@ -44,11 +46,13 @@ pub enum RebalanceError {
         located: usize,
     },
     /// A service is both held and drained.
+    #[error("service {service} can't be both held and drained: choose one")]
     HeldAndDrained {
         /// The address of the service.
         service: String,
     },
     /// A held base has another number of digits than the mapping.
+    #[error("{}", fmt::from_fn(|f| write_other_digits(f, *base, *digits)))]
     OtherDigits {
         /// The base.
         base: Base,
@@ -56,6 +60,7 @@ pub enum RebalanceError {
         digits: Digits,
     },
     /// A mapping has no room for this many replicas of each base.
+    #[error("{}", fmt::from_fn(|f| write_too_many_replicas(f, *replicas, *digits)))]
     TooManyReplicas {
         /// The number of replicas.
         replicas: usize,
@@ -63,33 +68,12 @@ pub enum RebalanceError {
         digits: Digits,
     },
     /// The mapping and the topology together have too many names.
+    #[error("{}", fmt::from_fn(|f| write_too_many_names(f, *count)))]
     TooManyNames {
         /// The number of names.
         count: usize,
     },
 }
-
-impl fmt::Display for RebalanceError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unsatisfiable(proof) => proof.fmt(f),
-            Self::UnknownService { service } => write_nobody(f, service),
-            Self::AmbiguousService { service, address, located } => {
-                write_ambiguous(f, service, address.as_deref(), *located)
-            }
-            Self::HeldAndDrained { service } => {
-                write!(f, "service {service} can't be both held and drained: choose one")
-            }
-            Self::OtherDigits { base, digits } => write_other_digits(f, *base, *digits),
-            Self::TooManyReplicas { replicas, digits } => {
-                write_too_many_replicas(f, *replicas, *digits)
-            }
-            Self::TooManyNames { count } => write_too_many_names(f, *count),
-        }
-    }
-}
-
-impl Error for RebalanceError {}
 
 /// Writes that no service or location has a name.
 pub(crate) fn write_nobody(f: &mut fmt::Formatter<'_>, name: &str) -> fmt::Result {

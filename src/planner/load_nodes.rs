@@ -7,14 +7,15 @@
 use std::ops::Range;
 
 use super::caps::Caps;
-use super::flow::{Node, NodeSpec};
+use super::flow::NodeSpec;
 use crate::cluster::{Domain, Level, Topology};
 use crate::placement::{Band, Shares};
 use crate::proof::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
+use crate::util::Node;
 
 /// The nodes of the flow: the services by place, then the domains, then the root.
 #[derive(Debug)]
-pub(crate) struct Network {
+pub(crate) struct LoadNodes {
     pub(crate) nodes: Vec<NodeSpec>,
     /// The node of each domain, by level; none if no service in it may receive replicas.
     domain_node: [Vec<Node>; 4],
@@ -24,48 +25,52 @@ pub(crate) struct Network {
     fixed: Vec<u64>,
 }
 
-impl Network {
+impl LoadNodes {
     /// Makes the nodes for services that may receive replicas. `fixed` has their fixed replicas, by
-    /// place. `soft` tells whether loads may have to be outside their bands.
+    /// place. `may_miss_bands` tells whether loads may have to be outside their bands.
     pub(crate) fn new(
         topology: &Topology,
         shares: &Shares,
         caps: &Caps,
         fixed: Vec<u64>,
-        soft: bool,
+        may_miss_bands: bool,
     ) -> Self {
         let nodes = Vec::with_capacity(2 * caps.places() + 1);
         let domain_node = [const { Vec::new() }; 4];
-        let mut network = Self { nodes, domain_node, finer: [0; 4], fixed: Vec::new() };
+        let mut load_nodes = Self { nodes, domain_node, finer: [0; 4], fixed: Vec::new() };
         // The topmost node above each place so far.
         let mut top: Vec<Node> = Vec::with_capacity(caps.places());
         let mut parts = Vec::new();
         let spec = |band: Band, places: Range<usize>, weight| {
-            let (low, high) = beside(band, fixed[places].iter().sum());
+            let (low, high) = band_beside(band, fixed[places].iter().sum());
             NodeSpec { parent: Node::NONE, low, high, weight }
         };
         for (place, &service) in topology.by_location().iter().enumerate() {
             let band = shares.service_band(service);
-            top.push(network.add(spec(band, place..place + 1, SERVICE_WEIGHT), &[]));
+            top.push(load_nodes.add(spec(band, place..place + 1, SERVICE_WEIGHT), &[]));
         }
         for level in Level::ALL.into_iter().rev() {
-            network.finer[level.index()] = network.nodes.len();
+            load_nodes.finer[level.index()] = load_nodes.nodes.len();
             for (domain, band) in topology.domains(level).iter().zip(shares.domain_bands(level)) {
                 let spec = spec(band, domain.members(), DOMAIN_WEIGHT);
-                find_parts(&top, caps, domain.members(), &mut parts);
+                find_children(&top, caps, domain.members(), &mut parts);
                 let above = match parts[..] {
                     [] => Node::NONE,
-                    [part] if !soft && network.nodes[part.index()].has_band_of(&spec) => part,
-                    _ => network.add(spec, &parts),
+                    [part]
+                        if !may_miss_bands && load_nodes.nodes[part.index()].has_band_of(&spec) =>
+                    {
+                        part
+                    }
+                    _ => load_nodes.add(spec, &parts),
                 };
                 top[domain.members()].fill(above);
-                network.domain_node[level.index()].push(above);
+                load_nodes.domain_node[level.index()].push(above);
             }
         }
         let root = NodeSpec { parent: Node::NONE, low: 0, high: 0, weight: 0 };
-        find_parts(&top, caps, 0..top.len(), &mut parts);
-        network.add(root, &parts);
-        Self { fixed, ..network }
+        find_children(&top, caps, 0..top.len(), &mut parts);
+        load_nodes.add(root, &parts);
+        Self { fixed, ..load_nodes }
     }
 
     /// Adds the fixed replicas to these loads of services.
@@ -88,8 +93,9 @@ impl Network {
     /// frequent potential is subtracted, since numbers that are 0 aren't stored. Domains without a
     /// service that may receive replicas also get 0.
     ///
-    /// A domain that shares the node of its only part gets the number of the node above. Both have
-    /// the same load and band, so the sum of their terms is the same, whichever has the difference.
+    /// A domain that shares the node of its only part gets the number of its parent. The domain and
+    /// its part have the same load and band. So the sum of their terms is the same, whichever of
+    /// them has the difference to the parent.
     pub(crate) fn numbers(&self, topology: &Topology, caps: &Caps, potentials: &[i64]) -> Numbers {
         let (services, rest) = potentials.split_at(caps.places());
         let open = services.iter().zip(&caps.open_flags).filter(|(_, is_open)| **is_open);
@@ -127,7 +133,7 @@ fn most_frequent(mut numbers: Vec<i64>) -> i64 {
 }
 
 /// Finds the nodes above these places. Only services that may receive replicas count.
-fn find_parts(top: &[Node], caps: &Caps, places: Range<usize>, parts: &mut Vec<Node>) {
+fn find_children(top: &[Node], caps: &Caps, places: Range<usize>, parts: &mut Vec<Node>) {
     parts.clear();
     for (node, is_open) in top[places.clone()].iter().zip(&caps.open_flags[places]) {
         if *is_open && parts.last() != Some(node) {
@@ -136,8 +142,8 @@ fn find_parts(top: &[Node], caps: &Caps, places: Range<usize>, parts: &mut Vec<N
     }
 }
 
-/// A band as bounds for the replicas beside a fixed load.
-fn beside(band: Band, fixed: u64) -> (i64, i64) {
+/// The band that is left for movable replicas beside a fixed load.
+fn band_beside(band: Band, fixed: u64) -> (i64, i64) {
     let bound = |end: u64| {
         let end = end.saturating_sub(fixed);
         // With a tolerance, a band may end above any possible load.

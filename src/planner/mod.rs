@@ -1,193 +1,42 @@
 //! The planner: surveys a mapping, solves a flow, and returns the changes of each base with a
 //! proof.
 //!
-//! A [`Task`] is the common input of a rebalance and a decommission: a mapping and a topology with
-//! resolved names, the fair shares, and the role of each service and base. [`survey`] finds the
-//! state of each base. [`flow`] solves the problem and uses only integers. [`sequence`] puts the
-//! changes of each base in order. The code for the proof, [`certificate`](crate::proof), uses
-//! none of these.
+//! 1. A [`Task`] is the input of a rebalance or a decommission: a mapping and a topology with resolved
+//!    names, the fair shares, and the role of each service and base.
+//! 2. [`survey`] finds the state of each base.
+//! 3. [`flow`] solves the problem. It uses only integers.
+//! 4. [`solve`] turns the flow into changes and a proof. [`sequence`] puts the changes of each base in
+//!    order.
 //!
-//! If moves are limited, the flow stops early ([`limited`]). [`one_by_one`] places freed replicas
-//! by a strategy.
+//! If moves are limited, [`limited`] makes a plan with heuristics. [`strategy`] places the replicas of
+//! a decommission without a flow. The code that checks proofs, [`proof`](crate::proof), uses none of
+//! these modules.
 
-mod blocked;
 mod caps;
 mod error;
-mod floors;
 mod flow;
-mod ids;
-mod leftover;
 mod limited;
 mod load_nodes;
-mod one_by_one;
+mod names;
 mod roles;
-mod select;
+mod room;
 mod sequence;
-mod solution;
-mod start;
+mod solve;
+mod strategy;
 mod survey;
 mod task;
-mod waiver;
 
 pub use error::RebalanceError;
-pub use one_by_one::{Candidate, Freed};
+pub use strategy::{Candidate, Freed};
 
+pub(crate) use crate::proof::Role;
 pub(crate) use error::{write_ambiguous, write_nobody, write_too_many_names};
-pub(crate) use flow::{Milestone, MoveLimits};
-pub(crate) use one_by_one::Replacement;
-pub(crate) use roles::Role;
-pub(crate) use select::Selection;
-pub(crate) use solution::{Solution, Whole, count_moves};
+pub(crate) use limited::{Milestone, MoveLimits};
+pub(crate) use names::Selection;
+pub(crate) use solve::{Solution, Whole, count_moves};
+pub(crate) use strategy::Replacement;
 pub(crate) use survey::{Broken, Survey};
 pub(crate) use task::{Baseline, Task};
-
-use flow::{Bases, Changed, Mixing};
-use load_nodes::Network;
-use sequence::Sequencer;
-use survey::Intact;
-
-use crate::cluster::{Rules, ServiceIndex};
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
-use crate::plan::Proof;
-use crate::proof::{Certificate, Terms};
-use crate::util::{Id, Name};
-
-impl Task<'_> {
-    /// The state of each base before the plan.
-    pub(crate) fn survey(&self) -> Survey<'_> {
-        let Self { mapping, ids, roles, caps, replicas, baseline, .. } = self;
-        let known = baseline.map(|baseline| &baseline.intact);
-        let mut survey = Survey::new(mapping, ids, roles, caps, *replicas, known);
-        // Fixed replicas on unavailable services don't count as loads.
-        for (load, service) in survey.fixed_loads.iter_mut().zip(self.topology.by_place()) {
-            if !service.is_available() {
-                *load = 0;
-            }
-        }
-        survey
-    }
-
-    /// Results that other plans for this mapping can reuse. This task must not drain or hold
-    /// anything.
-    pub(crate) fn baseline(&self, rules: Rules) -> Baseline {
-        let Self { mapping, roles, caps, .. } = self;
-        Baseline {
-            topology: self.topology.clone().into_owned(),
-            rules,
-            intact: Intact::new(self.survey(), mapping, &roles.own_place, caps),
-            sums: mapping.sums(),
-        }
-    }
-
-    /// Solves the flow.
-    pub(crate) fn solve(&self, survey: Survey<'_>) -> Solution {
-        let (start, network) = self.start(survey);
-        let (bases, potentials) = start.solver(&network.nodes).run(Mixing::Free);
-        self.solution(&bases, &potentials, &network)
-    }
-
-    /// The changes and the proof of a complete flow.
-    fn solution(&self, bases: &Bases<'_>, potentials: &[i64], network: &Network) -> Solution {
-        let changes = if bases.is_any_changed { self.changes(bases) } else { Vec::new() };
-        let moves = count_moves(&changes);
-        if !self.is_soft && moves == 0 {
-            return changes.into();
-        }
-        let numbers = network.numbers(&self.topology, &self.caps, potentials);
-        let loads = network.with_fixed(&self.soft_loads(bases));
-        Solution { changes, whole: Some(Whole { moves, loads, numbers }) }
-    }
-
-    /// The number of movable replicas of each service, by place. Empty unless loads may have to be
-    /// outside their bands.
-    fn soft_loads(&self, bases: &Bases<'_>) -> Vec<i64> {
-        if self.is_soft { bases.movable_loads(self.caps.places()) } else { Vec::new() }
-    }
-
-    /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
-    /// code that is independent of the solver.
-    pub(crate) fn prove(&self, solution: &Solution) -> Proof {
-        let Some(Whole { moves, loads, numbers }) = &solution.whole else {
-            return Proof { certificate: Certificate::default(), lower_bound: 0 };
-        };
-        let (terms, moves) = (self.terms(), *moves as i128);
-        let misses = if loads.is_empty() { 0 } else { terms.misses(loads) };
-        // No bound is above the cost of the complete solution.
-        let bound = terms.bound(numbers, Some(moves + misses)) - misses;
-        let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
-        let certificate = numbers.by_name(&self.topology);
-        Proof { certificate, lower_bound }
-    }
-
-    /// The requirements of the goal, for the proof.
-    pub(crate) fn terms(&self) -> Terms<'_> {
-        let located = (&*self.mapping, self.places.clone());
-        let terms = Terms::new(located, &self.topology, &self.shares, &self.goal);
-        terms.expect("the goal's names are resolved")
-    }
-
-    /// The changes that lead to the mapping `after`, which names services by address. They are in
-    /// an order that breaks no rule that a base keeps.
-    pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<Id>> {
-        let after_ids: Vec<Id> = after.names().map(|name| self.id(name)).collect();
-        let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
-        let (mut has, mut wants, mut changes) = (Vec::new(), Vec::new(), Vec::new());
-        for (base, (row, row_after)) in (0..=u16::MAX).zip(self.mapping.rows().zip(after.rows())) {
-            has.clear();
-            has.extend(row.iter().map(|&name| self.ids.of_name(name)));
-            wants.clear();
-            wants.extend(row_after.iter().map(|name| after_ids[name.index()]));
-            if has.len() != wants.len() || wants.iter().any(|id| !has.contains(id)) {
-                sequencer.add(base, &has, &wants, |id| self.roles.stays(id), &mut changes);
-            }
-        }
-        changes
-    }
-
-    /// Whether a service of the topology may receive replicas.
-    pub(crate) fn may_get(&self, service: ServiceIndex) -> bool {
-        self.caps.is_open(self.topology.place(service))
-    }
-
-    /// The changes of all bases, in an order that breaks no rule that a base keeps.
-    pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<Id>> {
-        let ids = &self.ids;
-        let mut changes = Vec::new();
-        let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
-        // If nothing is held, every base has room for all its replicas.
-        let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.refills_only;
-        let (mut has, mut wants) = (Vec::new(), Vec::new());
-        for (index, changed) in bases.all_changed() {
-            let base = u16::try_from(index).expect("at most 65,536 bases");
-            match changed {
-                Changed::Nowhere => {}
-                Changed::Cell(cell) => {
-                    let cell = usize::from(cell);
-                    let name = self.mapping.cells(index).get(cell).copied().unwrap_or(Name::NONE);
-                    let (from, to) = (ids.of_name(name), bases.row(index)[cell].into());
-                    if from != to {
-                        changes.push(RawChange { base, from, to });
-                    }
-                }
-                Changed::Anywhere => {
-                    has.clear();
-                    has.extend(self.mapping.row(index).iter().map(|&name| ids.of_name(name)));
-                    wants.clear();
-                    let placed = bases.row(index).iter().filter(|place| place.is_some());
-                    wants.extend(placed.map(|&place| Id::from(place)));
-                    wants.extend(has.iter().filter(|&&id| self.roles.of(id) == Role::Fixed));
-                    if may_lack_room || bases.waivers.contains_key(&index) {
-                        self.keep_leftover(bases, index, &mut wants);
-                    }
-                    let stays = |id| self.roles.stays(id);
-                    sequencer.add(base, &has, &wants, stays, &mut changes);
-                }
-            }
-        }
-        changes
-    }
-}
 
 #[cfg(test)]
 pub(crate) mod tests {

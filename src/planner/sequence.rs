@@ -1,13 +1,13 @@
-//! The order of the changes of one base, such that no step takes back what an earlier one gained.
+//! Puts the changes of one base in an order in which no step undoes the gain of an earlier one.
 //!
 //! A base goes from a set of services `S` to a set `T`. If one service is added and one is removed,
 //! that is one step. Otherwise, the steps are these:
 //!
-//! 0. If the base has no quorum, a new service replaces one that is down. In `OpenIO`, only a master
-//!    can let a service leave, and this copy is what elects one.
-//! 1. While the base has more replicas than `T`, it loses those that are down. They are no use to a
-//!    quorum, but while the mapping names them, it needs more replicas.
-//! 2. Each new service replaces one that is removed, or none.
+//! 0. If the base has no quorum, a new service replaces one that is down. In `OpenIO`, only a
+//!    master can remove a service, and the base needs this new copy to elect a master.
+//! 1. While the base has more replicas than `T`, it loses those that are down. They don't help to
+//!    reach a quorum, but they make the quorum larger.
+//! 2. Each new service replaces a removed one, or is added.
 //! 3. The remaining services are removed.
 //!
 //! A domain is *full* if the base has its cap there, or more, and loses a replica there. In step 2,
@@ -20,21 +20,23 @@
 //! 3. otherwise none, if the base lacks replicas;
 //! 4. otherwise the first removed service by ID.
 //!
-//! **No rule is broken, or broken again.** If `T` keeps the cap of a domain, and the base has its cap
-//! there before a new service joins, it loses a replica there, since `T` can't have them all. So the
-//! domain is full. Full domains around the new service are nested, so a replica from the finest one
-//! makes room in all. If `T` has more than the cap in a domain, no plan repairs it, and the base had
-//! as many before. Step 1 leaves such a domain alone. In step 2, its new services come before those
-//! of coarser domains. So they find a replica to replace there. Step 0 takes none from it either.
+//! **No step breaks a rule that the base keeps.** There are two cases for a domain:
 //!
-//! **After step 0, the number of replicas that are up doesn't rise and fall again.** New services are
-//! up, so it only falls in step 3, where a service that is up leaves without a successor. Then the
-//! base has more replicas than `T`. So it had from the start, and step 1 removed those that were down.
-//! So each new service replaced one that was up, and the number didn't rise.
+//! - `T` keeps its cap. Suppose that the base has reached the cap when a new service joins the
+//!   domain. Then it must lose a replica there, so the domain is full. Full domains around the new
+//!   service are nested, so removing a replica from the finest one makes room in all.
+//! - `T` exceeds its cap. Then the base had at least as many replicas there before. Steps 0 and 1
+//!   remove none of them. In step 2, the new services of this domain come before those of coarser
+//!   ones. So each finds a replica to replace there.
+//!
+//! **After step 0, the number of replicas that are up doesn't rise and fall again.** New services
+//! are up. So the number can only fall in step 3, and only if the base started with more replicas
+//! than `T`. In this case, step 1 has removed those that were down. So each new service replaced
+//! one that was up, and the number didn't rise.
 //!
 //! Most bases with several changes only exchange services that are up, and all for the same reason.
-//! They take a shorter way: each new service replaces a removed one that makes room under
-//! the even caps. So they don't get crowded between two waves either.
+//! They take a fast path: each new service replaces a removed one that makes room under the even
+//! caps. So these bases aren't crowded between two waves either.
 //!
 //! If a service is listed twice, its second entry is removed first, since no replica is lost with
 //! it.
@@ -44,7 +46,7 @@ use crate::mapping::change::RawChange;
 use crate::mapping::is_to_revive;
 use crate::util::{Id, Place};
 
-/// The maximum number of replicas of a base that takes the shorter way.
+/// The maximum number of replicas of a base on the fast path.
 const SHORT_ROW: usize = 24;
 
 /// Puts the changes of bases in order, one base after the other.
@@ -58,9 +60,9 @@ pub(crate) struct Sequencer<'a> {
     /// The services after all changes, ascending.
     wanted: Vec<Id>,
     /// The services that are still to be removed, ascending.
-    going: Vec<Id>,
+    to_remove: Vec<Id>,
     /// The services to add, ascending.
-    coming: Vec<Id>,
+    to_add: Vec<Id>,
 }
 
 impl<'a> Sequencer<'a> {
@@ -71,13 +73,13 @@ impl<'a> Sequencer<'a> {
             replicas,
             held: Vec::new(),
             wanted: Vec::new(),
-            going: Vec::new(),
-            coming: Vec::new(),
+            to_remove: Vec::new(),
+            to_add: Vec::new(),
         }
     }
 
-    /// Adds the changes of a base from the services `has` to the services `wants`. A service is
-    /// sound if it may stay.
+    /// Adds the changes that take a base from the services `has` to the services `wants`.
+    /// `may_stay` is false for services that have to leave.
     // Few bases need this function, and the loop over all bases is faster if it isn't inlined.
     #[inline(never)]
     pub(crate) fn add(
@@ -85,59 +87,59 @@ impl<'a> Sequencer<'a> {
         base: u16,
         has: &[Id],
         wants: &[Id],
-        is_sound: impl Fn(Id) -> bool,
+        may_stay: impl Fn(Id) -> bool,
         changes: &mut Vec<RawChange<Id>>,
     ) {
         let before = changes.len();
         if self
-            .exchange(has, wants, &is_sound, |from, to| changes.push(RawChange { base, from, to }))
+            .exchange(has, wants, &may_stay, |from, to| changes.push(RawChange { base, from, to }))
         {
             return;
         }
         changes.truncate(before);
         let mut add = |from, to| changes.push(RawChange { base, from, to });
         self.start(has, wants, |repeated| add(repeated, Id::NONE));
-        if let ([from], [to]) = (&self.going[..], &self.coming[..])
+        if let ([from], [to]) = (&self.to_remove[..], &self.to_add[..])
             && self.held.len() == has.len()
         {
             return add(*from, *to);
         }
-        if let Some((from, to)) = self.revive() {
+        if let Some((from, to)) = self.restore_quorum() {
             add(from, to);
         }
         let surplus = self.held.len().saturating_sub(self.wanted.len());
         for _ in 0..surplus {
-            let Some(at) = self.going.iter().position(|&id| self.is_useless(id)) else { break };
-            let goes = self.going.remove(at);
-            self.held.retain(|&held| held != goes);
-            add(goes, Id::NONE);
+            let Some(at) = self.to_remove.iter().position(|&id| self.can_drop(id)) else { break };
+            let old = self.to_remove.remove(at);
+            self.held.retain(|&held| held != old);
+            add(old, Id::NONE);
         }
         let last = self.caps.by_rule.len();
-        while let Some((at, finest)) = (0..self.coming.len())
-            .map(|at| (at, self.finest_full(self.coming[at]).unwrap_or(last)))
+        while let Some((at, finest)) = (0..self.to_add.len())
+            .map(|at| (at, self.finest_full(self.to_add[at]).unwrap_or(last)))
             .min_by_key(|&(_, finest)| finest)
         {
-            let comes = self.coming.remove(at);
-            let goes = self.choose(comes, finest, &is_sound).map(|at| self.going.remove(at));
-            match self.held.iter_mut().find(|held| Some(**held) == goes) {
-                Some(held) => *held = comes,
-                None => self.held.push(comes),
+            let new = self.to_add.remove(at);
+            let old = self.choose(new, finest, &may_stay).map(|at| self.to_remove.remove(at));
+            match self.held.iter_mut().find(|held| Some(**held) == old) {
+                Some(held) => *held = new,
+                None => self.held.push(new),
             }
-            add(goes.unwrap_or(Id::NONE), comes);
+            add(old.unwrap_or(Id::NONE), new);
         }
-        for &goes in &self.going {
-            add(goes, Id::NONE);
+        for &old in &self.to_remove {
+            add(old, Id::NONE);
         }
     }
 
-    /// Shows the changes of a base that only exchanges services, each within the even caps. Returns
-    /// false if the base needs more care, perhaps after some changes.
+    /// The fast path: passes the changes of a base that only exchanges services to `show`. Returns
+    /// false if the base needs the general steps. The changes so far must then be discarded.
     #[expect(clippy::manual_contains, reason = "`contains` is slower for short rows")]
     fn exchange(
         &mut self,
         has: &[Id],
         wants: &[Id],
-        is_sound: impl Fn(Id) -> bool,
+        may_stay: impl Fn(Id) -> bool,
         mut show: impl FnMut(Id, Id),
     ) -> bool {
         if has.len() != wants.len()
@@ -149,12 +151,12 @@ impl<'a> Sequencer<'a> {
         let mut row = [Place::NONE; SHORT_ROW];
         let row = &mut row[..has.len()];
         // A bit for each cell whose service leaves.
-        let (mut going, mut kinds) = (0_u32, [false; 2]);
+        let (mut to_remove, mut kinds) = (0_u32, [false; 2]);
         for (cell, &id) in has.iter().enumerate() {
             row[cell] = Place::new(id.index());
             if wants[cell] != id && !wants.iter().any(|&other| other == id) {
-                going |= 1 << cell;
-                kinds[usize::from(is_sound(id))] = true;
+                to_remove |= 1 << cell;
+                kinds[usize::from(may_stay(id))] = true;
                 if !self.caps.is_up(id) || kinds == [true; 2] {
                     return false;
                 }
@@ -166,18 +168,18 @@ impl<'a> Sequencer<'a> {
             }
             let to = Place::new(id.index());
             let makes_room = |&cell: &usize| {
-                going >> cell & 1 == 1 && self.even.lets_replace(row, row[cell], to)
+                to_remove >> cell & 1 == 1 && self.even.allows_replacing(row, row[cell], to)
             };
             let Some(cell) = (own..has.len()).chain(0..own).find(makes_room) else { return false };
-            (row[cell], going) = (to, going & !(1 << cell));
+            (row[cell], to_remove) = (to, to_remove & !(1 << cell));
             show(has[cell], id);
         }
-        going == 0
+        to_remove == 0
     }
 
-    /// Sets the lists for a base. Shows each repeated service.
+    /// Fills the lists for a base. Passes each repeated service to `show`.
     fn start(&mut self, has: &[Id], wants: &[Id], mut show: impl FnMut(Id)) {
-        for list in [&mut self.held, &mut self.wanted, &mut self.going, &mut self.coming] {
+        for list in [&mut self.held, &mut self.wanted, &mut self.to_remove, &mut self.to_add] {
             list.clear();
         }
         self.held.extend(has);
@@ -192,64 +194,65 @@ impl<'a> Sequencer<'a> {
         self.wanted.extend(wants);
         self.wanted.sort_unstable();
         self.wanted.dedup();
-        add_difference(&self.held, &self.wanted, &mut self.going);
-        add_difference(&self.wanted, &self.held, &mut self.coming);
+        add_difference(&self.held, &self.wanted, &mut self.to_remove);
+        add_difference(&self.wanted, &self.held, &mut self.to_add);
     }
 
     /// Replaces a service that is down, if the base has no quorum. `None` if the rules forbid it.
-    fn revive(&mut self) -> Option<(Id, Id)> {
+    fn restore_quorum(&mut self) -> Option<(Id, Id)> {
         let up = self.held.iter().filter(|&&id| self.caps.is_up(id)).count();
         if !is_to_revive(self.held.len(), up) {
             return None;
         }
-        let (comes, goes) = (0..self.coming.len()).find_map(|comes| {
-            let id = self.coming[comes];
+        let (new, old) = (0..self.to_add.len()).find_map(|new| {
+            let id = self.to_add[new];
             let full = self.finest_full(id).map(|finest| &self.caps.by_rule[finest].1);
-            let makes_room = |goes| full.is_none_or(|tier| domain(tier, goes) == domain(tier, id));
-            let fits = |&goes: &Id| self.is_useless(goes) && makes_room(goes);
-            Some((comes, self.going.iter().position(fits)?))
+            let makes_room = |old| full.is_none_or(|tier| domain(tier, old) == domain(tier, id));
+            let fits = |&old: &Id| self.can_drop(old) && makes_room(old);
+            Some((new, self.to_remove.iter().position(fits)?))
         })?;
-        let (comes, goes) = (self.coming.remove(comes), self.going.remove(goes));
-        self.held.retain(|&held| held != goes);
-        self.held.push(comes);
-        Some((goes, comes))
+        let (new, old) = (self.to_add.remove(new), self.to_remove.remove(old));
+        self.held.retain(|&held| held != old);
+        self.held.push(new);
+        Some((old, new))
     }
 
     /// Chooses the removed service that a new one replaces.
-    fn choose(&self, comes: Id, finest: usize, is_sound: impl Fn(Id) -> bool) -> Option<usize> {
-        let first = |fits: &dyn Fn(Id) -> bool| self.going.iter().position(|&goes| fits(goes));
-        let unsound = |is_near: &dyn Fn(Id) -> bool| {
-            first(&|goes| is_near(goes) && !self.caps.is_up(goes))
-                .or_else(|| first(&|goes| is_near(goes) && !is_sound(goes)))
+    fn choose(&self, new: Id, finest: usize, may_stay: impl Fn(Id) -> bool) -> Option<usize> {
+        let first = |fits: &dyn Fn(Id) -> bool| self.to_remove.iter().position(|&old| fits(old));
+        let leaving = |is_near: &dyn Fn(Id) -> bool| {
+            first(&|old| is_near(old) && !self.caps.is_up(old))
+                .or_else(|| first(&|old| is_near(old) && !may_stay(old)))
         };
         if let Some((_, tier)) = self.caps.by_rule.get(finest) {
-            let near = domain(tier, comes);
-            let is_near = |goes| domain(tier, goes) == near;
-            return unsound(&is_near).or_else(|| first(&is_near));
+            let near = domain(tier, new);
+            let is_near = |old| domain(tier, old) == near;
+            return leaving(&is_near).or_else(|| first(&is_near));
         }
-        unsound(&|_| true)
+        leaving(&|_| true)
             .or_else(|| first(&|_| self.held.len() >= self.replicas.min(self.wanted.len())))
     }
 
     /// The number of the finest tier whose domain around a new service is full.
-    fn finest_full(&self, comes: Id) -> Option<usize> {
+    fn finest_full(&self, new: Id) -> Option<usize> {
         self.caps.by_rule.iter().position(|(_, tier)| {
-            let near = domain(tier, comes);
-            self.going.iter().any(|&goes| domain(tier, goes) == near)
-                && count(tier, &self.held, comes) >= cap(tier, comes)
+            let near = domain(tier, new);
+            self.to_remove.iter().any(|&old| domain(tier, old) == near)
+                && count(tier, &self.held, new) >= cap(tier, new)
         })
     }
 
     /// Whether a removed service is down, and no new one has to replace it in its domain.
-    fn is_useless(&self, goes: Id) -> bool {
-        !self.caps.is_up(goes) && !self.is_beyond_repair(goes)
+    fn can_drop(&self, old: Id) -> bool {
+        !self.caps.is_up(old) && !self.stays_over_cap(old)
     }
 
-    /// Whether a service is in a domain that stays over its cap and has no replica to spare.
-    fn is_beyond_repair(&self, goes: Id) -> bool {
+    /// Whether a service is in a domain that stays over its cap and ends with as many replicas as
+    /// it has now.
+    fn stays_over_cap(&self, old: Id) -> bool {
         self.caps.by_rule.iter().any(|(_, tier)| {
-            let stay = count(tier, &self.wanted, goes);
-            stay > cap(tier, goes) && stay >= count(tier, &self.held, goes)
+            let stay = count(tier, &self.wanted, old);
+            stay > cap(tier, old) && stay >= count(tier, &self.held, old)
         })
     }
 }
@@ -292,8 +295,7 @@ mod tests {
 
     use super::*;
     use crate::cluster::{Level, Rules, Service, Topology};
-    use crate::planner::tests::caps_in;
-    use crate::planner::tests::{cluster, rules};
+    use crate::planner::tests::{caps_in, cluster, rules};
 
     /// The steps on services at these locations, which ascend. Higher numbers are unknown names.
     #[track_caller]
@@ -301,18 +303,18 @@ mod tests {
         has: &[usize],
         wants: &[usize],
         (locations, rules): (&[&str], Rules),
-        unsound: &[usize],
+        leaving: &[usize],
     ) -> Vec<(Option<usize>, Option<usize>)> {
         assert!(locations.is_sorted(), "so that ids are places in this list");
         let caps = caps_in(&cluster(locations), rules);
         let ids = |list: &[usize]| -> Vec<Id> { list.iter().map(|&id| Id::new(id)).collect() };
-        let is_sound = |id: Id| !unsound.contains(&id.index()) && id.index() < locations.len();
+        let may_stay = |id: Id| !leaving.contains(&id.index()) && id.index() < locations.len();
         let mut changes = Vec::new();
         Sequencer::new(&caps, &caps, rules.replicas().into()).add(
             0,
             &ids(has),
             &ids(wants),
-            is_sound,
+            may_stay,
             &mut changes,
         );
         let shown = |id: Id| id.is_some().then_some(id.index());
@@ -326,13 +328,13 @@ mod tests {
     }
 
     #[test]
-    fn a_service_that_stands_twice_loses_its_second_entry_first() {
+    fn a_repeated_service_loses_its_second_entry_first() {
         let wanted = [(Some(0), None), (None, Some(2)), (Some(1), Some(3))];
         assert_eq!(steps(&[0, 1, 0], &[0, 2, 3], three(), &[]), wanted);
     }
 
     #[test]
-    fn a_base_that_lacks_replicas_is_filled_before_a_sound_one_goes() {
+    fn a_base_that_lacks_replicas_is_filled_before_it_loses_one_that_may_stay() {
         let wanted = [(Some(0), Some(2)), (None, Some(3)), (Some(1), Some(4))];
         assert_eq!(steps(&[0, 1], &[2, 3, 4], three(), &[0]), wanted);
     }
@@ -346,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_that_is_broken_gets_no_worse_and_one_that_is_kept_stays_so() {
+    fn no_step_makes_any_rule_worse() {
         // The base has 3 replicas on one rack, where 2 are allowed. It keeps the rule for hosts.
         let rules =
             Rules::new(4).unwrap().at_most(Level::Rack, 2).unwrap().min_dist("2".parse().unwrap());
@@ -398,12 +400,12 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(2048))]
         #[test]
-        fn no_step_takes_back_what_an_earlier_one_gained(
+        fn no_step_undoes_the_gain_of_an_earlier_one(
             rules in rules(),
             had in btree_set(0..SERVICES + 3, 0..6),
             stay in btree_set(0..SERVICES + 3, 0..8),
             come in prop::sample::subsequence((0..DOWN).collect::<Vec<_>>(), 0..6).prop_shuffle(),
-            unsound in btree_set(0..SERVICES, 0..8),
+            leaving in btree_set(0..SERVICES, 0..8),
         ) {
             let (caps, replicas) = (sixteen(rules), usize::from(rules.replicas()));
             let had: BTreeSet<_> = had.into_iter().map(Id::new).collect();
@@ -411,15 +413,15 @@ mod tests {
             let mut wants: BTreeSet<_> = had.intersection(&stay).copied().collect();
             for id in come.into_iter().map(Id::new).filter(|id| !had.contains(id)) {
                 let places: Vec<_> = wants.iter().filter(|id| is_known(**id)).map(|id| Place::new(id.index())).collect();
-                if wants.len() < replicas && caps.lets(&places.into_iter(), Place::new(id.index())) {
+                if wants.len() < replicas && caps.allows(&places.into_iter(), Place::new(id.index())) {
                     wants.insert(id);
                 }
             }
-            let is_sound = |id: Id| wants.contains(&id) || is_up(id) && !unsound.contains(&id.index());
+            let may_stay = |id: Id| wants.contains(&id) || is_up(id) && !leaving.contains(&id.index());
             let list = |ids: &BTreeSet<Id>| ids.iter().rev().copied().collect::<Vec<_>>();
             let mut changes = Vec::new();
             let mut sequencer = Sequencer::new(&caps, &caps, replicas);
-            sequencer.add(7, &list(&had), &list(&wants), is_sound, &mut changes);
+            sequencer.add(7, &list(&had), &list(&wants), may_stay, &mut changes);
             let up = |ids: &BTreeSet<Id>| ids.iter().filter(|id| is_up(**id)).count();
             let (mut held, mut ups) = (had.clone(), vec![up(&had)]);
             for change in &changes {
@@ -430,16 +432,16 @@ mod tests {
                 prop_assert!(held.len() >= had.len().min(wants.len()));
                 ups.push(up(&held));
             }
-            let is_stopped = ups[0] > 0 && ups[0] <= had.len() / 2;
-            let rest = &ups[usize::from(is_stopped && ups.len() > 1)..];
+            let lacks_quorum = ups[0] > 0 && ups[0] <= had.len() / 2;
+            let rest = &ups[usize::from(lacks_quorum && ups.len() > 1)..];
             prop_assert!(rest.is_sorted() || rest.is_sorted_by(|a, b| a >= b), "{:?}: {:?}", changes, ups);
-            // The first step revives the base if any exchange can.
-            let exchanges = || had.difference(&wants).flat_map(|goes| wants.difference(&had).map(move |comes| (goes, comes)));
-            let revives = |(goes, comes): (&Id, &Id)| {
+            // The first step restores the quorum if any exchange can.
+            let exchanges = || had.difference(&wants).flat_map(|old| wants.difference(&had).map(move |new| (old, new)));
+            let restores = |(old, new): (&Id, &Id)| {
                 let mut after = had.clone();
-                !is_up(*goes) && after.remove(goes) && after.insert(*comes) && !is_worse(&caps, &BTreeSet::new(), &after)
+                !is_up(*old) && after.remove(old) && after.insert(*new) && !is_worse(&caps, &BTreeSet::new(), &after)
             };
-            if is_stopped && exchanges().any(revives) {
+            if lacks_quorum && exchanges().any(restores) {
                 prop_assert!(ups[1] > ups[0], "{:?}: {:?}", changes, ups);
             }
             prop_assert_eq!(&held, &wants);

@@ -3,29 +3,27 @@
 
 use std::borrow::Cow;
 
-use super::caps::Caps;
+use super::caps::{Caps, Floors};
 use super::error::RebalanceError;
-use super::floors::Floors;
-use super::ids::Ids;
-use super::roles::{Role, Roles};
-use super::select::Selection;
-use super::survey::Intact;
-use crate::cluster::{Base, Digits, Rules, Service, Topology};
+use super::names::Ids;
+use super::roles::{NamedServices, Roles};
+use super::survey::{Intact, Survey};
+use crate::cluster::{Rules, ServiceIndex, Topology};
 use crate::mapping::change::RawChange;
-use crate::mapping::{Alias, PrefixMapping, TABLE_LIMIT};
+use crate::mapping::{Alias, PrefixMapping, TABLE_LIMIT, distinct};
 use crate::placement::{DomainCaps, Shares};
 use crate::plan::{Origin, Plan, Proof, Weights};
-use crate::proof::Goal;
+use crate::proof::{Counts, Goal, Role, Terms};
 use crate::util::{Id, Place, PlanName};
 
 /// Results that all plans for a mapping, a topology and rules can share.
 #[derive(Debug)]
 pub(crate) struct Baseline {
-    pub(super) topology: Topology,
-    pub(super) rules: Rules,
-    pub(super) intact: Intact,
+    topology: Topology,
+    rules: Rules,
+    intact: Intact,
     /// The sum of the hashes of the names, for each base.
-    pub(super) sums: Vec<u64>,
+    sums: Vec<u64>,
 }
 
 /// The input of the planners, with all names resolved.
@@ -34,7 +32,7 @@ pub(crate) struct Task<'a> {
     /// The mapping. It names known services by their addresses.
     pub(crate) mapping: Cow<'a, PrefixMapping>,
     /// The place of each name of the mapping.
-    pub(super) places: Vec<Place>,
+    places: Vec<Place>,
     /// Service IDs that the mapping had in place of addresses, or still has in its file.
     aliases: Vec<Alias>,
     /// The topology, with drained services unavailable.
@@ -65,7 +63,7 @@ impl<'a> Task<'a> {
     ) -> Result<Self, RebalanceError> {
         let (mapping, places) = mapping.located(topology);
         let aliases = mapping.replaced_in(topology);
-        let mut named = Named::new(&mapping, topology, &goal)?;
+        let mut named = NamedServices::new(&mapping, topology, &goal)?;
         let topology = named.drained.drained(topology);
         if let Goal::Rebalance(_) = goal {
             named.held.add_services(topology.put_locked());
@@ -80,12 +78,12 @@ impl<'a> Task<'a> {
         let ids = Ids::new(&places, topology.services().len());
         let ids = ids.map_err(|count| RebalanceError::TooManyNames { count })?;
         let (roles, open) = named.roles(&mapping, &topology, &ids, &goal)?;
-        let caps_of = |rules| {
+        let caps_for = |rules| {
             Caps::new(&topology, &DomainCaps::new(&topology, rules, Some(&shares)), open.clone())
         };
-        let caps = caps_of(goal.rules());
-        let even = Some(caps_of(goal.rules().spread(true))).filter(|even| even.tiers != caps.tiers);
-        // Put-locked services are among the held ones now.
+        let caps = caps_for(goal.rules());
+        let even =
+            Some(caps_for(goal.rules().spread(true))).filter(|even| even.tiers != caps.tiers);
         let goal = named.resolve(goal, &mapping, &topology);
         Ok(Self {
             is_soft: goal.may_miss_bands(),
@@ -109,13 +107,68 @@ impl<'a> Task<'a> {
     /// differ.
     pub(crate) fn with_baseline(mut self, baseline: &'a Baseline) -> Self {
         let is_renamed = matches!(self.mapping, Cow::Owned(_));
-        let is_of_use = !is_renamed
+        let applies = !is_renamed
             && baseline.rules == self.goal.rules()
             // Even caps depend on which services are available.
             && !baseline.rules.is_spread()
             && baseline.topology.has_places_of(&self.topology);
-        self.baseline = is_of_use.then_some(baseline);
+        self.baseline = applies.then_some(baseline);
         self
+    }
+
+    /// The state of each base before the plan.
+    pub(crate) fn survey(&self) -> Survey<'_> {
+        let Self { mapping, ids, roles, caps, replicas, baseline, .. } = self;
+        let known = baseline.map(|baseline| &baseline.intact);
+        let mut survey = Survey::new(mapping, ids, roles, caps, *replicas, known);
+        // Fixed replicas on unavailable services don't count as loads.
+        for (load, service) in survey.fixed_loads.iter_mut().zip(self.topology.by_place()) {
+            if !service.is_available() {
+                *load = 0;
+            }
+        }
+        survey
+    }
+
+    /// Results that other plans for this mapping can reuse. This task must not drain or hold
+    /// anything.
+    pub(crate) fn baseline(&self, rules: Rules) -> Baseline {
+        let Self { mapping, roles, caps, .. } = self;
+        Baseline {
+            topology: self.topology.clone().into_owned(),
+            rules,
+            intact: Intact::new(self.survey(), mapping, &roles.own_place, caps),
+            sums: mapping.sums(),
+        }
+    }
+
+    /// The requirements of the goal, for the proof.
+    pub(crate) fn terms(&self) -> Terms<'_> {
+        let located = (&*self.mapping, self.places.clone());
+        let terms = Terms::new(located, &self.topology, &self.shares, &self.goal);
+        terms.expect("the goal's names are resolved")
+    }
+
+    /// Whether a service of the topology may receive replicas.
+    pub(crate) fn may_get(&self, service: ServiceIndex) -> bool {
+        self.caps.is_open(self.topology.place(service))
+    }
+
+    /// The services of a base before the plan, without repeats.
+    pub(super) fn ids_of(&self, base: usize) -> impl Iterator<Item = Id> {
+        distinct(self.mapping.row(base)).map(|name| self.ids.of_name(name))
+    }
+
+    /// The services of a base that have a role, without repeats.
+    pub(super) fn ids_with(&self, base: usize, role: Role) -> impl Iterator<Item = Id> {
+        self.ids_of(base).filter(move |&id| self.roles.of(id) == role)
+    }
+
+    /// Counts the replicas of a base before the plan.
+    pub(super) fn counts(&self, base: usize) -> Counts {
+        let mut counts = Counts::default();
+        self.ids_of(base).for_each(|id| counts.add(self.roles.of(id), self.caps.is_up(id)));
+        counts
     }
 
     /// The even caps.
@@ -141,11 +194,9 @@ impl<'a> Task<'a> {
 
     /// The names of a base's services with this role, ascending, without repeats.
     pub(crate) fn names_of(&self, base: usize, role: Role) -> Vec<&str> {
-        let ids = self.mapping.row(base).iter().map(|&name| self.ids.of_name(name));
-        let has_role = |id: &Id| id.is_some() && self.roles.of(*id) == role;
-        let mut names: Vec<_> = ids.filter(has_role).map(|id| self.name(id)).collect();
+        let mut names: Vec<_> = self.ids_with(base, role).map(|id| self.name(id)).collect();
         names.sort_unstable();
-        names.dedup();
+
         names
     }
 
@@ -163,7 +214,7 @@ impl<'a> Task<'a> {
         changes: Vec<RawChange<Id>>,
         proof: Option<Proof>,
     ) -> Plan {
-        let (names, changes) = self.over_names(changes);
+        let (names, changes) = self.number_names(changes);
         let plan = match self.baseline {
             Some(baseline) => {
                 let digests = self.mapping.digests_by_sums(&baseline.sums, &names, &changes);
@@ -176,20 +227,20 @@ impl<'a> Task<'a> {
     }
 
     /// Turns IDs into indices of names. Returns the names that the changes use, ascending.
-    pub(super) fn over_names(
+    fn number_names(
         &self,
         changes: Vec<RawChange<Id>>,
     ) -> (Vec<Box<str>>, Vec<RawChange<PlanName>>) {
         // `Id::NONE` counts as the ID after all others, which saves a branch.
-        let nobody = self.ids.len();
-        let at = |id: Id| id.index().min(nobody);
-        let mut used = vec![false; nobody + 1];
+        let none = self.ids.len();
+        let at = |id: Id| id.index().min(none);
+        let mut used = vec![false; none + 1];
         for change in &changes {
             used[at(change.from)] = true;
             used[at(change.to)] = true;
         }
         let mut order: Vec<Id> =
-            self.ids.by_name(&self.topology).filter(|id| used[id.index()]).collect();
+            self.ids.in_name_order(&self.topology).filter(|id| used[id.index()]).collect();
         // The IDs of services ascend by name, and so do those of unknown names. So the sort merges
         // two runs.
         order.sort_by_key(|&id| self.name(id));
@@ -198,129 +249,9 @@ impl<'a> Task<'a> {
             place[id.index()] = PlanName::new(at);
         }
         let name = |id: Id| place[at(id)];
-        let over =
+        let renumber =
             |RawChange { base, from, to }| RawChange { base, from: name(from), to: name(to) };
         let names = order.iter().map(|&id| self.name(id).into()).collect();
-        (names, changes.into_iter().map(over).collect())
+        (names, changes.into_iter().map(renumber).collect())
     }
-}
-
-/// The services that the caller named.
-#[derive(Debug)]
-struct Named {
-    /// They get no replicas and have no share.
-    drained: Selection,
-    /// They keep their replicas and get no new ones. Put-locked services are among them.
-    held: Selection,
-    /// They lose their replicas of some bases, or of all.
-    leaving: Selection,
-}
-
-impl Named {
-    fn new(
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        goal: &Goal,
-    ) -> Result<Self, RebalanceError> {
-        let select = |names: &[String]| Selection::new(mapping, topology, names);
-        let (drain, services, hold) = match goal {
-            Goal::Rebalance(options) => (&options.drain, &[][..], &options.hold),
-            Goal::Decommission { services, options } => {
-                (&options.drain, &services[..], &options.hold)
-            }
-        };
-        let mut named =
-            Self { drained: select(drain)?, leaving: select(services)?, held: select(hold)? };
-        if let Goal::Decommission { options, .. } = goal {
-            if options.bases.is_none() {
-                named.drained.add_all(&named.leaving);
-            }
-            named.held.remove_all(&named.drained);
-            named.held.remove_all(&named.leaving);
-        }
-        if let Some(service) = named.held.common_name(&named.drained, mapping, topology) {
-            return Err(RebalanceError::HeldAndDrained { service: service.to_owned() });
-        }
-        // A held service without bases that can't get any makes no difference.
-        named.held.services.retain(|&service| {
-            let service = topology.at(service);
-            service.is_available() || mapping.has_name(service.address())
-        });
-        Ok(named)
-    }
-
-    /// Puts the resolved names into the goal. Sorts its bases, and removes repeats.
-    fn resolve(&self, mut goal: Goal, mapping: &PrefixMapping, topology: &Topology) -> Goal {
-        let names = |selection: &Selection| {
-            selection.names(mapping, topology).into_iter().map(str::to_owned).collect()
-        };
-        let drained = names(&self.drained);
-        let held = names(&self.held);
-        let bases = match &mut goal {
-            Goal::Rebalance(options) => {
-                (options.drain, options.hold) = (drained, held);
-                Some(&mut options.hold_bases)
-            }
-            Goal::Decommission { services, options } => {
-                (options.drain, options.hold, *services) = (drained, held, names(&self.leaving));
-                options.bases.as_mut()
-            }
-        };
-        if let Some(bases) = bases {
-            bases.sort_unstable();
-            bases.dedup();
-        }
-        goal
-    }
-
-    /// The role of each replica, and whether each place may receive replicas.
-    fn roles(
-        &self,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        ids: &Ids,
-        goal: &Goal,
-    ) -> Result<(Roles, Vec<bool>), RebalanceError> {
-        let digits = mapping.digits();
-        let (of_available, of_others, still) = match goal {
-            Goal::Rebalance(options) => {
-                (Role::Own, Role::Leaving, flags(digits, &options.hold_bases)?)
-            }
-            Goal::Decommission { options, .. } => {
-                let mut still = Vec::new();
-                if let Some(bases) = options.get_bases() {
-                    let named = flags(digits, bases)?;
-                    let is_named = |base| named.get(base) == Some(&true);
-                    still = (0..mapping.num_bases()).map(|base| !is_named(base)).collect();
-                }
-                (Role::Fixed, Role::Fixed, still)
-            }
-        };
-        let role = |it: &Service| if it.is_available() { of_available } else { of_others };
-        let mut of_id: Vec<Role> = topology.by_place().map(role).collect();
-        of_id.resize(ids.len(), of_others);
-        let is_open = |it: &Service| it.is_available() && !it.is_put_locked();
-        let mut open: Vec<bool> = topology.by_place().map(is_open).collect();
-        for (selection, role) in [(&self.held, Role::Fixed), (&self.leaving, Role::Leaving)] {
-            for at in selection.ids(topology, ids).into_iter().map(Id::index) {
-                of_id[at] = role;
-                open.get_mut(at).into_iter().for_each(|open| *open = false);
-            }
-        }
-        let refills_only = matches!(goal, Goal::Decommission { .. });
-        Ok((Roles::new(ids, of_id, still, refills_only), open))
-    }
-}
-
-/// A flag for each base, set for the given ones. Empty if none is given.
-fn flags(digits: Digits, bases: &[Base]) -> Result<Vec<bool>, RebalanceError> {
-    let mut flags = Vec::new();
-    for &base in bases {
-        if base.digits() != digits {
-            return Err(RebalanceError::OtherDigits { base, digits });
-        }
-        flags.resize(digits.count(), false);
-        flags[base.index()] = true;
-    }
-    Ok(flags)
 }

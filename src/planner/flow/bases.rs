@@ -1,26 +1,25 @@
-//! The bases in the flow: their current services, and those that they could have.
+//! The bases in the flow: their services before the plan, and their current ones.
+//!
+//! The *own* services of a base held it before and may lose it. Returning the base to an own service
+//! isn't a move. *Fixed* services held it before and have to keep it.
 
 use std::collections::BTreeMap;
 
-use super::before::Before;
-use super::changed::Changed;
-use super::move_limits::MoveLimits;
-use crate::planner::blocked::Blocked;
+use crate::mapping::distinct;
 use crate::planner::caps::Caps;
-use crate::planner::waiver::Waiver;
-use crate::util::{Lists, Name, Place};
+use crate::planner::room::{FullDomains, Waiver};
+use crate::util::{Id, Lists, Name, Place};
 
 /// The replicas of all bases, current and before the plan.
 ///
 /// The table has a row of places for each base, with `Place::NONE` in empty cells. Fixed replicas
-/// stay in their cells. The row of a base that has only fixed replicas may be empty if no replica
-/// is ever added.
+/// stay in their cells. A base that takes no part in the flow may have an empty row.
 #[derive(Debug, Clone)]
 pub(crate) struct Bases<'a> {
     /// The number of cells in a row.
     pub(crate) width: usize,
-    pub(super) rows: Vec<Place>,
-    pub(super) before: Before<'a>,
+    pub(crate) rows: Vec<Place>,
+    pub(crate) before: Before<'a>,
     pub(crate) changed: Vec<Changed>,
     pub(crate) is_any_changed: bool,
     /// The bases that may break some rules.
@@ -42,13 +41,6 @@ impl<'a> Bases<'a> {
         }
     }
 
-    /// The rows of all bases, and their changed cells. The caller has to record each cell that it
-    /// changes.
-    pub(super) fn rows_and_changes(&mut self) -> (&mut [Place], &mut [Changed]) {
-        self.is_any_changed = true;
-        (&mut self.rows, &mut self.changed)
-    }
-
     /// Whether all replicas before the plan are fixed or have to leave.
     pub(crate) const fn are_all_fixed(&self) -> bool {
         self.before.own.is_empty()
@@ -64,14 +56,9 @@ impl<'a> Bases<'a> {
         &mut self.rows[base * self.width..][..self.width]
     }
 
-    /// The cells of all bases.
-    pub(crate) fn rows_mut(&mut self) -> &mut [Place] {
-        &mut self.rows
-    }
-
-    /// Gives a base its own services back, at most `need` and as far as the rules allow. Services
-    /// are tried in the given order, and return to their old cells if possible. Shows each one, and
-    /// returns their number.
+    /// Lets a base keep at most `need` own services, as far as the rules allow. They are tried in
+    /// the given order, and return to their old cells if possible. Passes each kept service to
+    /// `show`, and returns their number.
     pub(crate) fn keep(
         &mut self,
         base: usize,
@@ -82,7 +69,7 @@ impl<'a> Bases<'a> {
     ) -> usize {
         let mut kept = 0;
         for service in order {
-            if kept == need || !self.lets(base, Place::NONE, service, caps) {
+            if kept == need || !self.allows(base, Place::NONE, service, caps) {
                 continue;
             }
             let cell = self.before.cell(base, service);
@@ -93,47 +80,48 @@ impl<'a> Bases<'a> {
             kept += 1;
             show(service);
         }
-        self.compare(base, need - kept);
+        self.record_changes(base, need - kept);
         kept
     }
 
     /// Records where a base may differ from its services before the plan. `lacking` is the number
     /// of replicas that it lacks.
     ///
-    /// If these fill all its empty cells, and all other cells are as before, only the empty cells
-    /// can change.
-    fn compare(&mut self, base: usize, lacking: usize) {
+    /// If the base lacks one replica for each empty cell, and all other cells are as before, only
+    /// the empty cells can change.
+    fn record_changes(&mut self, base: usize, lacking: usize) {
         let (row, names) = (self.row(base), self.before.names(base));
         let mut empty = None;
         let mut count = 0;
-        let mut is_alike = names.get(row.len()).is_none_or(|name| name.is_none());
+        let mut is_as_before = names.get(row.len()).is_none_or(|name| name.is_none());
         for (cell, &place) in row.iter().enumerate() {
             let name = names.get(cell).copied().unwrap_or(Name::NONE);
             let is_repeated = cell > 0 && name.is_some() && names[cell - 1] == name;
             if place.is_none() {
                 (empty, count) = (u8::try_from(cell).ok(), count + 1);
             }
-            is_alike &= !is_repeated && (place.is_none() || self.before.is_named(place, name));
+            is_as_before &= !is_repeated && (place.is_none() || self.before.is_named(place, name));
         }
-        let is_left = self.own(base).any(|own| !self.holds(base, own));
+        let has_lost = self.own(base).any(|own| !self.holds(base, own));
         match empty {
-            _ if !is_alike || count != lacking => self.change(base, Changed::Anywhere),
-            Some(cell) if is_left && count == 1 => self.change(base, Changed::Cell(cell)),
-            _ if is_left => self.change(base, Changed::Anywhere),
+            _ if !is_as_before || count != lacking => self.change(base, Changed::Anywhere),
+            Some(cell) if has_lost && count == 1 => self.change(base, Changed::Cell(cell)),
+            _ if has_lost => self.change(base, Changed::Anywhere),
             _ => {}
         }
     }
 
-    /// Like `compare`, for a base that has only fixed replicas, each in its cell. `is_repeated` tells
-    /// that the base listed a service twice.
-    pub(crate) fn compare_count(&mut self, base: usize, lacking: usize, is_repeated: bool) {
+    /// Like `record_changes`, for a base that has only fixed replicas, each in its cell.
+    /// `is_repeated` is true if the base listed a service twice.
+    pub(crate) fn record_fixed_changes(&mut self, base: usize, lacking: usize, is_repeated: bool) {
         let empty = self.row(base).iter().filter(|cell| cell.is_none()).count();
         if is_repeated || empty != lacking {
             self.change(base, Changed::Anywhere);
         }
     }
 
-    fn change(&mut self, base: usize, now: Changed) {
+    /// Records that a base may differ from before in more cells.
+    pub(crate) fn change(&mut self, base: usize, now: Changed) {
         self.changed[base].merge(now);
         self.is_any_changed = true;
     }
@@ -154,7 +142,7 @@ impl<'a> Bases<'a> {
         self.before.own(base)
     }
 
-    /// The same without repeats.
+    /// The own services of a base, without repeats.
     #[inline]
     pub(crate) fn distinct_own(&self, base: usize) -> impl Iterator<Item = Place> {
         let mut last = Place::NONE;
@@ -163,7 +151,7 @@ impl<'a> Bases<'a> {
 
     /// The own services that a base doesn't hold, without repeats.
     #[inline]
-    pub(super) fn lost(&self, base: usize) -> impl Iterator<Item = Place> {
+    pub(crate) fn lost(&self, base: usize) -> impl Iterator<Item = Place> {
         let own = self.is_changed(base).then(|| self.distinct_own(base));
         own.into_iter().flatten().filter(move |&own| !self.holds(base, own))
     }
@@ -178,7 +166,7 @@ impl<'a> Bases<'a> {
         movable.map(|(_, place)| place)
     }
 
-    pub(super) fn holds(&self, base: usize, service: Place) -> bool {
+    pub(crate) fn holds(&self, base: usize, service: Place) -> bool {
         let row = self.row(base);
         match row.len() {
             0..16 => row.contains(&service),
@@ -188,13 +176,13 @@ impl<'a> Bases<'a> {
     }
 
     /// The cost of a service for a base: 1 if it did not hold the base before.
-    pub(super) fn cost(&self, base: usize, service: Place) -> i64 {
+    pub(crate) fn cost(&self, base: usize, service: Place) -> i64 {
         i64::from(!self.before.held(base, service))
     }
 
     /// The number of moves of a base: the services that it holds and did not hold before the plan.
     #[inline]
-    pub(super) fn moves(&self, base: usize) -> usize {
+    pub(crate) fn moves(&self, base: usize) -> usize {
         match self.changed[base] {
             Changed::Nowhere => 0,
             // All other services are in their cells, so another one here is new.
@@ -213,11 +201,14 @@ impl<'a> Bases<'a> {
         cells.filter(|&(cell, &place)| self.before.is_new(base, cell, place)).count()
     }
 
-    /// The lowest limits that the current moves keep.
-    pub(crate) fn needed(&self) -> MoveLimits {
-        let moves = self.all_changed().map(|(base, _)| self.moves(base));
-        let (all, per_base) = moves.fold((0, 0), |(all, most), it| (all + it, it.max(most)));
-        MoveLimits { all, per_base }
+    /// The number of moves of all bases.
+    pub(crate) fn total_moves(&self) -> usize {
+        self.all_changed().map(|(base, _)| self.moves(base)).sum()
+    }
+
+    /// The largest number of moves of one base.
+    pub(crate) fn max_moves(&self) -> usize {
+        self.all_changed().map(|(base, _)| self.moves(base)).max().unwrap_or(0)
     }
 
     /// Whether a base may have lost own services.
@@ -235,7 +226,7 @@ impl<'a> Bases<'a> {
 
     /// Puts a service in a cell.
     #[inline]
-    pub(super) fn set(&mut self, base: usize, cell: usize, service: Place) {
+    pub(crate) fn set(&mut self, base: usize, cell: usize, service: Place) {
         self.changed[base].add(cell);
         self.is_any_changed = true;
         self.rows[base * self.width + cell] = service;
@@ -244,7 +235,7 @@ impl<'a> Bases<'a> {
     /// Replaces a service. If `from` is [`Place::NONE`], `to` gets an empty cell.
     pub(crate) fn replace(&mut self, base: usize, from: Place, to: Place) {
         let cell = self.row(base).iter().position(|&cell| cell == from);
-        self.set(base, cell.expect("the base holds what it gives"), to);
+        self.set(base, cell.expect("the base has the service that leaves"), to);
     }
 
     /// Finds the domains that are full for a base after it has lost the service `leaving`.
@@ -253,12 +244,12 @@ impl<'a> Bases<'a> {
         base: usize,
         leaving: Place,
         caps: &Caps,
-        blocked: &mut Blocked,
+        full_domains: &mut FullDomains,
     ) {
         let held = self.without(base, leaving);
         match self.waiver(base) {
-            None => blocked.fill(held, caps, None),
-            waiver => blocked.fill(held.chain(self.stays(base).iter().copied()), caps, waiver),
+            None => full_domains.fill(held, caps, None),
+            waiver => full_domains.fill(held.chain(self.stays(base).iter().copied()), caps, waiver),
         }
     }
 
@@ -268,36 +259,23 @@ impl<'a> Bases<'a> {
         if self.waivers.is_empty() { None } else { self.waivers.get(&base) }
     }
 
-    /// Lets a base waive rules. Any of its cells may then differ from before.
-    pub(super) fn waive(&mut self, base: usize, waiver: Waiver) {
-        self.waivers.insert(base, waiver);
-        self.changed[base] = Changed::Anywhere;
-        self.is_any_changed = true;
-    }
-
-    /// Removes the staying replicas that the flow doesn't know, so that they take no room. Returns
-    /// whether there were any.
-    pub(super) fn forget_stays(&mut self, base: usize) -> bool {
-        self.waivers.get_mut(&base).is_some_and(|it| !std::mem::take(&mut it.stays).is_empty())
-    }
-
-    /// The leaving replicas of a base that stay, as far as they are chosen.
+    /// The leaving replicas of a base that a limited plan has chosen to keep.
     #[inline]
     pub(crate) fn stays(&self, base: usize) -> &[Place] {
         self.waiver(base).map_or(&[], |waiver| &waiver.stays)
     }
 
     /// Whether a base could get a service after it has lost the service `leaving`.
-    pub(crate) fn lets(&self, base: usize, leaving: Place, service: Place, caps: &Caps) -> bool {
+    pub(crate) fn allows(&self, base: usize, leaving: Place, service: Place, caps: &Caps) -> bool {
         let held = self.without(base, leaving);
         match self.waiver(base) {
-            None => caps.lets_replace(self.row(base), leaving, service),
-            Some(waiver) => waiver.lets(&held.chain(waiver.stays.iter().copied()), service, caps),
+            None => caps.allows_replacing(self.row(base), leaving, service),
+            Some(waiver) => waiver.allows(&held.chain(waiver.stays.iter().copied()), service, caps),
         }
     }
 
     /// Whether a base could have a service beside these others.
-    pub(crate) fn lets_beside(
+    pub(crate) fn allows_beside(
         &self,
         base: usize,
         others: &(impl Iterator<Item = Place> + Clone),
@@ -305,8 +283,8 @@ impl<'a> Bases<'a> {
         caps: &Caps,
     ) -> bool {
         match self.waiver(base) {
-            None => caps.lets(others, service),
-            Some(waiver) => waiver.lets(others, service, caps),
+            None => caps.allows(others, service),
+            Some(waiver) => waiver.allows(others, service, caps),
         }
     }
 
@@ -331,7 +309,7 @@ impl<'a> Bases<'a> {
         Lists::from_starts(start, list)
     }
 
-    /// Shows some bases, each with each of its current services that may lose it.
+    /// Passes each movable replica of some bases to `show`.
     #[inline]
     fn for_each_movable(
         &self,
@@ -339,7 +317,7 @@ impl<'a> Bases<'a> {
         mut show: impl FnMut(u32, Place),
     ) {
         let (has_fixed, are_all_fixed) = (!self.before.fixed.is_empty(), self.are_all_fixed());
-        // If all replicas are fixed, only those that bases got in the flow may leave again.
+        // If all former replicas are fixed, only changed bases have movable ones.
         for base in bases.filter(|&base| !are_all_fixed || self.is_changed(base)) {
             let number = u32::try_from(base).expect("at most 65,536 bases");
             for (cell, &place) in self.row(base).iter().enumerate() {
@@ -355,5 +333,126 @@ impl<'a> Bases<'a> {
         let mut loads = vec![0; services];
         self.for_each_movable(0..self.changed.len(), |_, place| loads[place.index()] += 1);
         loads
+    }
+}
+
+/// The services of all bases before the plan: a table of names, with a row for each base. Repeated
+/// names are adjacent.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Before<'a> {
+    pub(crate) table: &'a [Name],
+    pub(crate) width: usize,
+    /// The ID of each name.
+    pub(crate) ids: &'a [Id],
+    /// The place of each name whose replicas may stay or move; none for other names. Empty if there
+    /// are no such names.
+    pub(crate) own: &'a [Place],
+    /// The place of each name whose replicas have to stay, in the same form.
+    pub(crate) fixed: &'a [Place],
+}
+
+impl Before<'_> {
+    #[inline]
+    pub(super) fn names(&self, base: usize) -> &[Name] {
+        &self.table[base * self.width..][..self.width]
+    }
+
+    /// The cell of an own service in the row of a base.
+    pub(super) fn cell(&self, base: usize, service: Place) -> Option<usize> {
+        let is = |&name: &Name| self.own.get(name.index()) == Some(&service);
+        self.names(base).iter().position(is)
+    }
+
+    /// The own services of a base. Repeated ones are repeated.
+    pub(crate) fn own(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
+        let names = if self.own.is_empty() { &[] } else { self.names(base) };
+        let place = |&name: &Name| self.own.get(name.index()).copied().unwrap_or(Place::NONE);
+        names.iter().map(place).filter(|place| place.is_some())
+    }
+
+    /// The places of all services of a base, without repeats. Those of unknown names are in no domain.
+    pub(super) fn places(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
+        let ids = distinct(self.names(base)).filter_map(|name| self.ids.get(name.index()));
+        ids.map(|id| Place::new(id.index()))
+    }
+
+    /// Whether a name stands for the service at a place.
+    #[inline]
+    pub(super) fn is_named(&self, place: Place, name: Name) -> bool {
+        self.ids.get(name.index()) == Some(&place.into())
+    }
+
+    /// Whether a service held a base before the plan.
+    #[inline]
+    pub(super) fn held(&self, base: usize, place: Place) -> bool {
+        self.names(base).iter().any(|&name| self.is_named(place, name))
+    }
+
+    /// Whether a cell has another service than before.
+    #[inline]
+    pub(super) fn differs(&self, base: usize, cell: usize, place: Place) -> bool {
+        let is_same = |&name: &Name| self.is_named(place, name);
+        place.is_some() && !self.names(base).get(cell).is_some_and(is_same)
+    }
+
+    /// Whether a cell has a service that the base did not hold. Most services are still in their cells.
+    #[inline]
+    pub(crate) fn is_new(&self, base: usize, cell: usize, place: Place) -> bool {
+        self.differs(base, cell, place) && !self.held(base, place)
+    }
+
+    /// Whether a cell still has its fixed service.
+    #[inline]
+    pub(super) fn is_fixed(&self, base: usize, cell: usize, place: Place) -> bool {
+        let is = |name: &Name| self.fixed.get(name.index()) == Some(&place);
+        !self.fixed.is_empty() && self.names(base).get(cell).is_some_and(is)
+    }
+}
+
+/// The cells in which a base may have another service than before the plan. This saves comparing
+/// the rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Changed {
+    Nowhere,
+    /// In this cell only.
+    Cell(u8),
+    Anywhere,
+}
+
+impl Changed {
+    /// Adds a cell.
+    #[inline]
+    pub(super) fn add(&mut self, cell: usize) {
+        self.merge(u8::try_from(cell).map_or(Self::Anywhere, Self::Cell));
+    }
+
+    /// Adds the cells of another change.
+    #[inline]
+    pub(super) fn merge(&mut self, now: Self) {
+        *self = if *self == Self::Nowhere || *self == now { now } else { Self::Anywhere };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Changed;
+
+    #[test]
+    fn two_cells_are_anywhere() {
+        let mut changed = Changed::Nowhere;
+        changed.add(3);
+        changed.add(3);
+        assert_eq!(changed, Changed::Cell(3));
+        changed.add(4);
+        assert_eq!(changed, Changed::Anywhere);
+        changed.add(4);
+        assert_eq!(changed, Changed::Anywhere);
+    }
+
+    #[test]
+    fn a_cell_beyond_255_is_anywhere() {
+        let mut changed = Changed::Nowhere;
+        changed.add(256);
+        assert_eq!(changed, Changed::Anywhere);
     }
 }

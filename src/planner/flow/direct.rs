@@ -1,13 +1,12 @@
 //! Direct moves: most of the moves for a cluster that grew or lost services.
 //!
-//! After the first raise, services with too many replicas and those with too few are often one
-//! change of a base apart. So are bases that lack a replica and services with too few. This file
-//! makes such changes in passes over the table, and doesn't need the bases by service. The search
-//! does the rest. A limited plan also uses these moves, to [repair](super::repair) many bases at
-//! once.
+//! After the first raise, most paths are a single change of one base. They lead from a service with
+//! too many replicas, or from a base that lacks one, to a service with too few. This file makes
+//! such changes in passes over the table, without the bases by service. The search does the rest. A
+//! [limited plan](crate::planner::limited) uses the same passes to repair many bases at once.
 //!
-//! All these changes keep the even caps, and most keep the [floors](crate::planner::floors). Replicas in crowded domains move first. Other bases and all
-//! new services are drawn at random.
+//! All these changes keep the even caps, and most keep the [`Floors`]. Replicas in crowded domains
+//! move first. Other bases and all new services are drawn at random.
 //!
 //! # The number of passes
 //!
@@ -29,46 +28,45 @@
 //! is tight if it costs 1. This is the case if the service that leaves was the base's own before
 //! the plan, and the new one wasn't:
 //!
-//! - *The service that leaves:* If a base got a service that wasn't its own, the potential of this
-//!   service is at least 1, so it isn't a source. For suppose that `t` replaced `r` along a tight
+//! - *The service that leaves is an own one.* A service that a base got in the flow has a potential
+//!   of at least 1, so it isn't a source. To see this, suppose that `t` replaced `r` along a tight
 //!   arc. Then `p(t) - new(t)` equals `p(r) - new(r)`, which isn't negative if `r` is an own
-//!   service. It stays so, since potentials never fall. The same holds for a service that a base
+//!   service. Potentials never fall, so this stays true. The same holds for a service that a base
 //!   got because it lacked a replica.
-//! - *The new service:* If it were an own service, the base could take it back at cost 0 or less.
+//! - *The new service isn't an own one.* Otherwise the base could take it back at cost 0 or less.
 //!   This arc would have a negative reduced cost, and there is no such arc.
 //!
-//! A base that waives rules can still make each change that all rules allow. The even caps allow
-//! no others.
+//! The even caps are at least as strict as all rules. So these changes are also allowed for a base
+//! that waives some rules.
 //!
 //! Fixed replicas never leave. A service that has fixed replicas in bases that take part has no
 //! movable ones. So it has no excess.
 
 use std::ops::Range;
 
-use super::changed::Changed;
+use super::bases::Changed;
 use super::random::Random;
-use super::solve::{Mixing, Solver};
+use super::solver::{Mixing, Solver};
 use crate::mapping::by_width;
-use crate::planner::caps::{Around, Caps};
-use crate::planner::floors::Floors;
+use crate::planner::caps::{CappedDomain, Caps, Floors};
 use crate::util::Place;
 
 /// The maximum number of services that are tried for a replica that a base lacks.
 const TRIES_TO_FILL: usize = 24;
 
-/// The same for a base that can as well stay as it is.
+/// The maximum number of services that are tried for a replica that may as well stay.
 const TRIES_TO_MOVE: usize = 4;
 
 /// The services with too few replicas, each once for each replica that it lacks.
 #[derive(Debug)]
-struct Deck {
+struct Receivers {
     places: Vec<Place>,
     /// Whether all are in one exclusive domain. A base can then have any of them, or none.
     is_one_domain: bool,
     random: Random,
 }
 
-impl Deck {
+impl Receivers {
     /// Draws services until `accept` returns something for one. Removes this one, and returns both.
     #[inline]
     fn draw<T>(&mut self, tries: usize, accept: impl Fn(Place) -> Option<T>) -> Option<(Place, T)> {
@@ -91,18 +89,18 @@ struct Mover<'s, const WIDTH: usize> {
     even: &'s Caps,
     floors: &'s [Floors],
     /// One for each level with floors.
-    nets: Vec<Net<'s>>,
+    levels: Vec<DomainExcess<'s>>,
     /// Whether a base may move again while others have not moved.
     is_mixing: bool,
-    deck: Deck,
+    receivers: Receivers,
     /// The number of replicas that services have too many.
     left: usize,
 }
 
 impl Solver<'_> {
-    /// Makes direct moves. Returns the number of passes that mixing asks for.
-    pub(super) fn move_directly(&mut self, mixing: Mixing) -> usize {
-        let deck = self.deck(usize::MAX, |solver, place| solver.potential(place) == 1);
+    /// Makes direct moves. Returns the number of passes that are needed to mix the services.
+    pub(crate) fn move_directly(&mut self, mixing: Mixing) -> usize {
+        let receivers = self.receivers(usize::MAX, |solver, place| solver.potential(place) == 1);
         let excess = self.tree.excess[..self.caps.places()].iter();
         let left = usize::try_from(excess.map(|&excess| excess.max(0)).sum::<i64>()).unwrap_or(0);
         let crowded = (left > 0).then(|| self.crowded_bases());
@@ -111,27 +109,35 @@ impl Solver<'_> {
             Mixing::Free => passes(left, self.bases.width, self.bases.changed.len()),
             Mixing::FewMovesPerBase | Mixing::None => 1,
         };
-        let work = Work { left, crowded: crowded.unwrap_or_default(), mixing, passes };
-        self.move_to(deck, work);
+        let optional = OptionalMoves { left, crowded: crowded.unwrap_or_default(), mixing, passes };
+        self.move_to(receivers, optional);
         passes
     }
 
-    /// Gives bases the replicas that they lack, and moves no others. Potentials are ignored, since each of
-    /// these replicas costs one move anywhere.
-    pub(super) fn fill_directly(&mut self) {
+    /// Gives bases the replicas that they lack, and moves no others. Potentials are ignored, since
+    /// each of these replicas costs one move anywhere.
+    pub(crate) fn fill_directly(&mut self) {
         let needed = self.short.iter().map(|&(_, lacking)| usize::from(lacking)).sum();
-        let deck = self.deck(needed, |_, _| true);
-        self.move_to(deck, Work { left: 0, crowded: Vec::new(), mixing: Mixing::Free, passes: 0 });
+        let receivers = self.receivers(needed, |_, _| true);
+        self.move_to(
+            receivers,
+            OptionalMoves { left: 0, crowded: Vec::new(), mixing: Mixing::Free, passes: 0 },
+        );
     }
 
     /// The services that lack replicas, ascending.
-    pub(super) fn lacking_services(&self) -> impl Iterator<Item = Place> {
+    pub(crate) fn lacking_services(&self) -> impl Iterator<Item = Place> {
         self.caps.open().filter(|place| self.tree.excess[place.index()] < 0)
     }
 
-    /// If services lack more than the `needed` number of replicas, each gets its part of these.
-    fn deck(&mut self, needed: usize, may_receive: impl Fn(&Self, Place) -> bool) -> Deck {
-        let all = self.tree.lacking();
+    /// The services that may receive replicas. If they lack more than `needed` in total, each is
+    /// listed for its part of `needed`.
+    fn receivers(
+        &mut self,
+        needed: usize,
+        may_receive: impl Fn(&Self, Place) -> bool,
+    ) -> Receivers {
+        let all = self.tree.total_deficit();
         let mut places = Vec::with_capacity(all);
         for place in self.lacking_services().filter(|&place| may_receive(self, place)) {
             let lacking = usize::try_from(-self.tree.excess[place.index()]).unwrap_or_default();
@@ -140,25 +146,27 @@ impl Solver<'_> {
         }
         let domain = |place: Option<&Place>| self.even_caps().exclusive().domain(*place?);
         let is_one_domain = domain(places.first()) == domain(places.last());
-        Deck { places, is_one_domain, random: self.random.split() }
+        Receivers { places, is_one_domain, random: self.random.split() }
     }
 
-    fn move_to(&mut self, deck: Deck, work: Work) {
-        self.outdate_holders();
-        by_width!(self.bases.width, WIDTH => self.move_in_rows::<WIDTH>(deck, work), else {
-            self.move_in_rows::<0>(deck, work);
+    fn move_to(&mut self, receivers: Receivers, optional: OptionalMoves) {
+        self.outdate_index();
+        by_width!(self.bases.width, WIDTH => self.move_in_rows::<WIDTH>(receivers, optional), else {
+            self.move_in_rows::<0>(receivers, optional);
         });
         self.short.retain(|&(_, lacking)| lacking > 0);
     }
 
     #[inline(never)]
-    fn move_in_rows<const WIDTH: usize>(&mut self, deck: Deck, work: Work) {
-        let Work { left, mut crowded, mixing, passes } = work;
+    fn move_in_rows<const WIDTH: usize>(&mut self, receivers: Receivers, optional: OptionalMoves) {
+        let OptionalMoves { left, mut crowded, mixing, passes } = optional;
         let (even, width) = (self.even_caps(), self.bases.width);
-        let (rows, changed) = self.bases.rows_and_changes();
+        self.bases.is_any_changed = true;
+        let (rows, changed) = (&mut self.bases.rows[..], &mut self.bases.changed[..]);
         let excess = &mut self.tree.excess[..];
         let (floors, is_mixing) = (self.floors, passes > 1);
-        let nets = floors.iter().map(|it| Net::new(it, &excess[..even.places()])).collect();
+        let levels =
+            floors.iter().map(|it| DomainExcess::new(it, &excess[..even.places()])).collect();
         let mut mover = Mover::<WIDTH> {
             rows,
             width,
@@ -166,9 +174,9 @@ impl Solver<'_> {
             excess,
             even,
             floors,
-            nets,
+            levels,
             is_mixing,
-            deck,
+            receivers,
             left,
         };
         mover.fill_all(&mut self.short);
@@ -186,9 +194,10 @@ impl Solver<'_> {
 }
 
 /// The direct moves of replicas that may as well stay.
-struct Work {
+struct OptionalMoves {
     /// Their maximum number.
     left: usize,
+    /// The crowded bases, which move first.
     crowded: Vec<u32>,
     mixing: Mixing,
     passes: usize,
@@ -203,12 +212,16 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
 
     /// Gives a base a replica that it lacks, in a domain. Returns whether it could.
     #[inline]
-    fn fill(&mut self, base: usize, domain: Around) -> bool {
+    fn fill(&mut self, base: usize, domain: CappedDomain) -> bool {
         let row = &self.rows[self.cells(base)];
         let Some(cell) = row.iter().position(|place| place.is_none()) else { return false };
-        let fits =
-            |to| (domain.has(to) && self.even.lets_replace(row, Place::NONE, to)).then_some(cell);
-        self.deck.draw(TRIES_TO_FILL, fits).map(|(to, cell)| self.set(base, cell, to)).is_some()
+        let fits = |to| {
+            (domain.has(to) && self.even.allows_replacing(row, Place::NONE, to)).then_some(cell)
+        };
+        self.receivers
+            .draw(TRIES_TO_FILL, fits)
+            .map(|(to, cell)| self.set(base, cell, to))
+            .is_some()
     }
 
     /// Gives bases the replicas that they lack: first those that they need for the floors.
@@ -224,7 +237,7 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
             }
         }
         for (base, lacking) in short {
-            while *lacking > 0 && self.fill(*base as usize, Around::ALL) {
+            while *lacking > 0 && self.fill(*base as usize, CappedDomain::ALL) {
                 *lacking -= 1;
             }
         }
@@ -238,15 +251,18 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
             let goal = before - before / passes.saturating_sub(pass).max(1);
             let takes_changed = self.is_mixing || pass > 0;
             for base in random.order(count) {
-                if self.left == goal || self.deck.places.is_empty() {
+                if self.left == goal || self.receivers.places.is_empty() {
                     break;
                 }
                 if takes_changed || self.changed[base] == Changed::Nowhere {
                     self.move_any(base);
                 }
             }
-            let is_useful =
-                if self.is_mixing { self.left < before } else { is_more(before, self.left, count) };
+            let is_useful = if self.is_mixing {
+                self.left < before
+            } else {
+                needs_another_pass(before, self.left, count)
+            };
             if pass + 1 >= passes && !is_useful {
                 return;
             }
@@ -257,22 +273,22 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
     fn move_crowded(&mut self, base: usize) -> bool {
         let row = &self.rows[self.cells(base)];
         let is_crowded = |place| self.even.is_crowded(row, place);
-        let Some(cell) = fullest(row, self.excess, is_crowded) else { return false };
-        let fits = |to| self.even.lets_replace(row, row[cell], to).then_some(cell);
-        let found = self.deck.draw(TRIES_TO_FILL / 2, fits);
+        let Some(cell) = most_overloaded(row, self.excess, is_crowded) else { return false };
+        let fits = |to| self.even.allows_replacing(row, row[cell], to).then_some(cell);
+        let found = self.receivers.draw(TRIES_TO_FILL / 2, fits);
         found.map(|(to, cell)| self.set(base, cell, to)).is_some()
     }
 
-    /// If a domain with a floor has too many replicas, moves those that are beyond the floor to other
-    /// domains. `level` is the index of its [`Net`].
+    /// Moves replicas out of an overloaded domain, from bases that have more than the floor there.
+    /// `level` is the index of its [`DomainExcess`].
     fn move_beyond_floor(
         &mut self,
         level: usize,
-        domain: Around,
+        domain: CappedDomain,
         bases: impl Iterator<Item = usize>,
     ) {
         for base in bases {
-            if self.nets[level].excess[domain.first.index()] <= 0 {
+            if self.levels[level].excess[domain.first.index()] <= 0 {
                 return;
             }
             let row = &self.rows[self.cells(base)];
@@ -281,21 +297,24 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
             {
                 continue;
             }
-            let Some(cell) = fullest(row, self.excess, |place| domain.has(place)) else { continue };
-            let (from, goal) =
-                (row[cell], Floors::lacking(self.floors, row).unwrap_or(Around::ALL));
-            let fits = |to| {
-                let fits = goal.has(to) && !domain.has(to) && self.even.lets_replace(row, from, to);
-                (fits && self.nets.iter().all(|net| net.lets(from, to))).then_some(())
+            let Some(cell) = most_overloaded(row, self.excess, |place| domain.has(place)) else {
+                continue;
             };
-            if let Some((to, ())) = self.deck.draw(TRIES_TO_FILL / 2, fits) {
+            let (from, goal) =
+                (row[cell], Floors::lacking(self.floors, row).unwrap_or(CappedDomain::ALL));
+            let fits = |to| {
+                let fits =
+                    goal.has(to) && !domain.has(to) && self.even.allows_replacing(row, from, to);
+                (fits && self.levels.iter().all(|level| level.allows(from, to))).then_some(())
+            };
+            if let Some((to, ())) = self.receivers.draw(TRIES_TO_FILL / 2, fits) {
                 self.set(base, cell, to);
             }
         }
     }
 
-    /// Draws a new service for a base. Of the replicas that can make room for it, that of the
-    /// service with the most excess moves.
+    /// Draws a new service for a base, and moves a replica there. If several replicas can make
+    /// room, the one on the service with the most excess moves.
     #[inline]
     fn move_any(&mut self, base: usize) {
         let row = &self.rows[self.cells(base)];
@@ -304,14 +323,14 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
         }
         let leaving = |to| {
             let domain = self.even.to_leave(row, to)?;
-            if self.nets.is_empty() {
-                return fullest(row, self.excess, |from| domain.has(from));
+            if self.levels.is_empty() {
+                return most_overloaded(row, self.excess, |from| domain.has(from));
             }
             let may_leave =
-                |from| domain.has(from) && self.nets.iter().all(|net| net.lets(from, to));
-            fullest(row, self.excess, may_leave)
+                |from| domain.has(from) && self.levels.iter().all(|level| level.allows(from, to));
+            most_overloaded(row, self.excess, may_leave)
         };
-        if let Some((to, cell)) = self.deck.draw(TRIES_TO_MOVE, leaving) {
+        if let Some((to, cell)) = self.receivers.draw(TRIES_TO_MOVE, leaving) {
             self.set(base, cell, to);
         }
     }
@@ -327,25 +346,25 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
             self.excess[from.index()] -= 1;
             self.left -= 1;
         }
-        for net in &mut self.nets {
-            net.add(from, -1);
-            net.add(to, 1);
+        for level in &mut self.levels {
+            level.add(from, -1);
+            level.add(to, 1);
         }
     }
 }
 
 /// The domains of a level with floors, and the total excess of each.
-struct Net<'s> {
+struct DomainExcess<'s> {
     floors: &'s Floors,
     /// By the first place of the domain.
     excess: Vec<i64>,
 }
 
-impl<'s> Net<'s> {
+impl<'s> DomainExcess<'s> {
     fn new(floors: &'s Floors, excess: &[i64]) -> Self {
-        let mut net = Self { floors, excess: vec![0; excess.len()] };
-        Place::all(excess.len()).zip(excess).for_each(|(place, &excess)| net.add(place, excess));
-        net
+        let mut level = Self { floors, excess: vec![0; excess.len()] };
+        Place::all(excess.len()).zip(excess).for_each(|(place, &excess)| level.add(place, excess));
+        level
     }
 
     #[inline]
@@ -355,10 +374,11 @@ impl<'s> Net<'s> {
         }
     }
 
-    /// Whether a move stays in its domain, or the loads of both domains need it. Any other one would
-    /// take a base below its floor, and few bases could make the opposite move.
+    /// Whether a move stays in its domain, or goes from an overloaded domain to an underloaded one.
+    /// Any other move would take a base below its floor, and few bases could make the opposite
+    /// move.
     #[inline]
-    fn lets(&self, from: Place, to: Place) -> bool {
+    fn allows(&self, from: Place, to: Place) -> bool {
         let [old, new] = [from, to].map(|place| self.floors.domains.interval(place).0.index());
         old == new || self.excess[old] > 0 && self.excess[new] < 0
     }
@@ -375,17 +395,17 @@ fn passes(moves: usize, replicas: usize, bases: usize) -> usize {
     (1..replicas).find(is_enough).unwrap_or(replicas)
 }
 
-/// Whether a plan with few moves per base needs another pass. If most bases moved in the last pass,
-/// or if the replicas that are left are about as many as the bases, most bases have to move again.
-fn is_more(before: usize, left: usize, bases: usize) -> bool {
+/// Whether another pass is worth its time in a plan with few moves per base. It is if most bases
+/// moved in the last pass, or if about as many moves are left as there are bases.
+fn needs_another_pass(before: usize, left: usize, bases: usize) -> bool {
     let is_most = |moves: usize| moves >= bases - bases / 8;
     left < before && (is_most(before - left) || is_most(left))
 }
 
-/// The cell of a row whose service has the most excess, among those that pass a test. `None` if none
-/// has any.
+/// The cell whose service has the most excess, among the services that pass a test. `None` if none
+/// has any excess.
 #[inline]
-pub(super) fn fullest(
+pub(crate) fn most_overloaded(
     row: &[Place],
     excess: &[i64],
     test: impl Fn(Place) -> bool,

@@ -1,7 +1,6 @@
 //! The load tree: services, the domains above them, and the root.
 
-use super::Node;
-use crate::util::Lists;
+use crate::util::{Lists, Node};
 
 /// A node: its parent, its band, and the cost of each replica outside the band.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -14,7 +13,7 @@ pub(crate) struct NodeSpec {
 }
 
 impl NodeSpec {
-    /// Whether both have the same band.
+    /// Whether two nodes have the same band.
     pub(crate) const fn has_band_of(&self, other: &Self) -> bool {
         self.low == other.low && self.high == other.high
     }
@@ -28,11 +27,10 @@ impl NodeSpec {
 #[derive(Debug)]
 pub(crate) struct LoadTree {
     pub(super) nodes: Vec<NodeSpec>,
-    /// The number of replicas that the root wants.
-    pub(super) total: i64,
+
     pub(super) flow: Vec<i64>,
-    pub(super) excess: Vec<i64>,
-    pub(super) potential: Vec<i64>,
+    pub(crate) excess: Vec<i64>,
+    pub(crate) potential: Vec<i64>,
     children: Lists<Node>,
 }
 
@@ -45,10 +43,10 @@ impl LoadTree {
     /// down, each domain with too much or too little passes the difference to its parts, within
     /// their ranges. If all bands can be kept, only services have an excess or deficit after this.
     ///
-    /// Their total is the minimum, since as many replicas as possible stay where they are. To see
-    /// this, suppose that a node passes on `x`, within its range, and that it passed on `k` in the
-    /// first pass. Then the number of replicas below it that stay is at most `min(x, k)`, plus a
-    /// number that doesn't depend on `x`:
+    /// The total excess is the minimum, since as many replicas as possible stay where they are. To
+    /// see this, suppose that a node passes on `x`, within its range, and that it passed on `k` in
+    /// the first pass. Then the number of replicas below it that stay is at most `min(x, k)`, plus
+    /// a number that doesn't depend on `x`:
     ///
     /// - This holds for a service, whose `k` is its load, limited to its range.
     /// - It holds for a domain if it holds for its parts. The sum of `min(x, k)` over the parts is
@@ -64,7 +62,6 @@ impl LoadTree {
             excess: vec![0; count],
             potential: vec![0; count],
             nodes,
-            total,
             children,
         };
         tree.excess[..loads.len()].copy_from_slice(loads);
@@ -117,12 +114,12 @@ impl LoadTree {
     }
 
     /// The number of replicas beyond the load of their nodes.
-    pub(super) fn beyond(&self) -> usize {
+    pub(crate) fn total_excess(&self) -> usize {
         sum(self.excess.iter().filter(|&&excess| excess > 0))
     }
 
     /// The number of replicas that nodes lack.
-    pub(super) fn lacking(&self) -> usize {
+    pub(crate) fn total_deficit(&self) -> usize {
         sum(self.excess.iter().filter(|&&excess| excess < 0))
     }
 
@@ -135,7 +132,7 @@ impl LoadTree {
     }
 
     /// The reduced cost if a node passes one more replica on to its parent.
-    pub(super) fn up(&self, node: Node) -> i64 {
+    pub(super) fn cost_up(&self, node: Node) -> i64 {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
         let cost = if flow < spec.low {
@@ -151,10 +148,10 @@ impl LoadTree {
     /// The reduced cost if a node passes one replica fewer on to its parent. This is the residual
     /// arc from the parent to the node.
     ///
-    /// If a node passes nothing on, this arc doesn't exist, but the method still returns a cost. No
-    /// path takes the arc: unless the node is a source, there is no load below it either, so there
-    /// is no deficit, and no base with which to continue.
-    pub(super) fn down(&self, node: Node) -> i64 {
+    /// If a node passes nothing on, this arc doesn't exist, but the method still returns a cost.
+    /// This is harmless. Such a node has no load below it unless it is a source, so a path finds no
+    /// deficit and no base there.
+    pub(super) fn cost_down(&self, node: Node) -> i64 {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
         let cost = if flow > spec.high {
@@ -207,7 +204,7 @@ mod tests {
         excess
     }
 
-    fn beyond(excess: &[i64]) -> i64 {
+    fn imbalance(excess: &[i64]) -> i64 {
         excess.iter().map(|excess| excess.abs()).sum()
     }
 
@@ -227,12 +224,12 @@ mod tests {
             total in 0..10_i64,
         ) {
             let specs = specs(parents, &bands);
-            let is_tied = |node: usize| specs[node].parent.is_some();
-            loads.iter_mut().zip(0..).for_each(|(load, node)| *load *= i64::from(is_tied(node)));
+            let takes_part = |node: usize| specs[node].parent.is_some();
+            loads.iter_mut().zip(0..).for_each(|(load, node)| *load *= i64::from(takes_part(node)));
             let tree = LoadTree::new(specs.clone(), &loads, total);
             let excess = |flow: &[i64]| excess(&specs, &loads, total, flow);
             prop_assert_eq!(&tree.excess, &excess(&tree.flow));
-            let band = |node| if is_tied(node) { specs[node].low..=specs[node].high } else { 0..=0 };
+            let band = |node| if takes_part(node) { specs[node].low..=specs[node].high } else { 0..=0 };
             prop_assert!((0..6).all(|node| band(node).contains(&tree.flow[node])));
             let flows = (0..6).map(band).multi_cartesian_product();
             let excesses: Vec<_> = flows.map(|flow| excess(&flow)).collect();
@@ -240,11 +237,11 @@ mod tests {
             if excesses.iter().any(|excess| at_services(excess)) {
                 prop_assert!(at_services(&tree.excess));
             }
-            prop_assert_eq!(Some(beyond(&tree.excess)), excesses.iter().map(|it| beyond(it)).min());
+            prop_assert_eq!(Some(imbalance(&tree.excess)), excesses.iter().map(|it| imbalance(it)).min());
         }
 
         #[test]
-        fn a_reduced_cost_is_what_one_replica_more_or_less_costs(
+        fn a_reduced_cost_is_the_cost_of_one_replica_more_or_less(
             (low, width) in (0..4_i64, 0..3_i64),
             flow in 0..8_i64,
             potential in [0..9_i64, 0..9_i64],
@@ -255,8 +252,8 @@ mod tests {
             (tree.flow[0], tree.potential) = (flow, potential.to_vec());
             let cost = |flow: i64| 9 * ((low - flow).max(0) + (flow - low - width).max(0));
             let gain = potential[0] - potential[1];
-            prop_assert_eq!(tree.up(Node::new(0)), cost(flow + 1) - cost(flow) + gain);
-            prop_assert_eq!(tree.down(Node::new(0)), cost(flow - 1) - cost(flow) - gain);
+            prop_assert_eq!(tree.cost_up(Node::new(0)), cost(flow + 1) - cost(flow) + gain);
+            prop_assert_eq!(tree.cost_down(Node::new(0)), cost(flow - 1) - cost(flow) - gain);
         }
     }
 }

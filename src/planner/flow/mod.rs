@@ -19,7 +19,7 @@
 //!
 //! Fixed replicas are not part of the flow. They take room in the domains around them, and reduce
 //! the bands of these domains. If held services leave a base no room, its caps are higher in
-//! domains where it was before ([`waiver`](super::waiver)). Everything below holds for any caps.
+//! domains where it was before ([`room`](super::room)). Everything below holds for any caps.
 //!
 //! # The algorithm
 //!
@@ -35,19 +35,18 @@
 //!    for its excesses.
 //! 2. *Layers:* A breadth-first search from the sources follows *tight* arcs, whose reduced cost is
 //!    0 ([`search`]).
-//! 3. If the search reached a deficit, paths along the layers are taken until none is found
-//!    ([`blocking`]). This is a *round*. Continue with 2.
+//! 3. If the search reached a deficit, the solver takes paths along the layers until it finds no
+//!    more. This is a *round*. Continue with 2.
 //! 4. Otherwise, the potentials of all unreached nodes rise by the lowest reduced cost of an arc
-//!    from a reached to an unreached node ([`raise`]). Continue with 2. When no source is left, the
-//!    flow is optimal. After the first raise, most paths that are a single change of one base are
-//!    taken in passes over the table, without a search ([`direct`]).
-//! 5. Among the flows of minimum cost, one with few crowded bases is chosen ([`spread`]). Other ties
-//!    are broken by [`random`] numbers.
-//! 6. If a base of a small plan has two moves, a base without a move takes one over
-//!    ([`second_moves`]).
+//!    from a reached to an unreached node. Continue with 2. When no source is left, the flow is
+//!    optimal. After the first raise, most paths are a single change of one base. The solver takes
+//!    these in passes over the table, without a search ([`direct`]).
+//! 5. Among the flows of minimum cost, the solver chooses one with few crowded bases ([`spread`]).
+//!    [`random`] numbers break other ties.
+//! 6. In a small plan, bases with several moves hand some over to bases without a move.
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
-//! cost `new(t) - new(s)`. [`offers`] finds these arcs without looking at each `t`, so a search looks
+//! cost `new(t) - new(s)`. [`solver`] finds these arcs without looking at each `t`, so a search looks
 //! at each replica of the table once, and once more for each time that a path moved a replica there.
 //!
 //! # Why it is optimal
@@ -139,43 +138,17 @@
 //! An explicit graph would have 66 million arcs for 1,000 services.
 
 mod bases;
-mod before;
-mod blocking;
-mod bounds;
-mod changed;
-mod curve;
 mod direct;
-mod force;
-mod gate;
-mod holders;
-mod layer;
-mod limited;
 mod load_tree;
-mod move_limits;
-mod nearby;
-mod newcomers;
-mod offers;
-mod path;
-mod raise;
 mod random;
-mod repair;
-mod repairs;
 mod search;
-mod second_moves;
-mod solve;
+mod solver;
+mod sorted_services;
 mod spread;
-mod unreached;
 
-pub(crate) use bases::Bases;
-pub(crate) use before::Before;
-pub(crate) use bounds::{Bounds, widen};
-pub(crate) use changed::Changed;
-pub(crate) use curve::Milestone;
-pub(crate) use limited::Limited;
+pub(crate) use bases::{Bases, Before, Changed};
+pub(crate) use direct::most_overloaded;
 pub(crate) use load_tree::{LoadTree, NodeSpec};
-pub(crate) use move_limits::MoveLimits;
 pub(crate) use random::Random;
-pub(crate) use repairs::{Repair, Replicas};
-pub(crate) use solve::{Mixing, Solver, Ties};
-
-pub(crate) use crate::util::Node;
+pub(crate) use solver::{CapKind, Mixing, Solver, Swap, TieBreakers};
+pub(crate) use sorted_services::{Key, Layer, SortedServices};

@@ -20,13 +20,13 @@ impl Random {
 
     /// A number below `bound`, which is at most 2^32. 0 if `bound` is 0.
     #[inline]
-    pub(super) fn below(&mut self, bound: usize) -> usize {
+    pub(crate) fn below(&mut self, bound: usize) -> usize {
         usize::try_from(((self.0.next_u64() >> 32) * bound as u64) >> 32).unwrap_or_default()
     }
 
     /// The numbers below `count`, which is a power of two, in a new order. This needs no memory, and
     /// no time for the numbers that aren't used.
-    pub(super) fn order(&mut self, count: usize) -> impl Iterator<Item = usize> + Clone + use<> {
+    pub(crate) fn order(&mut self, count: usize) -> impl Iterator<Item = usize> + Clone + use<> {
         let (mask, half) = (count - 1, count.ilog2().div_ceil(2));
         let [first, second, offset] = [1, 1, 0].map(|odd| self.below(count) | odd);
         // Each step is a permutation: a product with an odd number, and a sum with the upper bits.

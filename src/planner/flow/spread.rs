@@ -31,56 +31,68 @@
 //! either, and no other path is needed.
 //!
 //! By the same argument, no base is crowded at the end if some flow of minimum cost has none.
+//!
+//! # Bases with several moves
+//!
+//! A last pass spreads moves over more bases. Suppose that a base moves from `s` to `t` and has another
+//! move. Then a base that holds `s` and has no move can make this move instead. Loads and cost stay
+//! the same, so the flow stays optimal. The pass doesn't guarantee the fewest bases with several
+//! moves, since that isn't a flow problem.
 
-use super::layer::Layer;
-use super::solve::{Crowding, Keeping, Mixing, Solver};
+use super::bases::Changed;
+use super::solver::{CapKind, Crowding, Mixing, Solver};
+use super::sorted_services::Layer;
 use crate::mapping::{by_width, map_row};
 use crate::planner::caps::{Caps, Tier};
 use crate::util::Place;
 
+/// The maximum number of bases with several moves that are tried for one replica of a base without
+/// a move.
+const GIVERS_TRIED: usize = 16;
+
 impl<'a> Solver<'a> {
     /// The even caps.
-    pub(super) fn even_caps(&self) -> &'a Caps {
+    pub(crate) fn even_caps(&self) -> &'a Caps {
         self.even.unwrap_or(self.caps)
     }
 
     /// Finds the domains that are full for a base after it has lost the service `leaving`, and stores
-    /// them in `blocked`.
+    /// them in `full_domains`.
     #[inline]
-    pub(super) fn find_blocked(&mut self, base: usize, leaving: Place, keeping: Keeping) {
-        let Self { bases, blocked, caps, .. } = self;
-        let Some(even) = self.even.filter(|_| keeping != Keeping::Rules) else {
-            return bases.find_full_domains(base, leaving, caps, blocked);
+    pub(crate) fn find_full_domains(&mut self, base: usize, leaving: Place, cap_kind: CapKind) {
+        let Self { bases, full_domains, caps, .. } = self;
+        let Some(even) = self.even.filter(|_| cap_kind != CapKind::Rules) else {
+            return bases.find_full_domains(base, leaving, caps, full_domains);
         };
         let held = bases.without(base, leaving).chain(bases.stays(base).iter().copied());
-        if keeping == Keeping::EvenCaps {
-            return blocked.fill(held, even, None);
+        if cap_kind == CapKind::Even {
+            return full_domains.fill(held, even, None);
         }
-        bases.find_full_domains(base, leaving, caps, blocked);
-        blocked.add_as_full_as(held, &bases.before.places(base), even);
+        bases.find_full_domains(base, leaving, caps, full_domains);
+        full_domains.add_former_caps(held, &bases.before.places(base), even);
     }
 
     /// Whether a base keeps the even caps around a service that replaces another.
     #[inline]
-    pub(super) fn keeps_even_caps(&self, base: usize, from: Place, to: Place) -> bool {
+    pub(crate) fn keeps_even_caps(&self, base: usize, from: Place, to: Place) -> bool {
         match self.even {
-            None => self.bases.lets(base, from, to, self.caps),
+            None => self.bases.allows(base, from, to, self.caps),
             Some(even) if self.bases.stays(base).is_empty() => {
-                even.lets_replace(self.bases.row(base), from, to)
+                even.allows_replacing(self.bases.row(base), from, to)
             }
             Some(even) => {
                 let stays = self.bases.stays(base).iter().copied();
-                even.lets(&self.bases.without(base, from).chain(stays), to)
+                even.allows(&self.bases.without(base, from).chain(stays), to)
             }
         }
     }
 
     /// The crowded bases, in a random order.
-    pub(super) fn crowded_bases(&mut self) -> Vec<u32> {
+    pub(crate) fn crowded_bases(&mut self) -> Vec<u32> {
         let Some(even) = self.even else { return Vec::new() };
         let (rows, width) = (&self.bases.rows[..], self.bases.width);
         let mut is_crowded = vec![false; self.bases.changed.len()];
-        let is_marked = by_width!(width, WIDTH => mark(rows.as_chunks::<WIDTH>().0, even, &mut is_crowded), else false);
+        let is_marked = by_width!(width, WIDTH => mark_crowded(rows.as_chunks::<WIDTH>().0, even, &mut is_crowded), else false);
         if !is_marked {
             for (row, mark) in rows.chunks_exact(width).zip(&mut is_crowded) {
                 *mark = row.iter().any(|&place| even.is_crowded(row, place));
@@ -96,39 +108,40 @@ impl<'a> Solver<'a> {
     /// Makes a flow of minimum cost less crowded.
     pub(super) fn uncrowd(&mut self, mixing: Mixing) {
         let Crowding { at_first, may_have_grown } = self.crowding;
-        // If all services have the same potential, no replica that has stayed can move for free.
+        // If all services have the same potential, only replicas that have already moved can move
+        // at no cost.
         let mut potentials = self.caps.open().map(|place| self.potential(place));
-        let is_level = potentials.next().is_none_or(|first| potentials.all(|it| it == first));
-        if !may_have_grown && (is_level || at_first == Some(0)) {
+        let are_equal = potentials.next().is_none_or(|first| potentials.all(|it| it == first));
+        if !may_have_grown && (are_equal || at_first == Some(0)) {
             return;
         }
         let crowded = self.crowded_bases();
         if crowded.is_empty() {
             return;
         }
-        // Each base that was crowded needs a move of its own. For more bases, the paths would only
-        // take the changes back.
-        let healed = at_first.map_or(0, |at_first| at_first.saturating_sub(crowded.len()));
+        // A base needs a move of its own to stop being crowded. If more bases left their crowded
+        // domains than the plan has moves, the paths would only undo these changes.
+        let uncrowded = at_first.map_or(0, |at_first| at_first.saturating_sub(crowded.len()));
         let moves = match mixing {
-            Mixing::Free => self.bases.needed().all.saturating_sub(healed),
+            Mixing::Free => self.bases.total_moves().saturating_sub(uncrowded),
             Mixing::FewMovesPerBase | Mixing::None => 0,
         };
-        self.outdate_holders();
+        self.outdate_index();
         self.layer.fill(Layer::NONE);
         let potentials = &self.tree.potential;
-        self.unreached.fill(self.caps, |place| Some((Layer::NONE, potentials[place.index()])));
+        self.candidates.fill(self.caps, |place| Some((Layer::NONE, potentials[place.index()])));
         for (at, &base) in crowded.iter().enumerate() {
-            while at < moves && self.leave_crowd(base, Keeping::EvenCaps) {}
-            while self.bases.moves(base as usize) > 0 && self.leave_crowd(base, Keeping::FormerCaps)
-            {
-            }
+            while at < moves && self.leave_crowded_domain(base, CapKind::Even) {}
+            while self.bases.moves(base as usize) > 0
+                && self.leave_crowded_domain(base, CapKind::Former)
+            {}
         }
-        self.take_all_paths(&[Keeping::EvenCaps, Keeping::FormerCaps, Keeping::Rules]);
+        self.take_all_paths(&[CapKind::Even, CapKind::Former, CapKind::Rules]);
     }
 
     /// Moves a replica out of a domain in which a base exceeds some caps, at a reduced cost of 0.
     /// Returns whether there is such a change.
-    fn leave_crowd(&mut self, number: u32, keeping: Keeping) -> bool {
+    fn leave_crowded_domain(&mut self, number: u32, cap_kind: CapKind) -> bool {
         let base = number as usize;
         for cell in 0..self.bases.width {
             let from = self.bases.row(base)[cell];
@@ -138,12 +151,12 @@ impl<'a> Solver<'a> {
             {
                 continue;
             }
-            self.find_blocked(base, from, keeping);
-            if self.blocked.lets(from) {
+            self.find_full_domains(base, from, cap_kind);
+            if self.full_domains.allows(from) {
                 continue;
             }
-            let (asked, start) = (self.asked_to_replace(number, from), self.random.below(1 << 16));
-            if let Some(to) = self.next_offer(asked, Layer::NONE, start) {
+            let (vacancy, start) = (self.vacancy(number, from), self.random.below(1 << 16));
+            if let Some(to) = self.next_offer(vacancy, Layer::NONE, start) {
                 self.bases.set(base, cell, to);
                 self.tree.excess[from.index()] -= 1;
                 self.tree.excess[to.index()] += 1;
@@ -152,16 +165,106 @@ impl<'a> Solver<'a> {
         }
         false
     }
+
+    /// Hands moves of bases with several over to bases without one.
+    pub(crate) fn spread_second_moves(&mut self) {
+        if !self.bases.is_any_changed {
+            return;
+        }
+        let bases = 0..self.bases.changed.len();
+        let Some(first) = bases.clone().find(|&base| self.is_without_move(base)) else { return };
+        let mut givers = self.givers();
+        if givers.is_empty() {
+            return;
+        }
+        for base in bases.skip(first) {
+            if self.is_without_move(base) {
+                self.take_over_any(base, &mut givers);
+            }
+        }
+    }
+
+    #[inline]
+    fn is_without_move(&self, base: usize) -> bool {
+        match self.bases.changed[base] {
+            Changed::Nowhere => true,
+            Changed::Cell(_) => false,
+            Changed::Anywhere => self.bases.moves(base) == 0,
+        }
+    }
+
+    /// The bases with several moves, by each service that they gave up. Empty if there are none.
+    fn givers(&self) -> Vec<Vec<u32>> {
+        let mut givers = Vec::new();
+        if self.bases.are_all_fixed() {
+            return givers;
+        }
+        for (base, &changed) in (0_u32..).zip(&self.bases.changed) {
+            let index = base as usize;
+            if changed == Changed::Anywhere && self.has_several_moves(index) {
+                for from in self.bases.own(index).filter(|&own| !self.bases.holds(index, own)) {
+                    givers.resize(self.caps.places(), Vec::new());
+                    givers[from.index()].push(base);
+                }
+            }
+        }
+        givers
+    }
+
+    fn has_several_moves(&self, base: usize) -> bool {
+        self.bases.moves(base) > 1
+    }
+
+    /// Lets a base without a move take one over from a base with several, if possible.
+    fn take_over_any(&mut self, base: usize, givers: &mut [Vec<u32>]) {
+        for cell in 0..self.bases.width {
+            let from = self.bases.row(base)[cell];
+            let Some(givers) = givers.get_mut(from.index()) else { continue };
+            for at in (givers.len().saturating_sub(GIVERS_TRIED)..givers.len()).rev() {
+                let giver = givers[at] as usize;
+                if !self.has_several_moves(giver) || self.bases.holds(giver, from) {
+                    givers.swap_remove(at);
+                } else if self.take_over(base, giver, from) {
+                    givers.swap_remove(at);
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Lets a base take over a move away from `from`, if both bases then keep the even caps.
+    ///
+    /// The new service must not have held the base before the plan. Otherwise the giver would save
+    /// a move and the base would have none, and the flow would cost less than the minimum.
+    fn take_over(&mut self, base: usize, giver: usize, from: Place) -> bool {
+        for cell in 0..self.bases.width {
+            let to = self.bases.row(giver)[cell];
+            let takes = self.bases.before.is_new(giver, cell, to)
+                && self.keeps_even_caps(base, from, to)
+                && self.keeps_even_caps(giver, to, from);
+            if takes {
+                self.bases.set(giver, cell, from);
+                self.bases.replace(base, from, to);
+                return true;
+            }
+        }
+        false
+    }
 }
 
-/// Marks the short rows that exceed the even caps. Returns false if there are too many wider domains.
+/// Marks the rows that exceed the even caps. Returns false if the rows are too wide, or if too many
+/// domains have a cap above 1.
 ///
-/// These are few, since each has a share of more than one replica of each base. So each gets a counter
-/// of 4 bits in one integer, whose highest bit is set above the cap. The lowest 16 bits of this integer
-/// are the exclusive domain.
+/// Few domains have such a cap, since each has a share of more than one replica per base. So one
+/// integer holds a counter of 4 bits for each of them. The highest bit of a counter is set if the
+/// cap is exceeded. The lowest 16 bits of the integer identify the exclusive domain.
 #[inline(never)]
 #[expect(clippy::needless_bitwise_bool, reason = "a loop without branches is faster")]
-fn mark<const WIDTH: usize>(rows: &[[Place; WIDTH]], even: &Caps, marks: &mut [bool]) -> bool {
+fn mark_crowded<const WIDTH: usize>(
+    rows: &[[Place; WIDTH]],
+    even: &Caps,
+    marks: &mut [bool],
+) -> bool {
     const FULL: u64 = 0x8888_8888_8888_0000;
     let wider = even.wider().iter().flat_map(Tier::all).filter(|it| usize::from(it.cap) < WIDTH);
     let wider: Vec<_> = wider.zip((16..).step_by(4)).collect();
@@ -169,20 +272,91 @@ fn mark<const WIDTH: usize>(rows: &[[Place; WIDTH]], even: &Caps, marks: &mut [b
         return false;
     }
     let slack: u64 = wider.iter().map(|(domain, shift)| (7 - u64::from(domain.cap)) << shift).sum();
-    let seat = |place| {
+    let code = |place| {
         let ones = wider.iter().map(|(domain, shift)| u64::from(domain.has(place)) << shift);
         ones.sum::<u64>() | u64::from(even.exclusive().interval(place).0.bits())
     };
-    let seats: Vec<u64> = Place::all(even.places()).map(seat).collect();
+    let codes: Vec<u64> = Place::all(even.places()).map(code).collect();
     for (row, mark) in rows.iter().zip(marks) {
-        let seats = map_row(row, 0, |place| seats.get(place.index()).copied().unwrap_or(0xFFFF));
+        let codes = map_row(row, 0, |place| codes.get(place.index()).copied().unwrap_or(0xFFFF));
         let mut counters = slack;
-        for (at, seat) in seats.iter().enumerate() {
-            counters += seat & !0xFFFF;
-            // Empty cells are alike, so such a row is looked at again.
-            *mark |= seats[..at].iter().fold(false, |is_near, other| is_near | (other == seat));
+        for (at, code) in codes.iter().enumerate() {
+            counters += code & !0xFFFF;
+            // Two empty cells also compare equal, so the next statement checks a marked row again.
+            *mark |= codes[..at].iter().fold(false, |is_near, other| is_near | (other == code));
         }
         *mark = counters & FULL != 0 || *mark && row.iter().any(|&it| even.is_crowded(row, it));
     }
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Bases, Before, LoadTree, NodeSpec, Random, TieBreakers};
+    use super::*;
+    use crate::cluster::Rules;
+    use crate::planner::tests::{caps_in, cluster};
+    use crate::util::{Name, Node};
+
+    /// The services of each base after the pass. Each base has two services before the plan, and
+    /// two after the flow. Services are on the given hosts, which ascend.
+    fn spread(hosts: &[&str], bases: &[([usize; 2], [usize; 2])]) -> Vec<[usize; 2]> {
+        let topology = cluster(hosts.iter().enumerate().map(|(n, host)| format!("{host}.v{n}")));
+        let rules = Rules::new(2).unwrap().min_dist("2".parse().unwrap());
+        let caps = caps_in(&topology, rules);
+        let table: Vec<_> = bases.iter().flat_map(|(before, _)| before.map(Name::new)).collect();
+        let own: Vec<_> = Place::all(hosts.len()).collect();
+        let ids: Vec<_> = own.iter().map(|&place| place.into()).collect();
+        let before = Before { table: &table, width: 2, ids: &ids, own: &own, fixed: &[] };
+        let mut held = Bases::new(2, before, bases.len());
+        for (base, (before, now)) in bases.iter().enumerate() {
+            held.row_mut(base).copy_from_slice(&before.map(Place::new));
+            for cell in (0..2).filter(|&cell| before[cell] != now[cell]) {
+                held.set(base, cell, Place::new(now[cell]));
+            }
+        }
+        let root = NodeSpec { parent: Node::NONE, low: 0, high: 0, weight: 0 };
+        let tree = LoadTree::new(vec![root; hosts.len() + 1], &vec![0; hosts.len()], 0);
+        let mut solver = Solver::new(
+            &caps,
+            TieBreakers { even: None, floors: &[], random: Random::new(0..0) },
+            held,
+            tree,
+            Vec::new(),
+        );
+        solver.spread_second_moves();
+        let row = |base| <[Place; 2]>::try_from(solver.bases.row(base)).unwrap();
+        (0..bases.len()).map(|base| row(base).map(Place::index)).collect()
+    }
+
+    const APART: [&str; 6] = ["h0", "h1", "h2", "h3", "h4", "h5"];
+
+    #[test]
+    fn a_base_without_a_move_takes_one_over() {
+        let bases = [([0, 1], [2, 3]), ([0, 4], [0, 4])];
+        assert_eq!(spread(&APART, &bases), [[0, 3], [2, 4]]);
+        let bases = [([0, 1], [2, 3]), ([4, 1], [4, 1]), ([0, 5], [0, 5])];
+        assert_eq!(spread(&APART, &bases), [[1, 3], [4, 2], [0, 5]], "the giver keeps one");
+    }
+
+    #[test]
+    fn no_move_is_taken_over_against_the_rules() {
+        // 3 is on the same host as 2. So the base can get 4, but not 2.
+        let bases = [([0, 1], [2, 4]), ([0, 3], [0, 3])];
+        assert_eq!(spread(&["h0", "h1", "h2", "h2", "h3"], &bases), [[2, 0], [4, 3]]);
+        // If the giver gets 0 back, it can't keep 1 on the same host.
+        let bases = [([2, 0], [3, 1]), ([0, 4], [0, 4])];
+        assert_eq!(spread(&["h0", "h0", "h1", "h2", "h3"], &bases), [[3, 0], [1, 4]]);
+        // A base can't get a service that it already has.
+        let bases = [([0, 1], [2, 3]), ([0, 2], [0, 2]), ([1, 3], [1, 3])];
+        assert_eq!(spread(&APART, &bases), [[2, 0], [3, 2], [1, 3]]);
+    }
+
+    #[test]
+    fn only_a_base_with_several_moves_gives_and_only_one_without_takes() {
+        let bases = [([0, 1], [2, 1]), ([0, 4], [0, 4])];
+        assert_eq!(spread(&APART, &bases), [[2, 1], [0, 4]]);
+        let bases = [([0, 1], [2, 3]), ([0, 4], [0, 5])];
+        assert_eq!(spread(&APART, &bases), [[2, 3], [0, 5]]);
+    }
 }

@@ -1,12 +1,54 @@
-//! Surveys the broken bases: their fixed replicas, and the number of replicas that they place. If
-//! the rules have no room for these, [`waiving`](super::waiving) chooses the rules to waive.
+//! Surveys the broken bases: finds their fixed replicas, and the number of replicas that they place.
+//!
+//! # Bases without room
+//!
+//! Held services keep their replicas and get no new ones. So a base may find too few domains for
+//! the replicas that it lacks. The plan then guarantees the following:
+//!
+//! - The base keeps its quorum.
+//! - It keeps as many replicas as before, and as many that are up, unless that is more than wanted.
+//!   So no live copy is removed to satisfy a rule.
+//! - No domain gets more replicas of the base than its cap or than before.
+//!
+//! Among the sets of services with these properties, we look for one that breaks the fewest rules.
+//! Each of these counts as one broken rule: a replica on an unavailable or unknown service, a rule
+//! on domains that is broken, and a wrong number of replicas.
+//!
+//! # Choosing the rules to waive
+//!
+//! For each set of rules, assume that the base waives them ([`Waiver`]). Its possible sets of
+//! services are then the independent sets of a laminar matroid. So only numbers matter:
+//!
+//! 1. The base places as many replicas as there is room for on services that may receive some, up
+//!    to the number that it lacks.
+//! 2. If these are too few, some leaving replicas *stay*, but no more than necessary. They need
+//!    room beside the others. It doesn't matter which services the others are on, since all largest
+//!    sets span the same services.
+//!
+//! All sets of rules are tried, and the one whose result breaks the fewest rules is used. Ties go
+//! to the set with the fewest rules, then to the first. So a replica is copied to a service where
+//! it breaks a rule only if this reduces the number of broken rules. Otherwise, it would have to
+//! move again after the hold.
+//!
+//! # Why it is exact
+//!
+//! Take a set of services that breaks the fewest rules, and the waiver of the rules on domains that
+//! it breaks. The set is independent in the matroid of this waiver. By exchange, the result for
+//! this waiver places as many replicas in step 1 as the set has, or as many as are wanted. So it
+//! needs no more replicas in step 2. And no result breaks more rules than were counted: the waived
+//! ones, and those that the fixed replicas break by themselves.
+//!
+//! A flow can't also choose between several waivers with equally few broken rules, since the
+//! independent sets of several matroids don't form a matroid together.
 
-use super::capacity::Capacity;
 use super::{Broken, Survey};
-use crate::mapping::{PrefixMapping, Tally};
+use crate::cluster::RuleSet;
+use crate::mapping::{PrefixMapping, Tally, distinct};
 use crate::planner::caps::Caps;
-use crate::planner::ids::Ids;
-use crate::planner::roles::{Counts, Role, Roles};
+use crate::planner::names::Ids;
+use crate::planner::roles::Roles;
+use crate::planner::room::{Capacity, Waiver, broken_by};
+use crate::proof::{Counts, Role};
 use crate::util::{Id, Name, Place};
 
 /// Adds broken bases to a survey.
@@ -14,20 +56,20 @@ use crate::util::{Id, Name, Place};
 pub(super) struct BrokenBases<'a> {
     mapping: &'a PrefixMapping,
     roles: &'a Roles,
-    pub(super) capacity: Capacity<'a>,
-    pub(super) replicas: usize,
-    /// A number of replicas for which an empty base has room.
+    capacity: Capacity<'a>,
+    replicas: usize,
+    /// A number of replicas that an empty base has room for.
     pub(super) room: usize,
     /// The role, place and state of each name. Empty if no replica is fixed.
-    pub(super) parts: Vec<Part>,
+    names: Vec<NameState>,
 }
 
 /// The role, place and state of the replicas of a name.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Part {
-    pub(super) role: Role,
-    pub(super) place: Place,
-    pub(super) is_up: bool,
+struct NameState {
+    role: Role,
+    place: Place,
+    is_up: bool,
 }
 
 impl<'a> BrokenBases<'a> {
@@ -38,56 +80,59 @@ impl<'a> BrokenBases<'a> {
         caps: &'a Caps,
         replicas: usize,
     ) -> Self {
-        let part =
-            |&id: &Id| Part { role: roles.of(id), place: ids.place(id), is_up: caps.is_up(id) };
-        let is_any_fixed = !roles.fixed_place.is_empty() || roles.refills_only;
-        let parts = if is_any_fixed { ids.of_names.iter().map(part).collect() } else { vec![] };
+        let state = |&id: &Id| NameState {
+            role: roles.of(id),
+            place: ids.place(id),
+            is_up: caps.is_up(id),
+        };
+        let is_any_fixed = !roles.fixed_place.is_empty() || roles.is_decommission;
+        let names = if is_any_fixed { ids.by_name.iter().map(state).collect() } else { vec![] };
         let capacity = Capacity::new(caps);
         let room = capacity.fill(&mut Vec::new(), replicas + mapping.width(), None);
-        Self { mapping, roles, capacity, replicas, room, parts }
+        Self { mapping, roles, capacity, replicas, room, names }
     }
 
-    /// Adds the bases that replicas leave, in a decommission. All replicas of other bases are
-    /// fixed. They are counted by name.
-    pub(super) fn add_left(&self, survey: &mut Survey<'_>) {
-        let is_leaving = |part: &Part| part.role == Role::Leaving;
-        let Tally { mut loads, marked } = self.mapping.tally(self.parts.iter().map(is_leaving));
-        for (load, part) in loads.iter_mut().zip(&self.parts) {
-            *load *= u32::from(!is_leaving(part));
+    /// Adds the bases that lose replicas in a decommission. All replicas of other bases are fixed,
+    /// and are counted by name.
+    pub(super) fn add_decommissioned(&self, survey: &mut Survey<'_>) {
+        let is_leaving = |state: &NameState| state.role == Role::Leaving;
+        let Tally { mut loads, marked } = self.mapping.tally(self.names.iter().map(is_leaving));
+        for (load, state) in loads.iter_mut().zip(&self.names) {
+            *load *= u32::from(!is_leaving(state));
         }
         for base in marked {
-            if !self.roles.is_still(base) {
-                self.take(survey, base);
+            if !self.roles.is_frozen(base) {
+                self.add(survey, base);
                 continue;
             }
-            for name in self.mapping.row(base).chunk_by(|a, b| a == b).map(|same| same[0]) {
-                loads[name.index()] += u32::from(is_leaving(&self.parts[name.index()]));
+            for name in distinct(self.mapping.row(base)) {
+                loads[name.index()] += u32::from(is_leaving(&self.names[name.index()]));
             }
         }
-        for (part, held) in self.parts.iter().zip(loads) {
-            if let Some(load) = survey.fixed_loads.get_mut(part.place.index()) {
+        for (state, held) in self.names.iter().zip(loads) {
+            if let Some(load) = survey.fixed_loads.get_mut(state.place.index()) {
                 *load += u64::from(held);
             }
         }
     }
 
     /// Adds a base.
-    pub(super) fn take(&self, survey: &mut Survey<'_>, base: usize) {
-        let counts = self.fix(survey, base);
+    pub(super) fn add(&self, survey: &mut Survey<'_>, base: usize) {
+        let counts = self.place_fixed(survey, base);
         let lacking_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
         let mut wanted = self.replicas.saturating_sub(counts.fixed).max(lacking_up);
-        if self.roles.refills_only {
+        if self.roles.is_decommission {
             wanted = wanted.min(counts.leaving);
         }
-        // A fixed replica takes the room of at most one other, even if it breaks a cap. So this many
-        // fit, and there is no need to count.
+        // A fixed replica takes the room of at most one other, even if it breaks a cap. So `room`
+        // often proves that all replicas fit, without a count.
         let mut need = wanted;
         if wanted > 0 && wanted + counts.fixed > self.room {
             let mut located = survey.bases.without(base, Place::NONE).collect();
             need = self.capacity.fill(&mut located, wanted, None);
         }
-        if need < wanted && !self.roles.refills_only {
-            let (placed, waiver) = self.settle(self.mapping.row(base), counts, wanted);
+        if need < wanted && !self.roles.is_decommission {
+            let (placed, waiver) = self.choose_waiver(self.mapping.row(base), counts, wanted);
             need = placed;
             if !waiver.rules.is_empty() {
                 survey.bases.waivers.insert(base, waiver);
@@ -95,7 +140,7 @@ impl<'a> BrokenBases<'a> {
         }
         if survey.bases.are_all_fixed() {
             let is_repeated = counts.all < self.mapping.row(base).len();
-            survey.bases.compare_count(base, need, is_repeated);
+            survey.bases.record_fixed_changes(base, need, is_repeated);
         }
         let base = u32::try_from(base).expect("at most 65,536 bases");
         let [need, stuck] = [need, wanted - need]
@@ -106,18 +151,18 @@ impl<'a> BrokenBases<'a> {
     /// Puts the fixed replicas of a base into its cells, and counts them as loads. In a
     /// decommission, loads are counted by name instead. A fixed replica with an unknown name
     /// counts, but has no place.
-    fn fix(&self, survey: &mut Survey<'_>, base: usize) -> Counts {
+    fn place_fixed(&self, survey: &mut Survey<'_>, base: usize) -> Counts {
         let (mut counts, mut last) = (Counts::default(), Name::NONE);
-        if self.parts.is_empty() {
+        if self.names.is_empty() {
             return counts;
         }
-        let is_counted = !self.roles.refills_only;
+        let is_counted = !self.roles.is_decommission;
         let row = survey.bases.row_mut(base);
         for (cell, &name) in row.iter_mut().zip(self.mapping.row(base)) {
             if std::mem::replace(&mut last, name) == name {
                 continue;
             }
-            let Part { role, place, is_up } = self.parts[name.index()];
+            let NameState { role, place, is_up } = self.names[name.index()];
             counts.add(role, is_up);
             if role == Role::Fixed {
                 *cell = place;
@@ -129,5 +174,48 @@ impl<'a> BrokenBases<'a> {
             }
         }
         counts
+    }
+
+    /// Returns the number of replicas that a base places, and the rules that it waives. `row` has
+    /// its services before the plan, and `wanted` is the number that it lacks.
+    fn choose_waiver(&self, row: &[Name], counts: Counts, wanted: usize) -> (usize, Waiver) {
+        let caps = self.capacity.caps;
+        let had: Vec<NameState> = distinct(row).map(|name| self.names[name.index()]).collect();
+        let least = counts.all.min(self.replicas).saturating_sub(counts.fixed);
+        let least_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
+        let located = |has: &dyn Fn(&NameState) -> bool| -> Vec<Place> {
+            let places = had.iter().filter(|state| has(state)).map(|state| state.place);
+            places.filter(|place| place.is_some()).collect()
+        };
+        let is_fixed = |state: &NameState| state.role == Role::Fixed;
+        let leaving_up = located(&|state| state.role == Role::Leaving && state.is_up);
+        let leaving_down = located(&|state| state.role == Role::Leaving && !state.is_up);
+        let unlocated = counts.leaving - leaving_up.len() - leaving_down.len();
+        let broken = broken_by(&located(&|_| true), caps);
+        let broken_anyway = broken_by(&located(&is_fixed), caps);
+        let outcomes = RuleSet::ALL.into_iter().filter(|rules| rules.is_within(broken));
+        let outcomes = outcomes.filter_map(|rules| {
+            let waiver = Waiver { rules, had: located(&|_| true), stays: Vec::new() };
+            let mut held = located(&is_fixed);
+            let placed = self.capacity.fill(&mut held, wanted, Some(&waiver));
+            let stay_up = least_up.saturating_sub(placed);
+            let stay = stay_up.max(least.saturating_sub(placed));
+            let mut add = |leaving: &[Place]| {
+                let before = held.len();
+                for &place in leaving {
+                    let fits = waiver.allows(&held.iter().copied(), place, caps);
+                    held.extend(fits.then_some(place));
+                }
+                held.len() - before
+            };
+            let room_up = add(&leaving_up);
+            let fits = room_up >= stay_up && room_up + add(&leaving_down) + unlocated >= stay;
+            let is_miscounted = counts.fixed + placed + stay != self.replicas;
+            let wrong = rules.or(broken_anyway).len() as usize + stay + usize::from(is_miscounted);
+            fits.then_some((wrong, placed, waiver))
+        });
+        let best = outcomes.min_by_key(|(wrong, ..)| *wrong);
+        let (_, placed, waiver) = best.expect("the base may stay as it is");
+        (placed, waiver)
     }
 }

@@ -6,7 +6,8 @@ use crate::mapping::{PrefixMapping, by_width, map_row};
 use crate::planner::caps::{Caps, Tier};
 use crate::util::{Lists, Name, Place};
 
-/// Lets each base keep all its own services, if they keep the rules and there are at least `least`.
+/// Lets each base keep all its own services, if it has at least `least` of them and they keep the
+/// rules.
 ///
 /// `place` has the place of each name whose replicas may stay, and none for other names. Bases with
 /// fewer than `replicas` become short. Returns the bases that can't keep their services.
@@ -35,7 +36,7 @@ pub(super) fn keep_intact(
     let mut own = Vec::with_capacity(mapping.width());
     for (base, row) in mapping.rows().enumerate() {
         own.clear();
-        own.extend(row.iter().map(|&name| OwnName::of(name, &names)));
+        own.extend(row.iter().map(|&name| OwnName::look_up(name, &names)));
         keeper.keep(base, &own);
     }
     keeper.others
@@ -57,7 +58,7 @@ pub(crate) struct Intact {
 impl Intact {
     /// Stores the results of a survey in which nothing is fixed.
     pub(crate) fn new(
-        mut survey: Survey<'_>,
+        survey: Survey<'_>,
         mapping: &PrefixMapping,
         place: &[Place],
         caps: &Caps,
@@ -65,7 +66,7 @@ impl Intact {
         Self {
             bases: bases_by_name(mapping),
             names: place.iter().map(|&place| OwnName::new(place, caps)).collect(),
-            rows: survey.bases.rows_mut().to_vec(),
+            rows: survey.bases.rows,
             loads: survey.loads,
             short: survey.short,
             others: survey.broken.iter().map(|broken| broken.base).collect(),
@@ -77,9 +78,9 @@ impl Intact {
         self.names.len() == place.len()
     }
 
-    /// Does the same as [`keep_intact`], but looks only at some bases: those with a name whose
-    /// replicas may stay in one of the two surveys and not in the other. For all other bases, the
-    /// same replicas stay. So they keep or break the rules as before.
+    /// Like [`keep_intact`], but reuses the stored results. It looks only at bases with a name
+    /// whose role differs between the two surveys. All other bases keep the same replicas as in the
+    /// stored survey.
     pub(super) fn keep(
         &self,
         survey: &mut Survey<'_>,
@@ -98,7 +99,7 @@ impl Intact {
         let is_known =
             |base: u32| u16::try_from(base).is_ok_and(|base| again.binary_search(&base).is_err());
 
-        survey.bases.rows_mut().copy_from_slice(&self.rows);
+        survey.bases.rows.copy_from_slice(&self.rows);
         survey.loads.clone_from(&self.loads);
         survey.short = self.short.iter().copied().filter(|&(base, _)| is_known(base)).collect();
         let others = self.others.iter().copied().filter(|&base| is_known(base)).collect();
@@ -107,7 +108,7 @@ impl Intact {
         for base in again.into_iter().map(usize::from) {
             keeper.forget(base);
             own.clear();
-            own.extend(mapping.row(base).iter().map(|&name| OwnName::of(name, &names)));
+            own.extend(mapping.row(base).iter().map(|&name| OwnName::look_up(name, &names)));
             keeper.keep(base, &own);
         }
         let Keeper { survey, mut others, .. } = keeper;
@@ -124,8 +125,8 @@ fn bases_by_name(mapping: &PrefixMapping) -> Lists<u16> {
     Lists::sorted(mapping.boxed_names().len(), held, 0)
 }
 
-/// The place of a name whose replicas may stay, and its domain that can have only one replica. Both
-/// are in one word, so that one comparison recognises [`Self::NONE`].
+/// The place and the exclusive domain of a name whose replicas may stay. Both are in one word, so
+/// that one comparison recognises [`Self::NONE`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct OwnName(u32);
 
@@ -140,7 +141,7 @@ impl OwnName {
     }
 
     #[inline]
-    fn of(name: Name, names: &[Self]) -> Self {
+    fn look_up(name: Name, names: &[Self]) -> Self {
         names.get(name.index()).copied().unwrap_or(Self::NONE)
     }
 
@@ -156,7 +157,7 @@ impl OwnName {
     }
 
     #[inline]
-    const fn looks_close(self, other: Self) -> bool {
+    const fn has_domain_of(self, other: Self) -> bool {
         (self.0 ^ other.0) >> 16 == 0
     }
 }
@@ -168,9 +169,9 @@ struct Keeper<'a, 'b> {
     caps: &'b Caps,
     replicas: usize,
     least: usize,
-    /// The bases that can't keep them.
+    /// The bases that can't keep their services.
     others: Vec<u32>,
-    /// For each domain that can have only one replica, the last base that had one there.
+    /// For each exclusive domain, the last base that had a replica there.
     last_base: Vec<usize>,
 }
 
@@ -191,9 +192,9 @@ impl<'a, 'b> Keeper<'a, 'b> {
         let Survey { bases, short, loads, .. } = &mut *self.survey;
         let (most, wider) = (WIDTH - self.least, self.caps.wider());
         let loads = &mut loads[..];
-        let rows = bases.rows_mut().as_chunks_mut::<WIDTH>().0;
+        let rows = bases.rows.as_chunks_mut::<WIDTH>().0;
         for (base, (names_here, row)) in table.iter().zip(rows).enumerate() {
-            let own = map_row(names_here, OwnName::NONE, |name| OwnName::of(name, names));
+            let own = map_row(names_here, OwnName::NONE, |name| OwnName::look_up(name, names));
             let places = map_row(&own, Place::NONE, OwnName::place);
             let lacking = own.iter().filter(|own| **own == OwnName::NONE).count();
             if lacking > most || !are_apart(&own) || HAS_WIDER && !keep_caps(&places, wider) {
@@ -256,16 +257,16 @@ fn number_of(base: usize) -> u32 {
     u32::try_from(base).expect("at most 65,536 bases")
 }
 
-/// Whether no two services are in the same domain that can have only one replica.
+/// Whether no two services are in the same exclusive domain.
 #[inline]
 fn are_apart(own: &[OwnName]) -> bool {
-    // The quick test treats names whose replicas may not stay as equal. So only its yes is certain.
-    all_pairs(own, |one, other| !one.looks_close(other))
-        || all_pairs(own, |one, other| !one.looks_close(other) || one == OwnName::NONE)
+    // The first test is faster, but also fails for two names that are `NONE`. The second one is
+    // exact.
+    all_pairs(own, |one, other| !one.has_domain_of(other))
+        || all_pairs(own, |one, other| !one.has_domain_of(other) || one == OwnName::NONE)
 }
 
-/// Whether something holds for all pairs. The answer is nearly always yes, so there is no branch
-/// per pair.
+/// Whether a test holds for all pairs. It nearly always does, so the loop has no branch.
 #[inline]
 fn all_pairs(own: &[OwnName], holds: impl Fn(OwnName, OwnName) -> bool) -> bool {
     let mut all = true;

@@ -1,25 +1,21 @@
 //! The state of each base before a plan: the replicas that it keeps, and the number that it lacks.
 //!
 //! Nearly all bases are [`intact`]: nothing is wrong with them, except that they may lack replicas.
-//! They keep their services. For the others, the [`broken`] ones, the survey finds how many
-//! replicas they place within the rules ([`capacity`]). If held services leave a base no room for
-//! all its replicas, it may waive some rules ([`waiving`]). Still bases don't take part in the
-//! plan: their replicas are fixed loads.
+//! They keep their services. For the [`broken`] ones, the survey finds how many replicas the rules let
+//! them place. Frozen bases don't take part in the plan: their replicas are fixed loads.
 
 mod broken;
-mod capacity;
 mod intact;
-mod waiving;
 
 use self::broken::BrokenBases;
 pub(crate) use self::intact::Intact;
 use self::intact::keep_intact;
 use super::caps::Caps;
 use super::flow::{Bases, Before};
-use super::ids::Ids;
+use super::names::Ids;
 use super::roles::Roles;
-use crate::mapping::PrefixMapping;
-use crate::util::{Name, Place};
+use crate::mapping::{PrefixMapping, distinct};
+use crate::util::Place;
 
 /// The state of all bases before a plan.
 #[derive(Debug)]
@@ -59,7 +55,7 @@ impl<'a> Survey<'a> {
         let before = Before {
             table: mapping.table(),
             width: mapping.width(),
-            ids: &ids.of_names,
+            ids: &ids.by_name,
             own: &roles.own_place,
             fixed: &roles.fixed_place,
         };
@@ -75,8 +71,8 @@ impl<'a> Survey<'a> {
         // If nothing is fixed and the cluster has room for all replicas of a base, it also has room
         // for those that a base lacks.
         let may_lack = roles.fixed_place.is_empty() && broken.room >= usize::from(replicas);
-        if roles.refills_only {
-            broken.add_left(&mut survey);
+        if roles.is_decommission {
+            broken.add_decommissioned(&mut survey);
         } else {
             let most = usize::from(replicas);
             let least = if may_lack { 0 } else { most };
@@ -85,36 +81,34 @@ impl<'a> Survey<'a> {
                 Some(known) => known.keep(&mut survey, mapping, place, caps, most),
                 None => keep_intact(&mut survey, mapping, place, caps, most, least),
             };
-            survey.leave_still(mapping, ids, roles);
+            survey.exclude_frozen(mapping, ids, roles);
             for base in others.into_iter().map(|base| base as usize) {
-                if !roles.is_still(base) {
-                    broken.take(&mut survey, base);
+                if !roles.is_frozen(base) {
+                    broken.add(&mut survey, base);
                 }
             }
         }
         survey
     }
 
-    /// Excludes the still bases from the plan. Their replicas become fixed loads.
-    fn leave_still(&mut self, mapping: &PrefixMapping, ids: &Ids, roles: &Roles) {
-        for base in roles.still() {
+    /// Excludes the frozen bases from the plan. Their replicas become fixed loads.
+    fn exclude_frozen(&mut self, mapping: &PrefixMapping, ids: &Ids, roles: &Roles) {
+        for base in roles.frozen() {
             for place in self.bases.row_mut(base) {
                 if let Some(load) = self.loads.get_mut(place.index()) {
                     *load -= 1;
                 }
                 *place = Place::NONE;
             }
-            let mut last = Name::NONE;
-            for &name in mapping.row(base) {
+            for name in distinct(mapping.row(base)) {
                 let place = ids.place(ids.of_name(name));
                 if let Some(load) = self.fixed_loads.get_mut(place.index()) {
-                    *load += u64::from(name != last);
+                    *load += 1;
                 }
-                last = name;
             }
         }
-        if roles.still().next().is_some() {
-            self.short.retain(|&(base, _)| !roles.is_still(base as usize));
+        if roles.frozen().next().is_some() {
+            self.short.retain(|&(base, _)| !roles.is_frozen(base as usize));
         }
     }
 
@@ -127,9 +121,9 @@ impl<'a> Survey<'a> {
         loads
     }
 
-    /// Lets the broken bases keep own services, as far as possible. Services that keep the `even`
+    /// Lets the broken bases keep as many own services as possible. Services that keep the `even`
     /// caps come first, and among them those furthest below their maximum load `high`. Returns the
-    /// loads that result, and all bases that lack replicas, each with the number.
+    /// resulting loads, and all bases that lack replicas, each with the number that it lacks.
     pub(crate) fn keep(
         &mut self,
         caps: &Caps,
@@ -156,7 +150,7 @@ impl<'a> Survey<'a> {
                 taken.extend(self.bases.without(index, Place::NONE));
                 let fixed = taken.len();
                 for at in 0..order.len() {
-                    if even.lets_replace(&taken, Place::NONE, order[at].1) {
+                    if even.allows_replacing(&taken, Place::NONE, order[at].1) {
                         taken.push(order[at].1);
                         order.swap(taken.len() - fixed - 1, at);
                     }
@@ -182,15 +176,14 @@ mod tests {
     use super::super::tests::{Instance, instance};
     use super::*;
     use crate::planner::Task;
-    use crate::planner::roles::Role;
-    use crate::proof::Goal;
+    use crate::proof::{Goal, Role};
     use crate::util::Id;
 
     /// The number of services that may receive a replica of a base beside `held`.
     fn room(caps: &Caps, held: &[Place]) -> usize {
         let mut all = held.to_vec();
         for place in caps.open() {
-            if caps.lets(&all.iter().copied(), place) {
+            if caps.allows(&all.iter().copied(), place) {
                 all.push(place);
             }
         }
@@ -207,7 +200,7 @@ mod tests {
         let own: Vec<Id> =
             row.iter().copied().filter(|&id| task.roles.of(id) == Role::Own).collect();
         let (places, most) = (places(task, own), usize::from(task.replicas));
-        let fits = |at: usize| task.caps.lets(&places[..at].iter().copied(), places[at]);
+        let fits = |at: usize| task.caps.allows(&places[..at].iter().copied(), places[at]);
         let has_enough = places.len() == most || task.roles.fixed_place.is_empty();
         row.len() <= most && has_enough && (0..places.len()).all(fits)
     }
@@ -225,7 +218,7 @@ mod tests {
             let row: Vec<Id> = names.iter().map(|&name| task.ids.of_name(name)).collect();
             let each = |role| row.iter().copied().filter(move |&id| task.roles.of(id) == role);
             let fixed: BTreeSet<Id> = each(Role::Fixed).collect();
-            let stays = if task.roles.is_still(base as usize) {
+            let stays = if task.roles.is_frozen(base as usize) {
                 row.iter().copied().collect()
             } else if is_intact(task, &row) {
                 let own = places(task, each(Role::Own));
@@ -262,7 +255,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(1024))]
         #[test]
-        fn a_survey_finds_what_a_plain_judge_finds(instance in instance()) {
+        fn a_survey_agrees_with_a_naive_one(instance in instance()) {
             let Instance { topology, mapping, .. } = &instance;
             let goal = Goal::Rebalance(instance.options());
             let Ok(task) = Task::new(mapping, topology, goal) else { return Ok(()) };

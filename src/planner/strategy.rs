@@ -1,16 +1,16 @@
-//! Places freed replicas one after the other, by a strategy.
+//! The strategies of a decommission that place one freed replica after the other, without a flow.
 //!
-//! A strategy of this crate ranks the services once. Each choice takes the first that the rules
-//! allow, and ranks it again. A choice of the caller looks at all services, which takes
-//! `O(services * replicas)`.
+//! A built-in strategy ranks the services once. Each replica goes to the first service that the
+//! rules allow, which is then ranked again. A caller's own strategy gets a list of all allowed
+//! services, which takes `O(services * replicas)` for each replica.
 
-use super::blocked::Blocked;
-use super::roles::Role;
+use super::room::FullDomains;
 use super::survey::{Broken, Survey};
 use super::task::Task;
 use crate::cluster::{Base, Service};
 use crate::mapping::change::RawChange;
 use crate::placement::Band;
+use crate::proof::Role;
 use crate::util::{Id, Place};
 
 /// A service that can take a freed replica. [`Freed`] has an example.
@@ -130,9 +130,9 @@ impl<'a> Replacement<'a> {
         Self { task, survey, bands, places }
     }
 
-    /// Gives each freed replica to the service with the lowest key, or to the first of several by
-    /// address. `key` gets the number of bases on the service so far, and its band. It must not fall
-    /// when the service gets a base.
+    /// Gives each freed replica to the service with the lowest key. Ties go to the first by
+    /// address. `key` gets the current load of a service and its band. The key must not fall when
+    /// the load rises.
     pub(crate) fn run_least(self, key: impl Fn(u64, Band) -> i64) -> Vec<RawChange<Id>> {
         let Self { task, mut survey, bands, places } = self;
         let ranked = |at: usize, loads: &[u64]| {
@@ -142,12 +142,12 @@ impl<'a> Replacement<'a> {
         let mut ranking: Vec<_> =
             (0..places.len()).map(|at| ranked(at, &survey.fixed_loads)).collect();
         ranking.sort_unstable();
-        let mut blocked = Blocked::default();
+        let mut full_domains = FullDomains::default();
         for Broken { base, need, .. } in std::mem::take(&mut survey.broken) {
             let index = base as usize;
             for _ in 0..need {
-                survey.bases.find_full_domains(index, Place::NONE, &task.caps, &mut blocked);
-                let fits = |&(_, at): &(i64, usize)| blocked.lets(places[at]);
+                survey.bases.find_full_domains(index, Place::NONE, &task.caps, &mut full_domains);
+                let fits = |&(_, at): &(i64, usize)| full_domains.allows(places[at]);
                 let first = ranking.iter().position(fits).expect("room was counted");
                 let (_, at) = ranking[first];
                 survey.bases.replace(index, Place::NONE, places[at]);
@@ -189,12 +189,12 @@ impl<'a> Replacement<'a> {
     fn candidates(&self, base: usize) -> (Vec<Place>, Vec<Candidate<'a>>) {
         let caps = &self.task.caps;
         let topology = &self.task.topology;
-        let lets = |place: &Place| self.survey.bases.lets(base, Place::NONE, *place, caps);
-        let fit = self.places.iter().copied().filter(lets);
+        let allows = |place: &Place| self.survey.bases.allows(base, Place::NONE, *place, caps);
+        let fit = self.places.iter().copied().filter(allows);
         let candidate = |place: Place| {
             let service = topology.by_location()[place.index()];
             Candidate {
-                service: &topology.services()[service.index()],
+                service: topology.at(service),
                 bases: self.survey.fixed_loads[place.index()],
                 band: self.bands[service.index()],
             }

@@ -1,32 +1,66 @@
-//! The services that the search still has to find, by layer and potential. Full domains are skipped
-//! in one step.
+//! Services sorted by layer and potential, from which a search takes those that a base has room for.
 
-use super::layer::Layer;
-use crate::planner::blocked::Blocked;
 use crate::planner::caps::Caps;
+use crate::planner::room::FullDomains;
 use crate::util::Place;
 
+/// The distance of a node from the sources of a search: a number of steps, and of hops since the
+/// last step.
+///
+/// A *step* is a change of a base from one service to another. A *hop* is an arc of the load tree. So
+/// a path can go up and down the tree within one step, and needs no extra round for this. Each arc
+/// leads to a later layer, so arcs along the layers never form a cycle.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Layer(u32);
+
+impl Layer {
+    /// The layer of the sources.
+    pub(super) const FIRST: Self = Self(0);
+    /// The layer of unreached nodes. It is after all others.
+    pub(crate) const NONE: Self = Self(u32::MAX);
+    /// More hops than a path can have within a step, up to the root and down again.
+    const STEP: u32 = 1 << 8;
+
+    /// The layer after an arc of the load tree.
+    pub(super) const fn next_hop(self) -> Self {
+        Self(self.0 + 1)
+    }
+
+    /// The layer after a change of a base.
+    pub(super) const fn next_step(self) -> Self {
+        Self((self.0 | (Self::STEP - 1)) + 1)
+    }
+
+    /// Whether a change of a base can lead to this layer.
+    pub(super) const fn is_after_a_step(self) -> bool {
+        self.0 >= Self::STEP && self.0 != Self::NONE.0
+    }
+}
+
 /// The sort key of services: the layer in which they have to be found, and their potential.
-pub(super) type Key = (Layer, i64);
+pub(crate) type Key = (Layer, i64);
 
 /// The number of positions at which [`SortedServices::pick_evenly`] starts.
 const TRIES: usize = 8;
 
 /// Services sorted by key, then by location.
 ///
-/// Removed services are skipped by path-compressed jumps, so a search over all takes
-/// `O(n * log*(n))` beside the services that it finds. A blocked domain is a run of services within
-/// a key. Its end is found in a time logarithmic in its length.
+/// Path-compressed jumps skip removed services, so a search over all takes `O(n * log*(n))` beside
+/// the services that it finds. Within a key, a full domain is a run of services. Skipping it takes
+/// a time logarithmic in its length.
 #[derive(Debug, Default)]
-pub(super) struct SortedServices {
+pub(crate) struct SortedServices {
     order: Vec<Place>,
+    /// The position of each place in `order`.
     position: Vec<u32>,
+    /// For each position, itself if its service is left, or else a later position.
     next: Vec<u32>,
     /// The range of each key in `order`, ascending by key.
     ranges: Vec<(Key, u32, u32)>,
+    /// A buffer for `fill`.
     sorting: Vec<(Key, Place)>,
-    /// The last range that was asked for with an even potential, and with an odd one. Usually these
-    /// are asked for again, since the potentials for the bases of one service differ by 1.
+    /// A cache of the last range for an even potential, and for an odd one. Two entries are enough,
+    /// since the prices for the bases of one service differ by 1.
     last: [Option<(Key, (u32, u32))>; 2],
     /// The number of services removed since the last `fill`.
     removed: u32,
@@ -34,7 +68,7 @@ pub(super) struct SortedServices {
 
 impl SortedServices {
     /// Sorts the services that have a key and may receive replicas.
-    pub(super) fn fill(&mut self, caps: &Caps, key: impl Fn(Place) -> Option<Key>) {
+    pub(crate) fn fill(&mut self, caps: &Caps, key: impl Fn(Place) -> Option<Key>) {
         self.sorting.clear();
         self.sorting.extend(caps.open().filter_map(|place| Some((key(place)?, place))));
         self.sorting.sort_unstable();
@@ -57,7 +91,7 @@ impl SortedServices {
     }
 
     /// Removes a service.
-    pub(super) fn remove(&mut self, place: Place) {
+    pub(crate) fn remove(&mut self, place: Place) {
         let at = self.position[place.index()];
         if self.order.get(at as usize) == Some(&place) {
             self.next[at as usize] = at + 1;
@@ -70,11 +104,12 @@ impl SortedServices {
         self.removed
     }
 
+    /// The first position from `at` on whose service is left.
     fn find(&mut self, mut at: u32) -> u32 {
         while self.next[at as usize] != at {
-            let beyond = self.next[self.next[at as usize] as usize];
-            self.next[at as usize] = beyond;
-            at = beyond;
+            let next = self.next[self.next[at as usize] as usize];
+            self.next[at as usize] = next;
+            at = next;
         }
         at
     }
@@ -122,51 +157,58 @@ impl SortedServices {
         None
     }
 
-    /// A service with this key that is left and in no blocked domain. `spread` determines where the
+    /// A service with this key that is left and in no full domain. `seed` determines where the
     /// search starts, so that different bases find different services.
-    pub(super) fn pick(&mut self, key: Key, blocked: &Blocked, spread: usize) -> Option<Place> {
-        let (start, end) = self.range(key);
-        let middle = middle(start, end, spread);
-        self.pick_within(middle, end, blocked).or_else(|| self.pick_within(start, middle, blocked))
-    }
-
-    /// The same for calls that together give all services equally many bases. `spread` counts them.
-    /// A search that starts in a blocked domain would always end at the first service after it.
-    pub(super) fn pick_evenly(
+    pub(super) fn pick(
         &mut self,
         key: Key,
-        blocked: &Blocked,
-        spread: &mut usize,
+        full_domains: &FullDomains,
+        seed: usize,
+    ) -> Option<Place> {
+        let (start, end) = self.range(key);
+        let first = scatter(start, end, seed);
+        self.pick_within(first, end, full_domains)
+            .or_else(|| self.pick_within(start, first, full_domains))
+    }
+
+    /// Like [`SortedServices::pick`], but gives all services about equally many bases. `pick`
+    /// favours the first service after a full domain, so this method first tries other positions.
+    /// `seed` counts them.
+    pub(crate) fn pick_evenly(
+        &mut self,
+        key: Key,
+        full_domains: &FullDomains,
+        seed: &mut usize,
     ) -> Option<Place> {
         let (start, end) = self.range(key);
         if self.find(start) >= end {
-            *spread += TRIES;
+            *seed += TRIES;
             return None;
         }
         for _ in 0..TRIES {
-            *spread += 1;
-            let at = self.find(middle(start, end, *spread));
-            if at < end && blocked.lets(self.order[at as usize]) {
+            *seed += 1;
+            let at = self.find(scatter(start, end, *seed));
+            if at < end && full_domains.allows(self.order[at as usize]) {
                 return Some(self.order[at as usize]);
             }
         }
-        self.pick(key, blocked, *spread)
+        self.pick(key, full_domains, *seed)
     }
 
-    fn pick_within(&mut self, start: u32, end: u32, blocked: &Blocked) -> Option<Place> {
+    fn pick_within(&mut self, start: u32, end: u32, full_domains: &FullDomains) -> Option<Place> {
         let mut at = self.find(start);
         while at < end {
             let place = self.order[at as usize];
-            let Some(blocked_end) = blocked.around(place) else { return Some(place) };
-            let beyond = self.beyond(at, end, blocked_end);
-            at = self.find(beyond);
+            let Some(domain_end) = full_domains.around(place) else { return Some(place) };
+            let next = self.skip_to(at, end, domain_end);
+            at = self.find(next);
         }
         None
     }
 
-    /// The first position from `at` to `end` whose service isn't before `place`. The step doubles
-    /// first, and then a binary search follows.
-    fn beyond(&self, at: u32, end: u32, place: u16) -> u32 {
+    /// The first position from `at` to `end` whose service isn't before `place`. This is an
+    /// exponential search.
+    fn skip_to(&self, at: u32, end: u32, place: u16) -> u32 {
         let order = &self.order[at as usize..end as usize];
         let is_before = |&other: &Place| other.index() < usize::from(place);
         let mut step = 1;
@@ -180,8 +222,8 @@ impl SortedServices {
 }
 
 /// A position from `start` to `end`. Consecutive numbers lead to positions that are far apart.
-fn middle(start: u32, end: u32, spread: usize) -> u32 {
-    let hash = (spread as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
+fn scatter(start: u32, end: u32, seed: usize) -> u32 {
+    let hash = (seed as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
     start + ((hash * u64::from(end - start)) >> 32) as u32
 }
 
@@ -208,30 +250,40 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_pick_is_left_and_not_blocked_and_there_is_one_if_there_can_be(
+        fn a_service_is_picked_whenever_one_is_left_and_has_room(
             potentials in prop::collection::vec(0..3_i64, PLACES),
             removed in prop::collection::vec(0..PLACES, 0..PLACES),
             held in prop::collection::btree_set(0..PLACES, 0..5),
-            spread in any::<usize>(),
+            seed in any::<usize>(),
         ) {
             let caps = caps();
-            let mut unreached = SortedServices::default();
-            unreached.fill(&caps, |place| Some((Layer::NONE, potentials[place.index()])));
+            let mut candidates = SortedServices::default();
+            candidates.fill(&caps, |place| Some((Layer::NONE, potentials[place.index()])));
             for &place in &removed {
-                unreached.remove(Place::new(place));
+                candidates.remove(Place::new(place));
             }
-            let mut blocked = Blocked::default();
-            blocked.fill(held.iter().map(|&place| Place::new(place)), &caps, None);
+            let mut full_domains = FullDomains::default();
+            full_domains.fill(held.iter().map(|&place| Place::new(place)), &caps, None);
             for potential in 0..3 {
                 let fits = |place: Place| {
                     potentials[place.index()] == potential
                         && !removed.contains(&place.index())
-                        && blocked.lets(place)
+                        && full_domains.allows(place)
                 };
-                let picked = unreached.pick((Layer::NONE, potential), &blocked, spread);
+                let picked = candidates.pick((Layer::NONE, potential), &full_domains, seed);
                 prop_assert_eq!(picked.is_some(), Place::all(PLACES).any(fits));
                 prop_assert!(picked.is_none_or(fits));
             }
         }
+    }
+
+    #[test]
+    fn a_step_is_beyond_all_hops_of_the_one_before() {
+        let hops = std::iter::successors(Some(Layer::FIRST), |layer| Some(layer.next_hop()));
+        let step = Layer::FIRST.next_step();
+        assert!(hops.take(20).all(|layer| layer < step && layer.next_step() == step));
+        assert!(step.is_after_a_step() && !Layer::FIRST.is_after_a_step());
+        assert!(step.next_step() > step.next_hop() && step.next_step() < Layer::NONE);
+        assert!(!Layer::NONE.is_after_a_step());
     }
 }

@@ -1,4 +1,4 @@
-//! Resolves the names that a caller gives to services.
+//! Turns the names of services into numbers.
 //!
 //! A caller names services by address, by service ID, by the start of a location, or by a name that
 //! only the mapping has, such as that of a dead service. Each name is resolved once, here. All
@@ -10,10 +10,71 @@
 use std::borrow::Cow;
 
 use super::error::RebalanceError;
-use super::ids::Ids;
 use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::util::{Id, Name};
+use crate::util::{Id, LIMIT, Name, Place};
+
+/// The numbers of all services and unknown names in a plan.
+///
+/// The ID of a service in the topology is its place in location order. Names that only the mapping
+/// has follow.
+#[derive(Debug)]
+pub(crate) struct Ids {
+    /// The ID of each name of the mapping.
+    pub(crate) by_name: Vec<Id>,
+    /// The number of services in the topology. They have the first IDs.
+    services: usize,
+    /// The names that only the mapping has, ascending. They have the IDs after the services.
+    unknown: Vec<Name>,
+}
+
+impl Ids {
+    /// Numbers the names of a mapping, which have these places. If there are too many services and
+    /// names, fails with their number.
+    pub(crate) fn new(places: &[Place], services: usize) -> Result<Self, usize> {
+        let mut ids = Self { by_name: Vec::with_capacity(places.len()), services, unknown: vec![] };
+        for (name, &place) in Name::all(places.len()).zip(places) {
+            if place.is_none() {
+                if ids.len() >= LIMIT {
+                    return Err(places.len() + services);
+                }
+                ids.unknown.push(name);
+            }
+            let is_known = place.is_some();
+            ids.by_name.push(if is_known { place.into() } else { Id::new(ids.len() - 1) });
+        }
+        Ok(ids)
+    }
+
+    /// The number of IDs.
+    pub(crate) const fn len(&self) -> usize {
+        self.services + self.unknown.len()
+    }
+
+    /// The ID of a name of the mapping; none for an empty cell.
+    #[inline]
+    pub(crate) fn of_name(&self, name: Name) -> Id {
+        self.by_name.get(name.index()).copied().unwrap_or(Id::NONE)
+    }
+
+    /// The name of an ID that only the mapping has; `None` for a service.
+    pub(crate) fn unknown_name(&self, id: Id) -> Option<Name> {
+        Some(self.unknown[id.index().checked_sub(self.services)?])
+    }
+
+    /// The place of a service; none for a name that only the mapping has.
+    #[inline]
+    pub(crate) fn place(&self, id: Id) -> Place {
+        if id.index() < self.services { Place::new(id.index()) } else { Place::NONE }
+    }
+
+    /// All IDs: services by address, then unknown names. Each of these two runs ascends by name.
+    pub(crate) fn in_name_order(&self, topology: &Topology) -> impl Iterator<Item = Id> {
+        let services = (0..self.services).map(ServiceIndex::new);
+        let places = services.map(|service| topology.place(service).into());
+        places.chain((self.services..self.len()).map(Id::new))
+    }
+}
 
 /// The services that some names stand for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -56,8 +117,7 @@ impl Selection {
         if (service.is_some() || unknown.is_some()) && located.iter().any(is_other) {
             return Err(RebalanceError::AmbiguousService {
                 service: name.to_owned(),
-                address: service
-                    .map(|service| topology.services()[service.index()].address().into()),
+                address: service.map(|service| topology.at(service).address().into()),
                 located: located.len(),
             });
         }
@@ -99,7 +159,7 @@ impl Selection {
     /// The IDs of the selected services and names.
     pub(crate) fn ids(&self, topology: &Topology, ids: &Ids) -> Vec<Id> {
         let services = self.services.iter().map(|&service| topology.place(service).into());
-        services.chain(self.unknown.iter().map(|name| ids.of_names[name.index()])).collect()
+        services.chain(self.unknown.iter().map(|name| ids.by_name[name.index()])).collect()
     }
 
     /// The first name, in ascending order, that is in both selections.
@@ -109,11 +169,8 @@ impl Selection {
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
     ) -> Option<&'a str> {
-        let services = self.services.iter().filter(|it| others.services.contains(it));
-        let unknown = self.unknown.iter().filter(|it| others.unknown.contains(it));
-        let both =
-            Self { services: services.copied().collect(), unknown: unknown.copied().collect() };
-        both.names(mapping, topology).first().copied()
+        let others = others.names(mapping, topology);
+        self.names(mapping, topology).into_iter().find(|name| others.binary_search(name).is_ok())
     }
 
     /// The topology with these services drained; borrowed if there are none.
@@ -131,7 +188,7 @@ impl Selection {
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
     ) -> Vec<&'a str> {
-        let addresses = self.services.iter().map(|it| topology.services()[it.index()].address());
+        let addresses = self.services.iter().map(|&it| topology.at(it).address());
         let unknown = self.unknown.iter().map(|&name| mapping.name(name));
         let mut names: Vec<_> = addresses.chain(unknown).collect();
         names.sort_unstable();

@@ -1,0 +1,151 @@
+//! The best result for each number of moves, from no moves to all.
+//!
+//! # The problem
+//!
+//! Among all mappings that a number of moves can reach, we want one with the most valid bases.
+//! Among these, we want one with the fewest *misplaced* replicas: those that still have to change
+//! their service for all loads to be in their bands, if each could go anywhere.
+//!
+//! # How
+//!
+//! 1. A base that lacks `n` replicas needs `n` moves, whatever other bases do. So bases that lack
+//!    the fewest come first. Their new replicas go to services with too few, or else to any that
+//!    the rules allow.
+//! 2. Paths of cost 0 are taken. They exchange one new replica for another. The misplaced replicas
+//!    are then those that services lack. Bases that are not yet repaired still count with all their
+//!    replicas.
+//! 3. The solver continues as usual, with paths of cost 1, 2 and so on. A path of cost `c` has `c`
+//!    moves, and leaves one misplaced replica fewer.
+//!
+//! # Why it is optimal
+//!
+//! *Valid bases:* The cost of each base is independent of the others, so taking the cheapest first
+//! repairs the most.
+//!
+//! *Misplaced replicas*, once all bases are valid: Add arcs to the network, on which a misplaced
+//! replica can leave any service and arrive at any other, at cost `c`. Then a flow of minimum cost
+//! is a mapping with the minimum of `moves + c * misplaced`.
+//!
+//! Suppose that the solver has used all paths that cost less than `c`, and send its remaining
+//! excess over the new arcs. All unreached nodes rise by the same amount. So the potential of a
+//! service is 0 if it has too many replicas, `c` if it has too few, and between these values
+//! otherwise. So no new arc has a negative reduced cost, and those in use have 0. This flow is
+//! therefore optimal, and a path of cost `c` keeps it so.
+//!
+//! So the number of moves is the minimum after each path, not only when the cost changes. And since
+//! costs ascend, moves that are too few for the next path are of no use.
+//!
+//! `src/proof/certificate/budget.rs` proves the same with the numbers of a certificate.
+//!
+//! # Why the start is optimal
+//!
+//! Each base keeps as many own services as the rules allow. The possible sets of services form a
+//! matroid, so no other choice leaves room for more. So no new service can be exchanged for an own
+//! one. No exchange has a negative cost, and potentials of 0 prove it.
+//!
+//! # Complexity
+//!
+//! As for the solver, and one search for each number of lacking replicas, up to [`MAX_GROUPS`].
+
+use super::draft::Draft;
+use super::repair::Repairer;
+use super::{LoadBound, MoveLimits, Problem, widened};
+use crate::planner::flow::{CapKind, Mixing};
+use crate::planner::task::Task;
+use crate::proof::Certificate;
+
+/// The maximum number of groups of bases to repair, by the number of replicas that they lack. Each
+/// group takes a search. If there are more, all bases are repaired as one group.
+const MAX_GROUPS: usize = 8;
+
+/// A point after which each further move achieves less.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Milestone {
+    pub(crate) moves: usize,
+    /// The number of bases that still lack replicas.
+    pub(crate) short: usize,
+    pub(crate) misplaced: usize,
+    /// The number of moves for the next improvement: to repair a base, or to place a misplaced
+    /// replica if all bases are valid. 0 if nothing is left.
+    pub(crate) price: usize,
+}
+
+impl Task<'_> {
+    /// The number of bases whose quorum a limited plan restores first, and the number of moves for
+    /// that.
+    pub(crate) fn to_revive(&self) -> (usize, usize) {
+        self.terms().to_revive()
+    }
+
+    /// The milestones from no moves to all moves. Each has the certificate that proves the part
+    /// after it, if there is one.
+    pub(crate) fn milestones(&self) -> Vec<(Milestone, Option<Certificate>)> {
+        let mut problem = Problem::new(self, self.survey());
+        if self.is_soft {
+            let after = self.final_loads(&problem.solve(Mixing::None).0);
+            problem.reachable = widened(&problem.load_nodes.nodes, &after);
+        }
+        let loads = problem.loads(LoadBound::Unbounded);
+        let Problem { start, load_nodes, reachable, .. } = problem;
+        let mut milestones = Vec::new();
+        let mut show = |milestone: Milestone, potentials: &[i64]| {
+            let numbers = || load_nodes.numbers(&self.topology, &self.caps, potentials);
+            let is_proven = !self.is_soft && milestone.short == 0;
+            milestones.push((milestone, is_proven.then(|| numbers().by_name(&self.topology))));
+        };
+        let mut draft = Draft::new(self, start.solver(&reachable), loads, MoveLimits::NONE);
+        draft.solver.ignore_spread();
+        let mut now = repair_all(&mut Repairer::new(&mut draft), &mut show);
+
+        let (mut solver, mut price) = (draft.solver, 0);
+        while solver.has_source() {
+            // After the first search, no tight arc leads to an unreached node. So the raise is at
+            // least 1.
+            let raise = if price == 0 { Some(1) } else { solver.lowest_raise() };
+            let raise = raise.expect("loads in their bands can be reached");
+            solver.raise_by(raise);
+            price += usize::try_from(raise).expect("potentials never fall");
+            let before = solver.tree.total_excess();
+            if price == 1 {
+                solver.move_directly(Mixing::None);
+            }
+            solver.take_all_paths(&[CapKind::Rules]);
+            let paths = before - solver.tree.total_excess();
+            if paths > 0 {
+                show(Milestone { price, ..now }, &solver.tree.potential);
+                now.moves += paths * price;
+                now.misplaced -= paths;
+            }
+        }
+        show(now, &solver.tree.potential);
+        milestones
+    }
+}
+
+/// Repairs all bases, those that lack the fewest replicas first. Passes the milestone before each
+/// group to `show`, and returns the one after the last.
+fn repair_all(
+    repairer: &mut Repairer<'_, '_>,
+    show: &mut impl FnMut(Milestone, &[i64]),
+) -> Milestone {
+    let mut needed: Vec<_> = repairer.draft.invalid.iter().map(|it| it.needed).collect();
+    let mut last = 0;
+    loop {
+        repairer.repair_group(repairer.group(0..=last, |it| Some(it.needed)), false);
+        needed.drain(..needed.partition_point(|&it| it <= last));
+        let draft = &mut *repairer.draft;
+        draft.aim_at_bands();
+        while draft.solver.has_source()
+            && draft.solver.find_layers()
+            && draft.take_paths(usize::MAX) > 0
+        {}
+        let (moves, misplaced) =
+            (draft.solver.bases.total_moves(), draft.solver.tree.total_deficit());
+        let price = needed.first().copied().map_or(0, usize::from);
+        let now = Milestone { moves, short: needed.len(), misplaced, price };
+        let Some(&most) = needed.last() else { return now };
+        show(now, &draft.solver.tree.potential);
+        let groups = needed.chunk_by(|a, b| a == b).count();
+        last = if groups > MAX_GROUPS { most } else { needed[0] };
+    }
+}
