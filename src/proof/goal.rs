@@ -114,8 +114,8 @@ impl Goal {
 /// |---|---|---|
 /// | none, [`tolerance`](Self::tolerance), [`drain`](Self::drain) | has the fewest moves | nothing |
 /// | [`hold`](Self::hold), [`hold_bases`](Self::hold_bases) | has the fewest broken rules, then the loads nearest to their bands, then the fewest moves | rules that held replicas break, loads outside their bands |
-/// | [`max_moves`](Self::max_moves) | restores quorums, then makes the most bases valid, then leaves the fewest misplaced replicas. Nothing gets worse | the rest |
-/// | [`max_moves_per_base`](Self::max_moves_per_base), or `max_moves` with held services or bases | does the same in this order, without a proven limit. Nothing gets worse | the rest |
+/// | [`max_moves`](Self::max_moves) | restores quorums, then makes bases valid, then balances loads, and has a proven limit on what other plans could do. Nothing gets worse | the rest |
+/// | [`max_moves_per_base`](Self::max_moves_per_base) | does the same, without a proven limit. Nothing gets worse | the rest |
 ///
 /// [`Plan::shortfall`] lists what is left, with the reasons.
 ///
@@ -229,17 +229,16 @@ impl RebalanceOptions {
     /// Then it makes bases valid, and then it balances the loads.
     ///
     /// No base and no load ends up worse than before, since the cluster may stay in this state.
-    /// Beside held services or bases, this could keep bases invalid for good. Then a load may get as
-    /// far from its band as the complete plan takes it. If this repairs no base, it may get further.
+    /// There is one exception: if services or bases are held, a load may get further from its band
+    /// if other bases would otherwise stay invalid.
     ///
-    /// [`Shortfall::budget`](crate::Shortfall::budget) tells what the moves achieve, and a proven
-    /// limit for all plans with as many moves. Mostly the plan reaches this limit. It may not if
-    /// the best moves would make something worse until later moves correct it. If services or bases
-    /// are held, there is no proven limit.
+    /// The plan is found by heuristics. [`Shortfall::budget`](crate::Shortfall::budget) tells what
+    /// its moves achieve, and has a proven limit for all plans with as many moves. Most plans reach
+    /// this limit. A larger maximum can occasionally give a worse plan.
     ///
-    /// A limited plan is not always a part of the unlimited plan. So several limited plans, one
-    /// after another, may have more moves in total. A very low limit may never complete changes
-    /// that need several moves together.
+    /// A limited plan is not a part of the unlimited plan. So several limited plans, one after
+    /// another, may have more moves in total. A very low limit may never complete changes that need
+    /// several moves together.
     #[must_use]
     pub const fn max_moves(mut self, most: usize) -> Self {
         self.max_moves = Some(most);

@@ -194,7 +194,9 @@ fn what_a_forged_budget_proves_is_true() {
                 continue;
             };
             let Some(Goal::Rebalance(options)) = plan.goal() else { continue };
-            let Some(budget) = verified.budget() else { continue };
+            // With a hold, the curve counts fewer replicas as misplaced than a budget does.
+            let is_held = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
+            let Some(budget) = verified.budget().filter(|_| !is_held) else { continue };
             let best = mapping.rebalance_curve(topology, options).unwrap().after(budget.moves());
             assert!(plan.moves() <= budget.moves(), "seed {seed}");
             assert_least_to_mend(budget, best.to_mend());

@@ -26,6 +26,7 @@ mod impact;
 mod instance;
 mod json;
 mod judge;
+mod limited;
 mod mapping;
 mod namespace;
 mod notation;

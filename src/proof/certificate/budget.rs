@@ -37,6 +37,12 @@
 //! If some bases stay invalid, another limit holds: a move reduces the number of misplaced replicas
 //! by at most 1.
 //!
+//! # Held services and bases
+//!
+//! A base whose fixed replicas break a rule or leave no room stays invalid in every plan. For misplaced
+//! replicas, the certificate gives no limit. Instead, the load of a held service can't rise, so what it
+//! lacks stays misplaced.
+//!
 //! # How many replicas are misplaced
 //!
 //! From the bottom up, each service and domain passes its load on to its parent, limited to the
@@ -50,7 +56,7 @@
 
 use std::fmt;
 
-use super::census::{Invalid, RepairCost};
+use super::census::{Invalid, NEVER, RepairCost};
 use super::terms::{Node, Terms};
 use super::{Numbers, SERVICE_WEIGHT};
 use crate::mapping::PrefixMapping;
@@ -78,42 +84,48 @@ pub struct Budget {
 
 impl Terms<'_> {
     /// The results of a plan that can have this number of moves. It leads to `after`, and changes
-    /// the bases with a flag in `changed`. `numbers` prove that the whole goal takes at least `bound`
-    /// moves. `None` if loads may have to be outside their bands.
+    /// the bases with a flag in `changed`. `numbers` prove that the complete plan has at least
+    /// `bound` moves. `None` if something is held and the number allows the complete plan.
     pub(crate) fn budget(
         &self,
         (after, changed): (&PrefixMapping, &[bool]),
         (numbers, bound): (&Numbers, usize),
         moves: usize,
     ) -> Option<Budget> {
-        if self.is_soft {
+        if self.is_soft && moves >= bound {
             return None;
         }
         let mut nodes = Vec::new();
         self.for_each_node(numbers, |node| nodes.push(node));
-        let [(bases, misplaced_before), (left_invalid, misplaced)] =
-            self.censuses(after, changed).map(|it| (it.invalid, self.misplaced(&nodes, &it.loads)));
-        let (least_to_revive, least_to_mend) = least_left(&bases, moves);
-        let (lacking, spread) = (bound.saturating_sub(moves), self.spread(numbers));
-        let at_least = misplaced_before.saturating_sub(moves);
-        let next = left_invalid.keys().filter_map(|base| base.quorum_moves).min();
-        let next =
-            next.or_else(|| left_invalid.keys().map(|base| base.price).filter(|it| *it > 0).min());
+        let [before, after] = self.censuses(after, changed);
+        let [misplaced_before, misplaced] =
+            [&before, &after].map(|it| self.misplaced(&nodes, &it.loads));
+        let (least_to_revive, least_to_mend) = least_left(&before.invalid, moves);
+        // With a hold, the numbers include penalties, and say nothing about single moves.
+        let spread = if self.is_soft { 0 } else { self.spread(numbers) };
+        let unavoidable = if self.is_soft {
+            let highest = |(&load, &is_open): (&u64, &bool)| if is_open { u64::MAX } else { load };
+            let loads: Vec<_> = before.loads.iter().zip(&self.roles.open).map(highest).collect();
+            self.misplaced(&nodes, &loads)
+        } else if least_to_mend == 0 && spread > 0 {
+            bound.saturating_sub(moves).div_ceil(spread)
+        } else {
+            0
+        };
+        let left = || after.invalid.keys();
+        let next_repair = || left().map(|it| it.price).find(|price| (1..NEVER).contains(price));
+        let next = left().filter_map(|it| it.quorum_moves).min().or_else(next_repair);
         Some(Budget {
             moves,
-            to_revive_before: count_to_revive(&bases),
-            to_revive: count_to_revive(&left_invalid),
+            to_revive_before: count_to_revive(&before.invalid),
+            to_revive: count_to_revive(&after.invalid),
             least_to_revive,
-            to_mend_before: bases.values().sum(),
-            to_mend: left_invalid.values().sum(),
+            to_mend_before: before.invalid.values().sum(),
+            to_mend: after.invalid.values().sum(),
             least_to_mend,
             misplaced_before,
             misplaced,
-            least_misplaced: if least_to_mend == 0 && spread > 0 {
-                lacking.div_ceil(spread).max(at_least)
-            } else {
-                at_least
-            },
+            least_misplaced: misplaced_before.saturating_sub(moves).max(unavoidable),
             price: next.unwrap_or(spread),
         })
     }
@@ -175,7 +187,10 @@ fn least_left(bases: &Invalid, moves: usize) -> (usize, usize) {
     let (others, _) =
         afford(bases, |base| (!is_repaired_by_quorum(base)).then(|| rest(base)), left);
     let (most, _) = afford(bases, |base| Some(base.price), moves);
-    let repaired = most.min(repaired_by_quorum.min(restored) + others);
+    // The quorum of a base that stays invalid may be out of reach, and then takes no moves.
+    let is_exact = bases.keys().all(|base| base.price != NEVER || base.quorum_moves.is_none());
+    let after_quorums = repaired_by_quorum.min(restored) + others;
+    let repaired = if is_exact { most.min(after_quorums) } else { most };
     (count_to_revive(bases) - restored, bases.values().sum::<usize>() - repaired)
 }
 
@@ -242,7 +257,8 @@ impl Budget {
         self.least_to_revive
     }
 
-    /// The number of bases that break rules before the plan.
+    /// The number of bases that break rules before the plan. This includes those that stay invalid
+    /// because of held services or bases.
     #[must_use]
     pub const fn to_mend_before(&self) -> usize {
         self.to_mend_before
@@ -284,7 +300,8 @@ impl Budget {
     /// The number of moves that the next improvement takes.
     ///
     /// The next improvement restores a quorum. If there is none to restore, it repairs a base, or
-    /// else moves a misplaced replica.
+    /// else moves a misplaced replica. The price of a misplaced replica is unknown if services or
+    /// bases are held. The result is then 0.
     #[must_use]
     pub const fn price(&self) -> usize {
         self.price
@@ -329,8 +346,11 @@ impl fmt::Display for Budget {
         let results = results.collect::<Vec<_>>().join(", ");
         write!(f, "{} {results}; ", count(self.moves, "move"))?;
         if self.is_best() {
-            let price = count(self.price, "move");
-            write!(f, "no plan does more; the next improvement takes {price}")
+            f.write_str("no plan does more")?;
+            match self.price {
+                0 => Ok(()),
+                price => write!(f, "; the next improvement takes {}", count(price, "move")),
+            }
         } else if self.to_mend > 0 && self.repairs_most() {
             f.write_str("no plan repairs more")
         } else if self.to_revive > self.least_to_revive {

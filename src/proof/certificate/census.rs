@@ -7,13 +7,16 @@
 
 use std::collections::BTreeMap;
 
-use super::greedy::{Caps, DomainCounts};
-use super::terms::{NameRoles, Role, Terms};
+use super::greedy::{Caps, DomainCounts, Greedy};
+use super::terms::{NameRoles, Replicas, Role, Terms};
 use crate::mapping::{PrefixMapping, by_width, distinct, moves_to_quorum};
 use crate::util::{Name, Place};
 
 /// The number of invalid bases, by the moves that they need.
 pub(super) type Invalid = BTreeMap<RepairCost, usize>;
+
+/// The price of a base that no plan can make valid, because of held services or bases.
+pub(super) const NEVER: usize = usize::MAX;
 
 /// The moves that an invalid base needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,6 +38,12 @@ pub(super) struct Census {
 impl Terms<'_> {
     /// Counts the mapping and `after`. They differ only in bases with a flag in `changed`.
     pub(super) fn censuses(&self, after: &PrefixMapping, changed: &[bool]) -> [Census; 2] {
+        if self.is_soft {
+            return [
+                self.held_census(self.mapping, &self.names),
+                self.held_census(after, &self.name_roles(after)),
+            ];
+        }
         let [same, changed] = partition(changed);
         let mut before = Census { invalid: Invalid::new(), loads: vec![0; self.roles.open.len()] };
         self.count(self.mapping, &self.names, &same, &mut before);
@@ -49,6 +58,47 @@ impl Terms<'_> {
         let count = |(all, up), name: Name| (all + 1, up + usize::from(names.up[name.index()]));
         let (all, up) = distinct(row).fold((0, 0), count);
         moves_to_quorum(all, up, self.replicas)
+    }
+
+    /// Counts a mapping in which some replicas are fixed.
+    fn held_census(&self, mapping: &PrefixMapping, names: &NameRoles) -> Census {
+        // With these prices, the cost of a set of services is its number of moves.
+        let prices = vec![0; self.roles.open.len()];
+        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &prices);
+        let (mut invalid, mut replicas) = (Invalid::new(), Replicas::default());
+        let mut loads = vec![0; names.place.len()];
+        for (base, row) in mapping.rows().enumerate() {
+            distinct(row).for_each(|name| loads[name.index()] += 1);
+            let is_frozen = self.roles.is_frozen(base);
+            names.split(row, is_frozen, &mut replicas);
+            let price = self.held_price(&mut greedy, &replicas, is_frozen);
+            if price == 0 && row.len() == self.replicas {
+                continue;
+            }
+            let counts = replicas.counts;
+            let is_restorable = !is_frozen
+                && 2 * (counts.fixed - counts.fixed_up) < self.replicas
+                && self.quorum_moves(self.mapping.row(base), &self.names).is_some();
+            let quorum_moves = self.quorum_moves(row, names).filter(|_| is_restorable);
+            // A base that stays invalid may reach a quorum by losing extra replicas.
+            let is_free = price == NEVER && 2 * counts.up > self.replicas;
+            let quorum_moves = quorum_moves.map(|moves| if is_free { 0 } else { moves.min(price) });
+            *invalid.entry(RepairCost { price, quorum_moves }).or_default() += 1;
+        }
+        Census { invalid, loads: self.by_place(names, loads) }
+    }
+
+    /// The number of moves that make a base valid beside its fixed replicas, or [`NEVER`].
+    fn held_price(&self, greedy: &mut Greedy<'_>, replicas: &Replicas, is_frozen: bool) -> usize {
+        let Replicas { own, fixed, counts, .. } = replicas;
+        let is_valid = |(at, &place): (usize, &Place)| {
+            self.topology.index_at(place).is_some_and(|it| self.topology.at(it).is_available())
+                && self.caps.allows(&fixed[..at], place)
+        };
+        let are_valid = fixed.len() == counts.fixed && fixed.iter().enumerate().all(is_valid);
+        let least = greedy.least(own, fixed, counts.wanted(self.replicas, is_frozen, false));
+        let is_repaired = are_valid && counts.fixed + least.placed == self.replicas;
+        usize::try_from(least.cost).ok().filter(|_| is_repaired).unwrap_or(NEVER)
     }
 
     /// Adds some bases of a mapping to a census.

@@ -1,0 +1,161 @@
+//! Limited plans where loads have little room: beside held services, or in a sliced mapping.
+
+use itertools::Itertools;
+use meta0::{Base, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use proptest::prelude::*;
+
+use crate::bands::Bands;
+use crate::instance::{Instance, Size};
+use crate::judge;
+use crate::notation::{digits, mapping, topology};
+
+/// A mapping of 16 bases. Each word is a base, and each letter a service. `-` is a missing base.
+fn rows(text: &str) -> PrefixMapping {
+    let rows = text.split(' ').enumerate().filter(|(_, row)| *row != "-");
+    let mut rows = rows.map(|(base, row)| format!("{base:X}: {}", row.chars().join(" ")));
+    mapping(1, &rows.join(" | "))
+}
+
+fn count_invalid(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> usize {
+    let is_invalid = |base: &Base| judge::judge_base(mapping, topology, rules, *base).is_err();
+    mapping.digits().bases().filter(is_invalid).count()
+}
+
+/// Whether a plan takes a service or domain further from its band.
+fn makes_a_load_worse(
+    plan: &Plan,
+    before: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+) -> bool {
+    let bands = Bands::new(topology, before.digits(), rules, Tolerance::ZERO).unwrap();
+    let [before, after] = [before, &before.apply(plan).unwrap()].map(|mapping| {
+        let loads = judge::loads(&mapping.resolve(topology), topology);
+        let (services, domains) = judge::distances_of_loads(&loads, topology, &bands);
+        [services, domains].concat()
+    });
+    before.iter().zip(after).any(|(before, after)| after > *before)
+}
+
+/// Bases E and F need a replica on `a`, which is above its band. Making room there takes a second move.
+#[test]
+fn a_load_may_rise_beside_a_held_service_so_that_every_move_repairs_a_base() {
+    let topology = topology("a=h1.v1 b=h2.v1 c=h2.v2 d=h3.v1");
+    let mapping = rows("ad ad ad ad ad ad ab ab ab ab ac ac ac ac b c");
+    let rules = Rules::new(2).unwrap().min_dist("2".parse().unwrap());
+    let options = RebalanceOptions::new(rules).hold(["d"]).max_moves(2);
+    let after = mapping.apply(&mapping.rebalance(&topology, &options).unwrap()).unwrap();
+    assert_eq!(count_invalid(&after, &topology, rules), 0);
+}
+
+/// `d` is held below its band. The complete plan evens the sites out by taking `c` above its band.
+#[test]
+fn a_limit_that_allows_the_complete_plan_still_makes_no_load_worse() {
+    let topology = topology("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h3.v d=s2.r.h4.v");
+    let mapping = rows("a a a a a b b b b c c c c d d d");
+    let rules = Rules::new(1).unwrap();
+    let options = RebalanceOptions::new(rules).hold(["d"]);
+    let is_harmful = |options: RebalanceOptions| {
+        let plan = mapping.rebalance(&topology, &options).unwrap();
+        makes_a_load_worse(&plan, &mapping, &topology, rules)
+    };
+    assert!(is_harmful(options.clone()));
+    assert!(!is_harmful(options.max_moves(5)));
+}
+
+/// `d` is held and has no bases, so the others are above their bands.
+#[test]
+fn a_missing_base_gets_one_replica_with_each_plan_beside_a_held_service() {
+    let topology = topology("a=h1 b=h2 c=h3 d=h4");
+    let mut mapping = rows(&("abc ".repeat(15) + "-"));
+    let rules = Rules::new(3).unwrap();
+    let options = RebalanceOptions::new(rules).hold(["d"]).max_moves_per_base(1);
+    for _ in 0..3 {
+        let plan = mapping.rebalance(&topology, &options).unwrap();
+        assert_eq!(plan.moves(), 1);
+        mapping = mapping.apply(&plan).unwrap();
+    }
+    assert_eq!(count_invalid(&mapping, &topology, rules), 0);
+}
+
+/// Bases 0 and 1 stay invalid while `d` is held. Four others need one move each.
+#[test]
+fn a_limited_plan_reports_its_bound_beside_a_held_service() {
+    let topology = topology("a=h1 b=h2 c=h3 d=h4!0");
+    let mapping = rows("ad bd a a b b ab ab ab ab ab ab ac bc ac bc");
+    let options = RebalanceOptions::new(Rules::new(2).unwrap()).hold(["d"]);
+    let plan = mapping.rebalance(&topology, &options.clone().max_moves(3)).unwrap();
+    let budget = *plan.shortfall().unwrap().budget().unwrap();
+    assert_eq!((budget.to_mend_before(), budget.to_mend(), budget.least_to_mend()), (6, 3, 3));
+    assert!(budget.is_best(), "{budget:?}");
+
+    let complete = mapping.rebalance(&topology, &options.max_moves(30)).unwrap();
+    assert_eq!(complete.shortfall().unwrap().budget(), None);
+}
+
+/// All 256 bases are invalid, and most repairs keep the loads only together with others.
+#[test]
+fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
+    let read = |name: &str| {
+        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures");
+        std::fs::read_to_string(folder.join(name)).unwrap()
+    };
+    let services = read("services-12.conscience.json");
+    let services = meta0::read_services(&services, meta0::MissingLocation::Refuse).unwrap();
+    let topology = Topology::new(services).unwrap();
+    let mapping =
+        PrefixMapping::from_json(read("mapping-12-slices.digits2.json"), digits(2)).unwrap();
+    let rules = Rules::new(3).unwrap().min_dist("3".parse().unwrap());
+    for most in [120, 240, 349] {
+        let options = RebalanceOptions::new(rules).drain(["10.0.2.1:6111"]).max_moves(most);
+        let plan = mapping.rebalance(&topology, &options).unwrap();
+        let budget = *plan.shortfall().unwrap().budget().unwrap();
+        let [repaired, best] = [budget.to_mend(), budget.least_to_mend()].map(|left| 256 - left);
+        assert!(2 * repaired >= best, "{budget:?}");
+    }
+}
+
+/// A cluster with held services and bases, and the options that hold them.
+fn held() -> impl Strategy<Value = (Instance, RebalanceOptions)> {
+    (0..1_u64 << 32, any::<bool>()).prop_map(|(seed, holds_bases)| {
+        let instance = Instance::satisfiable(seed, Size::SMALL);
+        let bases = if holds_bases { instance.some_bases(seed) } else { Vec::new() };
+        let options = RebalanceOptions::new(instance.rules).hold(instance.some_services(seed));
+        (instance, options.hold_bases(bases))
+    })
+}
+
+proptest! {
+    #[test]
+    fn the_bound_of_a_plan_with_holds_is_true((instance, options) in held(), most in 0..12_usize) {
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let plan = mapping.rebalance(topology, &options.max_moves(most)).unwrap();
+        let verified = plan.verify(mapping, topology).unwrap();
+        let Some(budget) = verified.budget() else {
+            prop_assert!(plan.lower_bound() <= Some(most));
+            return Ok(());
+        };
+        let after = mapping.apply(&plan).unwrap();
+        let invalid = [mapping, &after].map(|it| count_invalid(it, topology, *rules));
+        prop_assert_eq!([budget.to_mend_before(), budget.to_mend()], invalid);
+        let least = (budget.least_to_revive(), budget.least_to_mend());
+        prop_assert!((budget.to_revive(), budget.to_mend()) >= least, "{:?}", budget);
+        if budget.to_mend() == budget.least_to_mend() {
+            prop_assert!(budget.misplaced() >= budget.least_misplaced(), "{:?}", budget);
+        }
+    }
+
+    #[test]
+    fn no_load_gets_worse_if_no_base_needs_a_repair(
+        (instance, options) in held(),
+        most in 0..40_usize,
+    ) {
+        let Instance { topology, mapping, rules, .. } = &instance;
+        // A high tolerance makes all bases valid, and leaves the loads uneven.
+        let lax = RebalanceOptions::new(*rules).tolerance(Tolerance::new(1, 1).unwrap());
+        let mapping = mapping.apply(&mapping.rebalance(topology, &lax).unwrap()).unwrap();
+        let most = most % (mapping.digits().count() * usize::from(rules.replicas()));
+        let plan = mapping.rebalance(topology, &options.max_moves(most)).unwrap();
+        prop_assert!(!makes_a_load_worse(&plan, &mapping, topology, *rules));
+    }
+}
