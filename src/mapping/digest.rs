@@ -6,7 +6,7 @@
 //! plan can compute the digest of its result from the bases that it changes.
 
 use super::PrefixMapping;
-use super::change::RawChange;
+use super::edit::RawChange;
 use super::rows::by_width;
 use crate::cluster::Digits;
 use crate::util::{Name, PlanName, renumbered};

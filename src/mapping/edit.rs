@@ -5,7 +5,6 @@
 
 use std::borrow::Cow;
 
-use super::change::RawChange;
 use super::{PrefixMapping, TABLE_LIMIT, by_width};
 use crate::cluster::Base;
 use crate::util::{LIMIT, Name, PlanName, renumbered};
@@ -162,6 +161,20 @@ fn exchange_in<const WIDTH: usize>(row: &mut [Name; WIDTH], from: Name, to: Name
     }
     row[at] = to;
     true
+}
+
+/// A replica that is added, removed or moved to another service.
+///
+/// `N` is the type of the numbers for services: the planner uses `Id`, and a plan `PlanName`. Each
+/// type has a value for "none".
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct RawChange<N> {
+    /// The index of the base.
+    pub(crate) base: u16,
+    /// The service that loses the replica, or none.
+    pub(crate) from: N,
+    /// The service that gets the replica, or none.
+    pub(crate) to: N,
 }
 
 #[cfg(test)]

@@ -120,7 +120,7 @@ impl MappingBuilder {
             }
             for name in names {
                 let name = name.as_ref();
-                let packed = PackedName::of_short(name);
+                let packed = PackedName::from_short(name);
                 let place = match self.names.find(packed, row) {
                     Some(place) => place,
                     None => self.search(packed, base, row, name)?,
@@ -169,7 +169,7 @@ impl MappingBuilder {
                 let place = &mut places[number.index()];
                 if place.is_none() {
                     let name = mapping.name(number);
-                    *place = self.search(PackedName::of_short(name), base, u32::MAX, name)?;
+                    *place = self.search(PackedName::from_short(name), base, u32::MAX, name)?;
                 }
                 self.rows.push(*place);
             }

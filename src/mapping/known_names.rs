@@ -66,7 +66,7 @@ impl KnownNames {
 
     /// The place of a name in the list, if its first slot has it and `row` has not had it before.
     ///
-    /// `packed` comes from [`PackedName::until_quote`] or [`PackedName::of_short`]. They leave the
+    /// `packed` comes from [`PackedName::until_quote`] or [`PackedName::from_short`]. They leave the
     /// words of a long name unknown, so it is not found here.
     #[inline]
     pub(crate) fn find(&mut self, packed: PackedName, row: u32) -> Option<Name> {
@@ -180,7 +180,7 @@ impl PackedName {
 
     /// The words of a name of up to 23 bytes. For a longer one, [`Self::UNKNOWN`].
     #[inline]
-    pub(crate) fn of_short(name: &str) -> Self {
+    pub(crate) fn from_short(name: &str) -> Self {
         let (name, length) = (name.as_bytes(), name.len());
         // The last 8 bytes of the name, without those that the previous word has.
         let last = |until: usize| match name.last_chunk() {
@@ -367,7 +367,7 @@ mod tests {
     fn the_words_of_a_short_name() {
         for length in 0..30 {
             let name: String = "abcdefg\0\u{e9}\\\"".chars().cycle().take(length).collect();
-            let (short, all) = (PackedName::of_short(&name), PackedName::of(name.as_bytes()));
+            let (short, all) = (PackedName::from_short(&name), PackedName::of(name.as_bytes()));
             assert!(short == all || (name.len() >= 24 && short.third == LONG), "{name:?}");
         }
     }

@@ -5,7 +5,6 @@
 //! This file has the table and its queries. Other files change it.
 
 mod assign;
-pub(crate) mod change;
 mod digest;
 mod edit;
 mod from_rows;
@@ -29,9 +28,10 @@ pub use assign::AssignError;
 pub use json::{JsonError, SyntaxError};
 
 pub(crate) use digest::{digest_of_base, hash_of_name};
+pub(crate) use edit::RawChange;
 pub(crate) use from_rows::GatheredRows;
 pub(crate) use known_names::{Declined, KnownNames, PackedName};
-pub(crate) use quorum::{is_to_revive, least_up, moves_to_quorum};
+pub(crate) use quorum::{can_restore_quorum, least_up, moves_to_quorum};
 pub(crate) use resolve::{Alias, merge};
 pub(crate) use rows::{Tally, by_width, distinct, map_row, with_rows};
 

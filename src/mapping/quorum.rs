@@ -5,7 +5,7 @@ use crate::cluster::{Base, Topology};
 use crate::util::Name;
 
 /// Whether a base has no quorum, but still has a replica up from which the others can be copied.
-pub(crate) const fn is_to_revive(replicas: usize, up: usize) -> bool {
+pub(crate) const fn can_restore_quorum(replicas: usize, up: usize) -> bool {
     up > 0 && up <= replicas / 2
 }
 
@@ -13,7 +13,7 @@ pub(crate) const fn is_to_revive(replicas: usize, up: usize) -> bool {
 /// which `up` are up, and should have at most `full`. At least one is needed, since without a master
 /// no service can leave the base. `None` if it has a quorum, or if no replica is up.
 pub(crate) fn moves_to_quorum(replicas: usize, up: usize, full: usize) -> Option<usize> {
-    is_to_revive(replicas, up).then(|| (replicas.min(full) / 2 + 1).saturating_sub(up).max(1))
+    can_restore_quorum(replicas, up).then(|| (replicas.min(full) / 2 + 1).saturating_sub(up).max(1))
 }
 
 /// The minimum number of replicas that are up after a plan, so that a base keeps its quorum and
@@ -80,7 +80,7 @@ impl PrefixMapping {
     /// example.
     #[must_use]
     pub fn bases_to_revive(&self, topology: &Topology) -> Vec<Base> {
-        self.bases_where(topology, is_to_revive)
+        self.bases_where(topology, can_restore_quorum)
     }
 
     /// The bases that no request can move, ascending. Some of their replicas are up, but too few to

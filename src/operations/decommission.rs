@@ -159,7 +159,7 @@ impl PrefixMapping {
         let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
         let goal = Goal::Decommission { services, options: options.clone() };
         let task = Task::new(self, topology, goal).map_err(DecommissionError::from_rebalance)?;
-        let is_leaving = |&name: &Name| task.roles.of(task.ids.of_name(name)) == Role::Leaving;
+        let is_leaving = |&name: &Name| task.roles.role(task.ids.id(name)) == Role::Leaving;
         let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
         if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
             return Err(DecommissionError::NotHeld { base });
@@ -170,7 +170,7 @@ impl PrefixMapping {
         }
         let solution = solve(&task, survey)?;
         // Only the optimal strategy yields a certificate.
-        let proof = solution.whole.is_some().then(|| task.prove(&solution));
+        let proof = solution.complete.is_some().then(|| task.prove(&solution));
         Ok(task.plan(solution.changes, proof))
     }
 }

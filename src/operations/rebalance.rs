@@ -4,7 +4,7 @@ use crate::check::CheckOptions;
 use crate::cluster::{Rules, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Plan, Shortfall};
-use crate::planner::{Baseline, MoveLimits, RebalanceError, Task, Whole};
+use crate::planner::{Baseline, CompletePlan, MoveLimits, RebalanceError, Task};
 use crate::proof::{Goal, RebalanceOptions};
 
 impl PrefixMapping {
@@ -95,7 +95,7 @@ impl Task<'_> {
         let solution = self.solve_within(self.survey(), limits);
         let proof = self.prove(&solution);
         let plan = self.plan(solution.changes, Some(proof));
-        let shortfall = solution.whole.and_then(|whole| self.shortfall(&plan, &whole, options));
+        let shortfall = solution.complete.and_then(|whole| self.shortfall(&plan, &whole, options));
         shortfall.into_iter().fold(plan, Plan::with_shortfall)
     }
 
@@ -103,12 +103,12 @@ impl Task<'_> {
     fn shortfall(
         &self,
         plan: &Plan,
-        whole: &Whole,
+        whole: &CompletePlan,
         options: &RebalanceOptions,
     ) -> Option<Shortfall> {
         let moves = whole.moves - plan.moves();
         // Without holds, a complete plan leaves no problems.
-        if moves == 0 && !self.is_soft {
+        if moves == 0 && !self.may_miss_bands {
             return None;
         }
         let after = self.mapping.apply(plan).expect("the plan is for this mapping");

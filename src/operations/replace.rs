@@ -95,7 +95,7 @@ impl PrefixMapping {
         let whole = task.solve(task.survey());
         // With held services, the exchange can break other rules than a rebalance would. Then the
         // changes of the rebalance are used.
-        let is_like_rebalance = !task.is_soft || task.terms().misses_after(&after).is_ok();
+        let is_like_rebalance = !task.may_miss_bands || task.terms().penalty_after(&after).is_ok();
         let changes =
             if is_like_rebalance { task.changes_to(&after) } else { whole.changes.clone() };
         if count_moves(&changes) > count_moves(&whole.changes) {
@@ -200,7 +200,7 @@ impl Task<'_> {
         new: ServiceIndex,
     ) -> bool {
         let ids: Vec<_> = names.map(|name| self.id(name)).collect();
-        let with = |role| ids.iter().copied().filter(move |&id| self.roles.of(id) == role);
+        let with = |role| ids.iter().copied().filter(move |&id| self.roles.role(id) == role);
         let mut count = with(Role::Fixed).count();
         let place = |id| Some(self.ids.place(id)).filter(|place| place.is_some());
         let mut kept: Vec<_> = with(Role::Fixed).filter_map(place).collect();

@@ -46,14 +46,14 @@ impl DomainCaps {
     /// The caps of the rules. Without `shares`, there are no even caps.
     pub(crate) fn new(topology: &Topology, rules: Rules, shares: Option<&Shares>) -> Self {
         let even = shares.filter(|_| rules.is_spread());
-        let of_all = |cap: Cap| {
+        let uniform = |cap: Cap| {
             let most = vec![cap.most; topology.domains(cap.level).len()];
             RuleCaps { rule: cap.rule, level: cap.level, most }
         };
         let is_replaced =
             |rule, level| even.is_some() && rule == CapRule::AtMost && level < Level::Volume;
         let mut by_rule: Vec<_> =
-            rules.caps().filter(|cap| !is_replaced(cap.rule, cap.level)).map(of_all).collect();
+            rules.caps().filter(|cap| !is_replaced(cap.rule, cap.level)).map(uniform).collect();
         if let Some(shares) = even {
             by_rule.extend([Level::Site, Level::Rack, Level::Host].map(|level| RuleCaps {
                 rule: CapRule::AtMost,

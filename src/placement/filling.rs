@@ -330,7 +330,7 @@ impl<'a> Filling<'a> {
         let all = self.room.available(unit.members());
         // A heavy service can be full before the others, whatever the caps.
         let may_stop = |_: &Level| {
-            !all.is_unweighted() || self.room.of_parts(self.topology, unit) < all.count.into()
+            !all.is_unweighted() || self.room.sum_of_parts(self.topology, unit) < all.count.into()
         };
         let Some(finer) = unit.level().finer().filter(may_stop) else {
             // Either no cap within the unit limits anything, or the unit is a volume, which holds

@@ -182,18 +182,18 @@ impl Topology {
 
     /// Whether a base can have all its replicas under the rules.
     pub(crate) fn can_keep(&self, rules: Rules) -> bool {
-        Room::new(self, rules).of_all() >= rules.replicas().into()
+        Room::new(self, rules).total() >= rules.replicas().into()
     }
 
     /// The fewest new services with which a base can have all its replicas.
     pub(crate) fn additions(&self, rules: Rules) -> Vec<Addition> {
         let room = Room::new(self, rules);
-        let lacking = u64::from(rules.replicas()) - room.of_all();
+        let lacking = u64::from(rules.replicas()) - room.total();
         // How many more replicas each domain can hold, according to its cap and its contents.
         let mut spare = Level::ALL.map(|level| -> Vec<u64> {
             let spare = |(at, domain)| match room.of(level, at) {
                 0 => 0,
-                _ => u64::from(rules.cap(level)).saturating_sub(room.of_parts(self, domain)),
+                _ => u64::from(rules.cap(level)).saturating_sub(room.sum_of_parts(self, domain)),
             };
             self.domains(level).iter().enumerate().map(spare).collect()
         });

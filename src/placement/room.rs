@@ -52,7 +52,7 @@ impl Room {
         for level in Level::ALL.into_iter().rev() {
             let cap = u64::from(rules.cap(level));
             let here = topology.domains(level).iter();
-            let here = here.map(|domain| cap.min(room.of_parts(topology, domain))).collect();
+            let here = here.map(|domain| cap.min(room.sum_of_parts(topology, domain))).collect();
             room.domains[level.index()] = here;
         }
         room
@@ -63,14 +63,14 @@ impl Room {
     }
 
     /// The total room of the parts of a domain, which are its services if it is a volume.
-    pub(crate) fn of_parts(&self, topology: &Topology, domain: &Domain) -> u64 {
+    pub(crate) fn sum_of_parts(&self, topology: &Topology, domain: &Domain) -> u64 {
         match domain.level().finer() {
             Some(finer) => self.domains[finer.index()][topology.parts(domain)].iter().sum(),
             None => self.available(domain.members()).count.into(),
         }
     }
 
-    pub(crate) fn of_all(&self) -> u64 {
+    pub(crate) fn total(&self) -> u64 {
         self.domains[Level::Site.index()].iter().sum()
     }
 
@@ -148,7 +148,7 @@ impl Unsatisfiable {
     /// contain every available service, and the sum of their caps is the room of the cluster.
     pub(crate) fn new(topology: &Topology, rules: Rules, room: &Room) -> Self {
         let mut proof =
-            Self { wanted: rules.replicas(), capacity: room.of_all(), rules, domains: Vec::new() };
+            Self { wanted: rules.replicas(), capacity: room.total(), rules, domains: Vec::new() };
         for site in 0..topology.domains(Level::Site).len() {
             proof.add(topology, room, Level::Site, site);
         }
@@ -233,6 +233,6 @@ mod tests {
         };
         assert_eq!(Level::ALL.map(of), [vec![2, 1], vec![1; 3], vec![1; 4], vec![1; 4]]);
         let count = |places| room.available(places).count;
-        assert_eq!((room.of_all(), count(0..5), count(1..3)), (3, 5, 2));
+        assert_eq!((room.total(), count(0..5), count(1..3)), (3, 5, 2));
     }
 }

@@ -103,7 +103,7 @@ impl Shares {
     /// proof.
     pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
         let room = Room::new(topology, rules);
-        if room.of_all() < rules.replicas().into() {
+        if room.total() < rules.replicas().into() {
             return Err(Unsatisfiable::new(topology, rules, &room));
         }
         let services = fair_shares(topology, digits, rules, &room);

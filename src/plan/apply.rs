@@ -11,10 +11,9 @@ use std::num::NonZeroU16;
 
 use thiserror::Error;
 
+use super::{Change, Origin, Plan};
 use crate::cluster::{Base, Digits, Service, Topology};
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
-use crate::plan::{Change, Origin, Plan};
+use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{PlanName, distinct_sorted, renumbered};
 
 impl PrefixMapping {

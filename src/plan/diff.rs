@@ -9,10 +9,9 @@ use std::ops::Range;
 
 use thiserror::Error;
 
+use super::Plan;
 use crate::cluster::Digits;
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
-use crate::plan::Plan;
+use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{LIMIT, Name, PlanName, renumbered};
 
 impl PrefixMapping {

@@ -16,10 +16,15 @@ mod shortfall;
 mod verify;
 mod wave;
 
+use std::fmt;
+
+use crate::cluster::{Base, Digits};
+use crate::mapping::{Alias, PrefixMapping, RawChange};
+use crate::proof::{Certificate, Goal};
+use crate::util::{PlanName, distinct_sorted, padded, plural};
+
 pub use apply::ApplyError;
-pub(crate) use apply::Weights;
 pub use course::WithoutSteps;
-pub(crate) use course::{Course, CoursePoint, Courses, Method, Peers, has_quorum};
 pub use diff::DiffError;
 pub use file::PlanFileError;
 pub use partial::{Partial, WavePartial};
@@ -29,13 +34,8 @@ pub use shortfall::Shortfall;
 pub use verify::{Verified, VerifyError};
 pub use wave::{Change, Wave};
 
-use std::fmt;
-
-use crate::cluster::{Base, Digits};
-use crate::mapping::change::RawChange;
-use crate::mapping::{Alias, PrefixMapping};
-use crate::proof::{Certificate, Goal};
-use crate::util::{PlanName, distinct_sorted, padded, plural};
+pub(crate) use apply::Weights;
+pub(crate) use course::{Course, CoursePoint, Courses, Method, Peers, has_quorum};
 
 /// A plan: waves of changes that turn one mapping into another.
 ///

@@ -23,9 +23,8 @@
 
 use std::ops::Range;
 
-use crate::mapping::change::RawChange;
-use crate::mapping::{PrefixMapping, digest_of_base, hash_of_name};
-use crate::plan::Plan;
+use super::Plan;
+use crate::mapping::{PrefixMapping, RawChange, digest_of_base, hash_of_name};
 use crate::util::{Name, PlanName, renumbered};
 
 /// The progress of a change.

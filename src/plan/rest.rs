@@ -26,12 +26,11 @@ use std::borrow::Cow;
 
 use thiserror::Error;
 
+use super::position::Position;
+use super::progress::{CHANGED_ELSEWHERE, describe_foreign};
+use super::{ApplyError, Change, Origin, Plan};
 use crate::cluster::{Base, Digits, Topology};
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
-use crate::plan::position::Position;
-use crate::plan::progress::{CHANGED_ELSEWHERE, describe_foreign};
-use crate::plan::{ApplyError, Change, Origin, Plan};
+use crate::mapping::{PrefixMapping, RawChange};
 use crate::proof::Goal;
 use crate::util::{PlanName, distinct_sorted, plural};
 

@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
-use crate::plan::Plan;
+use super::Plan;
+use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{Lists, PlanName, distinct_sorted};
 
 /// Divides changes into waves. A wave has at most one change per base, and the limits of

@@ -54,8 +54,8 @@ impl Shortfall {
 
     /// A comparison with all other plans that have as many moves.
     ///
-    /// `None` without a maximum number of moves for the whole plan, or if services or bases are
-    /// held.
+    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or bases
+    /// are held and the maximum allows the complete plan.
     ///
     /// # Examples
     ///

@@ -8,11 +8,10 @@ use std::fmt;
 
 use serde::Serialize;
 
+use super::Plan;
+use super::schedule::{Capacity, Senders, arrange};
 use crate::cluster::{Base, Topology};
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
-use crate::plan::Plan;
-use crate::plan::schedule::{Capacity, Senders, arrange};
+use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{PlanName, Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.

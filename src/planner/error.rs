@@ -28,7 +28,7 @@ pub enum RebalanceError {
     #[error("{0}")]
     Unsatisfiable(Unsatisfiable),
     /// A service to drain or hold is neither in the topology nor in the mapping.
-    #[error("{}", fmt::from_fn(|f| write_nobody(f, service)))]
+    #[error("{}", fmt::from_fn(|f| write_unknown_name(f, service)))]
     UnknownService {
         /// The name, as the caller gave it.
         service: String,
@@ -76,7 +76,7 @@ pub enum RebalanceError {
 }
 
 /// Writes that no service or location has a name.
-pub(crate) fn write_nobody(f: &mut fmt::Formatter<'_>, name: &str) -> fmt::Result {
+pub(crate) fn write_unknown_name(f: &mut fmt::Formatter<'_>, name: &str) -> fmt::Result {
     write!(f, "no service or location is named {name:?}")
 }
 

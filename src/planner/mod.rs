@@ -32,7 +32,7 @@ pub use strategy::{Candidate, Freed};
 pub(crate) use crate::proof::Role;
 pub(crate) use limited::{Milestone, MoveLimits};
 pub(crate) use names::Selection;
-pub(crate) use solve::{Solution, Whole, count_moves};
+pub(crate) use solve::{CompletePlan, Solution, count_moves};
 pub(crate) use strategy::Replacement;
 pub(crate) use survey::{Broken, Survey};
 pub(crate) use task::{Baseline, Task};

@@ -53,7 +53,7 @@ impl Ids {
 
     /// The ID of a name of the mapping; none for an empty cell.
     #[inline]
-    pub(crate) fn of_name(&self, name: Name) -> Id {
+    pub(crate) fn id(&self, name: Name) -> Id {
         self.by_name.get(name.index()).copied().unwrap_or(Id::NONE)
     }
 

@@ -26,13 +26,13 @@ pub(crate) struct Roles {
 
 impl Roles {
     /// The role of an ID, in bases that are not frozen.
-    pub(crate) fn of(&self, id: Id) -> Role {
+    pub(crate) fn role(&self, id: Id) -> Role {
         self.by_id[id.index()]
     }
 
     /// Whether an ID may have a replica after the plan.
     pub(crate) fn stays(&self, id: Id) -> bool {
-        self.of(id) != Role::Leaving
+        self.role(id) != Role::Leaving
     }
 
     /// Whether the plan must not change a base.

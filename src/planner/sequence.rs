@@ -42,8 +42,7 @@
 //! it.
 
 use super::caps::{Caps, Tier};
-use crate::mapping::change::RawChange;
-use crate::mapping::is_to_revive;
+use crate::mapping::{RawChange, can_restore_quorum};
 use crate::util::{Id, Place};
 
 /// The maximum number of replicas of a base on the fast path.
@@ -201,7 +200,7 @@ impl<'a> Sequencer<'a> {
     /// Replaces a service that is down, if the base has no quorum. `None` if the rules forbid it.
     fn restore_quorum(&mut self) -> Option<(Id, Id)> {
         let up = self.held.iter().filter(|&&id| self.caps.is_up(id)).count();
-        if !is_to_revive(self.held.len(), up) {
+        if !can_restore_quorum(self.held.len(), up) {
             return None;
         }
         let (new, old) = (0..self.to_add.len()).find_map(|new| {

@@ -6,8 +6,7 @@ use super::load_nodes::LoadNodes;
 use super::sequence::Sequencer;
 use super::survey::Survey;
 use super::task::Task;
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
+use crate::mapping::{PrefixMapping, RawChange};
 use crate::plan::Proof;
 use crate::proof::{Certificate, Numbers, Role};
 use crate::util::{Id, Name};
@@ -29,7 +28,8 @@ impl Task<'_> {
         let (caps, fixed) = (&self.caps, std::mem::take(&mut survey.fixed_loads));
         let random = self.random(&survey.loads, &fixed);
         let ties = TieBreakers { even: self.even.as_ref(), floors: &self.floors, random };
-        let load_nodes = LoadNodes::new(&self.topology, &self.shares, caps, fixed, self.is_soft);
+        let load_nodes =
+            LoadNodes::new(&self.topology, &self.shares, caps, fixed, self.may_miss_bands);
         let lacking = survey.short.iter().map(|&(_, lacking)| i64::from(lacking)).sum::<i64>();
         let (kept, short) =
             survey.keep(caps, ties.even, |place| load_nodes.nodes[place.index()].high);
@@ -46,7 +46,7 @@ impl Task<'_> {
         let count = self.mapping.num_bases();
         let sample = (0..count).step_by(count.div_ceil(SAMPLE));
         let names = sample.flat_map(|base| self.mapping.row(base));
-        Random::new(loads.chain(names.map(|&name| self.ids.of_name(name).index() as u64)))
+        Random::new(loads.chain(names.map(|&name| self.ids.id(name).index() as u64)))
     }
 
     /// The changes and the proof of a complete flow.
@@ -58,30 +58,30 @@ impl Task<'_> {
     ) -> Solution {
         let changes = if bases.is_any_changed { self.changes(bases) } else { Vec::new() };
         let moves = count_moves(&changes);
-        if !self.is_soft && moves == 0 {
+        if !self.may_miss_bands && moves == 0 {
             return changes.into();
         }
         let numbers = load_nodes.numbers(&self.topology, &self.caps, potentials);
         let loads = load_nodes.with_fixed(&self.final_loads(bases));
-        Solution { changes, whole: Some(Whole { moves, loads, numbers }) }
+        Solution { changes, complete: Some(CompletePlan { moves, loads, numbers }) }
     }
 
     /// The number of movable replicas of each service, by place. Empty if all loads have to be in
     /// their bands.
     pub(super) fn final_loads(&self, bases: &Bases<'_>) -> Vec<i64> {
-        if self.is_soft { bases.movable_loads(self.caps.places()) } else { Vec::new() }
+        if self.may_miss_bands { bases.movable_loads(self.caps.places()) } else { Vec::new() }
     }
 
     /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
     /// code that is independent of the solver.
     pub(crate) fn prove(&self, solution: &Solution) -> Proof {
-        let Some(Whole { moves, loads, numbers }) = &solution.whole else {
+        let Some(CompletePlan { moves, loads, numbers }) = &solution.complete else {
             return Proof { certificate: Certificate::default(), lower_bound: 0 };
         };
         let (terms, moves) = (self.terms(), *moves as i128);
-        let misses = if loads.is_empty() { 0 } else { terms.misses(loads) };
+        let penalty = if loads.is_empty() { 0 } else { terms.penalty(loads) };
         // No bound is above the cost of the complete solution.
-        let bound = terms.bound(numbers, Some(moves + misses)) - misses;
+        let bound = terms.bound(numbers, Some(moves + penalty)) - penalty;
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
         let certificate = numbers.by_name(&self.topology);
         Proof { certificate, lower_bound }
@@ -95,7 +95,7 @@ impl Task<'_> {
         let (mut has, mut wants, mut changes) = (Vec::new(), Vec::new(), Vec::new());
         for (base, (row, row_after)) in (0..=u16::MAX).zip(self.mapping.rows().zip(after.rows())) {
             has.clear();
-            has.extend(row.iter().map(|&name| self.ids.of_name(name)));
+            has.extend(row.iter().map(|&name| self.ids.id(name)));
             wants.clear();
             wants.extend(row_after.iter().map(|name| after_ids[name.index()]));
             if has.len() != wants.len() || wants.iter().any(|id| !has.contains(id)) {
@@ -120,18 +120,18 @@ impl Task<'_> {
                 Changed::Cell(cell) => {
                     let cell = usize::from(cell);
                     let name = self.mapping.cells(index).get(cell).copied().unwrap_or(Name::NONE);
-                    let (from, to) = (ids.of_name(name), bases.row(index)[cell].into());
+                    let (from, to) = (ids.id(name), bases.row(index)[cell].into());
                     if from != to {
                         changes.push(RawChange { base, from, to });
                     }
                 }
                 Changed::Anywhere => {
                     has.clear();
-                    has.extend(self.mapping.row(index).iter().map(|&name| ids.of_name(name)));
+                    has.extend(self.mapping.row(index).iter().map(|&name| ids.id(name)));
                     wants.clear();
                     let placed = bases.row(index).iter().filter(|place| place.is_some());
                     wants.extend(placed.map(|&place| Id::from(place)));
-                    wants.extend(has.iter().filter(|&&id| self.roles.of(id) == Role::Fixed));
+                    wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
                     if may_lack_room || bases.waivers.contains_key(&index) {
                         self.keep_leaving(bases, index, &mut wants);
                     }
@@ -200,13 +200,13 @@ pub(crate) struct Solution {
     /// The changes, with IDs. Those of a base are adjacent and in order.
     pub(crate) changes: Vec<RawChange<Id>>,
     /// `None` if no moves are needed, or if there is no proof.
-    pub(crate) whole: Option<Whole>,
+    pub(crate) complete: Option<CompletePlan>,
 }
 
 /// The facts about the complete plan that a proof needs. A limited plan has them too, so that it
 /// can report how many moves are left.
 #[derive(Debug)]
-pub(crate) struct Whole {
+pub(crate) struct CompletePlan {
     pub(crate) moves: usize,
     /// The load of each service, by place. Empty unless loads may have to be outside their bands.
     pub(super) loads: Vec<u64>,
@@ -217,7 +217,7 @@ pub(crate) struct Whole {
 impl From<Vec<RawChange<Id>>> for Solution {
     /// A solution without a proof that it has the fewest moves.
     fn from(changes: Vec<RawChange<Id>>) -> Self {
-        Self { changes, whole: None }
+        Self { changes, complete: None }
     }
 }
 

@@ -8,7 +8,7 @@ use super::room::FullDomains;
 use super::survey::{Broken, Survey};
 use super::task::Task;
 use crate::cluster::{Base, Service};
-use crate::mapping::change::RawChange;
+use crate::mapping::RawChange;
 use crate::placement::Band;
 use crate::proof::Role;
 use crate::util::{Id, Place};

@@ -9,8 +9,7 @@ use super::names::Ids;
 use super::roles::{NamedServices, Roles};
 use super::survey::{Intact, Survey};
 use crate::cluster::{Rules, ServiceIndex, Topology};
-use crate::mapping::change::RawChange;
-use crate::mapping::{Alias, PrefixMapping, TABLE_LIMIT, distinct};
+use crate::mapping::{Alias, PrefixMapping, RawChange, TABLE_LIMIT, distinct};
 use crate::placement::{DomainCaps, Shares};
 use crate::plan::{Origin, Plan, Proof, Weights};
 use crate::proof::{Counts, Goal, Role, Terms};
@@ -49,7 +48,7 @@ pub(crate) struct Task<'a> {
     pub(super) floors: Vec<Floors>,
     pub(crate) replicas: u16,
     /// Whether loads may have to be outside their bands.
-    pub(crate) is_soft: bool,
+    pub(crate) may_miss_bands: bool,
     /// Known results for the mapping, if they apply to this task.
     pub(crate) baseline: Option<&'a Baseline>,
 }
@@ -86,7 +85,7 @@ impl<'a> Task<'a> {
             Some(caps_for(goal.rules().spread(true))).filter(|even| even.tiers != caps.tiers);
         let goal = named.resolve(goal, &mapping, &topology);
         Ok(Self {
-            is_soft: goal.may_miss_bands(),
+            may_miss_bands: goal.may_miss_bands(),
             floors: Floors::all(&topology, &shares, digits.count(), replicas),
             goal,
             mapping,
@@ -156,18 +155,18 @@ impl<'a> Task<'a> {
 
     /// The services of a base before the plan, without repeats.
     pub(super) fn ids_of(&self, base: usize) -> impl Iterator<Item = Id> {
-        distinct(self.mapping.row(base)).map(|name| self.ids.of_name(name))
+        distinct(self.mapping.row(base)).map(|name| self.ids.id(name))
     }
 
     /// The services of a base that have a role, without repeats.
     pub(super) fn ids_with(&self, base: usize, role: Role) -> impl Iterator<Item = Id> {
-        self.ids_of(base).filter(move |&id| self.roles.of(id) == role)
+        self.ids_of(base).filter(move |&id| self.roles.role(id) == role)
     }
 
     /// Counts the replicas of a base before the plan.
     pub(super) fn counts(&self, base: usize) -> Counts {
         let mut counts = Counts::default();
-        self.ids_of(base).for_each(|id| counts.add(self.roles.of(id), self.caps.is_up(id)));
+        self.ids_of(base).for_each(|id| counts.add(self.roles.role(id), self.caps.is_up(id)));
         counts
     }
 
@@ -180,7 +179,7 @@ impl<'a> Task<'a> {
     pub(crate) fn id(&self, name: &str) -> Id {
         match self.topology.find(name) {
             Some(service) => self.topology.place(service).into(),
-            None => self.mapping.name_of(name).map_or(Id::NONE, |name| self.ids.of_name(name)),
+            None => self.mapping.name_of(name).map_or(Id::NONE, |name| self.ids.id(name)),
         }
     }
 

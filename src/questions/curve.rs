@@ -1,6 +1,6 @@
 //! The curve of a rebalance: the best result for each number of moves.
 //!
-//! `src/planner/flow/curve.rs` describes the algorithm, and why no plan is better.
+//! `src/planner/limited/curve.rs` describes the algorithm, and why no plan is better.
 
 use std::fmt;
 

@@ -180,7 +180,7 @@ impl<'a> ThoroughReader<'a> {
         // The quick reader has numbered its entries from 1.
         let entry = u32::MAX - u32::from(prefix.get());
         let text = |_| Some(&*address).filter(|address| !address.is_empty());
-        let packed = PackedName::of_short(&address);
+        let packed = PackedName::from_short(&address);
         let place = self.document.names.search(packed, address.as_bytes(), entry, text);
         place.map_err(|declined| match declined {
             Declined::NoText => JsonError::EmptyAddress { offset, key: self.key() },

@@ -11,7 +11,7 @@ use super::values::{
 };
 use super::waves::Waves;
 use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix, Rules, RulesError, RulesObject};
-use crate::mapping::change::RawChange;
+use crate::mapping::RawChange;
 use crate::plan::{Origin, Plan, Proof, Weights};
 use crate::proof::{Certificate, DecommissionOptions, Goal, RebalanceOptions, Strategy};
 use crate::util::PlanName;

@@ -9,8 +9,7 @@ use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, Se
 
 use super::values::BaseName;
 use crate::cluster::Prefix;
-use crate::mapping::change::RawChange;
-use crate::mapping::{KnownNames, PackedName};
+use crate::mapping::{KnownNames, PackedName, RawChange};
 use crate::util::{LIMIT, PlanName, renumbered};
 
 pub(super) struct Waves {
@@ -161,7 +160,7 @@ impl Names {
         // `KnownNames` rejects a name that one base has twice. Plans may repeat names, so each
         // occurrence counts as a base of its own.
         self.count = self.count.wrapping_add(1);
-        let packed = PackedName::of_short(name);
+        let packed = PackedName::from_short(name);
         let number = match self.known.find(packed, self.count) {
             Some(number) => number,
             None => self.known.search(packed, name.as_bytes(), self.count, |_| Some(name)).ok()?,

@@ -21,8 +21,7 @@ use std::borrow::Cow;
 use super::{Verified, VerifyError};
 use crate::check::{BreachKind, CheckOptions};
 use crate::cluster::{Rules, Topology};
-use crate::mapping::PrefixMapping;
-use crate::mapping::change::RawChange;
+use crate::mapping::{PrefixMapping, RawChange};
 use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::plan::{Plan, Proof};
 use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, RebalanceOptions, Terms};
@@ -69,7 +68,7 @@ impl GoalCheck<'_> {
         self.check_waves(places, &topology, &shares)?;
         let Some(proof) = &self.plan.proof else {
             // A strategy chooses where freed replicas go. It doesn't change their number.
-            terms.misses_after(self.after)?;
+            terms.penalty_after(self.after)?;
             (verified.report, verified.lower_bound) = (Some(report), Some(terms.freed()));
             return Ok(());
         };
@@ -113,7 +112,7 @@ impl GoalCheck<'_> {
             terms.refuse_other_changes(self.after)?;
             return Ok(self.bound_of_complete_plan(terms.bound(&numbers, None), proof.lower_bound));
         }
-        let misses = terms.misses_after(self.after)?;
+        let misses = terms.penalty_after(self.after)?;
         // The computation can stop as soon as the bound proves the claim.
         let enough = self.moves as i128 + misses;
         let bound = terms.bound(&numbers, Some(enough)) - misses;
@@ -153,7 +152,7 @@ impl GoalCheck<'_> {
     /// Verifies that the plan has no changes of held bases, or of bases that a decommission doesn't
     /// name, not even changes that cancel out.
     fn check_fixed_bases(&self, terms: &Terms<'_>) -> Result<(), VerifyError> {
-        let is_still = |change: &&RawChange<PlanName>| terms.is_still(change.base.into());
+        let is_still = |change: &&RawChange<PlanName>| terms.is_frozen(change.base.into());
         match self.plan.changes.iter().find(is_still) {
             Some(change) => Err(VerifyError::Changed { base: self.plan.base(change.base) }),
             None => Ok(()),

@@ -67,8 +67,8 @@ impl Verified {
 
     /// A comparison with all other plans that have as many moves; recomputed.
     ///
-    /// `None` without a maximum number of moves for the whole plan, or if services or bases are
-    /// held.
+    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or bases
+    /// are held and the maximum allows the complete plan.
     #[must_use]
     pub const fn budget(&self) -> Option<&Budget> {
         self.budget.as_ref()

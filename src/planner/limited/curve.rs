@@ -81,7 +81,7 @@ impl Task<'_> {
     /// after it, if there is one.
     pub(crate) fn milestones(&self) -> Vec<(Milestone, Option<Certificate>)> {
         let mut problem = Problem::new(self, self.survey());
-        if self.is_soft {
+        if self.may_miss_bands {
             let after = self.final_loads(&problem.solve(Mixing::None).0);
             problem.reachable = widened(&problem.load_nodes.nodes, &after);
         }
@@ -90,7 +90,7 @@ impl Task<'_> {
         let mut milestones = Vec::new();
         let mut show = |milestone: Milestone, potentials: &[i64]| {
             let numbers = || load_nodes.numbers(&self.topology, &self.caps, potentials);
-            let is_proven = !self.is_soft && milestone.short == 0;
+            let is_proven = !self.may_miss_bands && milestone.short == 0;
             milestones.push((milestone, is_proven.then(|| numbers().by_name(&self.topology))));
         };
         let mut draft = Draft::new(self, start.solver(&reachable), loads, MoveLimits::NONE);

@@ -46,7 +46,7 @@ use loads::{Loads, is_any_worse, widened};
 
 use super::flow::{Bases, Mixing, NodeSpec};
 use super::load_nodes::LoadNodes;
-use super::solve::{InitialFlow, Solution, Whole};
+use super::solve::{CompletePlan, InitialFlow, Solution};
 use super::survey::Survey;
 use super::task::Task;
 
@@ -117,7 +117,7 @@ impl Task<'_> {
         problem.reachable = widened(&problem.load_nodes.nodes, &after);
         let within = |all: usize| {
             let limits = MoveLimits { all: all.min(limits.all), ..limits };
-            problem.search(limits, self.is_soft && complete.is_none())
+            problem.search(limits, self.may_miss_bands && complete.is_none())
         };
         let mut found = within(needed);
         // An incomplete plan with as many moves as the complete one would count as minimal.
@@ -128,10 +128,11 @@ impl Task<'_> {
         if let Some(complete) = complete.filter(|_| found.unrepaired.incomplete > 0) {
             return complete;
         }
-        let potentials = found.potentials.filter(|_| !self.is_soft).unwrap_or(potentials);
+        let potentials = found.potentials.filter(|_| !self.may_miss_bands).unwrap_or(potentials);
         let numbers = problem.load_nodes.numbers(&self.topology, &self.caps, &potentials);
-        let whole = Whole { moves: needed, loads: problem.load_nodes.with_fixed(&after), numbers };
-        Solution { changes: self.changes(&found.bases), whole: Some(whole) }
+        let complete =
+            CompletePlan { moves: needed, loads: problem.load_nodes.with_fixed(&after), numbers };
+        Solution { changes: self.changes(&found.bases), complete: Some(complete) }
     }
 }
 
@@ -180,8 +181,8 @@ impl<'a> Problem<'a> {
         let mut flows = mixings.into_iter().map(|mixing| self.solve(mixing));
         let (bases, potentials) = flows.find(|(bases, _)| bases.max_moves() <= per_base)?;
         let Self { task, load_nodes, before, .. } = self;
-        let is_harmful =
-            task.is_soft && is_any_worse(&load_nodes.nodes, before, &task.final_loads(&bases));
+        let is_harmful = task.may_miss_bands
+            && is_any_worse(&load_nodes.nodes, before, &task.final_loads(&bases));
         Some((task.solution(&bases, &potentials, load_nodes), is_harmful))
     }
 

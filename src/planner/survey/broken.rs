@@ -81,7 +81,7 @@ impl<'a> BrokenBases<'a> {
         replicas: usize,
     ) -> Self {
         let state = |&id: &Id| NameState {
-            role: roles.of(id),
+            role: roles.role(id),
             place: ids.place(id),
             is_up: caps.is_up(id),
         };

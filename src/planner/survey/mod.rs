@@ -101,7 +101,7 @@ impl<'a> Survey<'a> {
                 *place = Place::NONE;
             }
             for name in distinct(mapping.row(base)) {
-                let place = ids.place(ids.of_name(name));
+                let place = ids.place(ids.id(name));
                 if let Some(load) = self.fixed_loads.get_mut(place.index()) {
                     *load += 1;
                 }
@@ -198,7 +198,7 @@ mod tests {
     /// it may not lack any either.
     fn is_intact(task: &Task<'_>, row: &[Id]) -> bool {
         let own: Vec<Id> =
-            row.iter().copied().filter(|&id| task.roles.of(id) == Role::Own).collect();
+            row.iter().copied().filter(|&id| task.roles.role(id) == Role::Own).collect();
         let (places, most) = (places(task, own), usize::from(task.replicas));
         let fits = |at: usize| task.caps.allows(&places[..at].iter().copied(), places[at]);
         let has_enough = places.len() == most || task.roles.fixed_place.is_empty();
@@ -215,8 +215,8 @@ mod tests {
         loads.resize(task.caps.places(), 0);
         fixed_loads.resize(task.caps.places(), 0);
         for (base, names) in (0..).zip(task.mapping.rows()) {
-            let row: Vec<Id> = names.iter().map(|&name| task.ids.of_name(name)).collect();
-            let each = |role| row.iter().copied().filter(move |&id| task.roles.of(id) == role);
+            let row: Vec<Id> = names.iter().map(|&name| task.ids.id(name)).collect();
+            let each = |role| row.iter().copied().filter(move |&id| task.roles.role(id) == role);
             let fixed: BTreeSet<Id> = each(Role::Fixed).collect();
             let stays = if task.roles.is_frozen(base as usize) {
                 row.iter().copied().collect()

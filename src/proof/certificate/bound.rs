@@ -21,7 +21,7 @@ impl Terms<'_> {
     /// to compute. It is returned if it is at least `enough`.
     pub(crate) fn bound(&self, numbers: &Numbers, enough: Option<i128>) -> i128 {
         let mut greedy = Greedy::new(&self.caps, &self.roles.open, &numbers.services);
-        if self.is_soft {
+        if self.may_miss_bands {
             let bases = if self.roles.is_decommission {
                 self.decommission_bases(&mut greedy)
             } else {
@@ -194,7 +194,7 @@ impl Terms<'_> {
     }
 
     /// The penalty for loads outside their bands. The loads are by place.
-    pub(crate) fn misses(&self, loads: &[u64]) -> i128 {
+    pub(crate) fn penalty(&self, loads: &[u64]) -> i128 {
         let loads = sums(loads.iter().copied());
         let mut cost = 0;
         self.for_each_node(&Numbers::zeros(self.topology), |node| {
@@ -211,8 +211,8 @@ impl Terms<'_> {
     /// # Errors
     ///
     /// [`WrongResult`] for the first base that fails the check.
-    pub(crate) fn misses_after(&self, after: &PrefixMapping) -> Result<i128, WrongResult> {
-        if !self.is_soft {
+    pub(crate) fn penalty_after(&self, after: &PrefixMapping) -> Result<i128, WrongResult> {
+        if !self.may_miss_bands {
             return Ok(0);
         }
         let prices = vec![0; self.roles.open.len()];
@@ -242,7 +242,7 @@ impl Terms<'_> {
             }
             Ok(())
         })?;
-        Ok(self.misses(&self.without_unavailable(loads)))
+        Ok(self.penalty(&self.without_unavailable(loads)))
     }
 
     /// Checks a base that has no room for all its replicas because of held services.

@@ -92,7 +92,7 @@ impl Terms<'_> {
         (numbers, bound): (&Numbers, usize),
         moves: usize,
     ) -> Option<Budget> {
-        if self.is_soft && moves >= bound {
+        if self.may_miss_bands && moves >= bound {
             return None;
         }
         let mut nodes = Vec::new();
@@ -102,8 +102,8 @@ impl Terms<'_> {
             [&before, &after].map(|it| self.misplaced(&nodes, &it.loads));
         let (least_to_revive, least_to_mend) = least_left(&before.invalid, moves);
         // With a hold, the numbers include penalties, and say nothing about single moves.
-        let spread = if self.is_soft { 0 } else { self.spread(numbers) };
-        let unavoidable = if self.is_soft {
+        let spread = if self.may_miss_bands { 0 } else { self.spread(numbers) };
+        let unavoidable = if self.may_miss_bands {
             let highest = |(&load, &is_open): (&u64, &bool)| if is_open { u64::MAX } else { load };
             let loads: Vec<_> = before.loads.iter().zip(&self.roles.open).map(highest).collect();
             self.misplaced(&nodes, &loads)
@@ -134,7 +134,7 @@ impl Terms<'_> {
     /// the number of moves that restore these quorums. Both are 0 if loads may have to be outside
     /// their bands.
     pub(crate) fn to_revive(&self) -> (usize, usize) {
-        if self.is_soft || !self.names.up.contains(&false) {
+        if self.may_miss_bands || !self.names.up.contains(&false) {
             return (0, 0);
         }
         let needs = self.mapping.rows().filter_map(|row| self.quorum_moves(row, &self.names));

@@ -38,7 +38,7 @@ pub(super) struct Census {
 impl Terms<'_> {
     /// Counts the mapping and `after`. They differ only in bases with a flag in `changed`.
     pub(super) fn censuses(&self, after: &PrefixMapping, changed: &[bool]) -> [Census; 2] {
-        if self.is_soft {
+        if self.may_miss_bands {
             return [
                 self.held_census(self.mapping, &self.names),
                 self.held_census(after, &self.name_roles(after)),

@@ -24,7 +24,7 @@ pub(crate) struct Terms<'a> {
     pub(super) by_rule: Vec<RuleCaps>,
     pub(super) replicas: usize,
     /// Whether loads may have to be outside their bands.
-    pub(super) is_soft: bool,
+    pub(super) may_miss_bands: bool,
 }
 
 impl<'a> Terms<'a> {
@@ -43,7 +43,7 @@ impl<'a> Terms<'a> {
             caps: Caps::new(topology, &caps),
             by_rule: caps.by_rule,
             replicas: goal.rules().replicas().into(),
-            is_soft: goal.may_miss_bands() || topology.put_locked().next().is_some(),
+            may_miss_bands: goal.may_miss_bands() || topology.put_locked().next().is_some(),
             mapping,
             topology,
             shares,
@@ -106,7 +106,7 @@ impl<'a> Terms<'a> {
     }
 
     /// Whether all replicas of a base stay.
-    pub(crate) fn is_still(&self, base: usize) -> bool {
+    pub(crate) fn is_frozen(&self, base: usize) -> bool {
         self.roles.is_frozen(base)
     }
 
