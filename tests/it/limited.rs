@@ -2,10 +2,9 @@
 
 use itertools::Itertools;
 use meta0::{Base, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
-use proptest::prelude::*;
 
 use crate::bands::Bands;
-use crate::instance::{Instance, Size};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{digits, mapping, topology};
 
@@ -115,47 +114,43 @@ fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
     }
 }
 
-/// A cluster with held services and bases, and the options that hold them.
-fn held() -> impl Strategy<Value = (Instance, RebalanceOptions)> {
-    (0..1_u64 << 32, any::<bool>()).prop_map(|(seed, holds_bases)| {
-        let instance = Instance::satisfiable(seed, Size::SMALL);
-        let bases = if holds_bases { instance.some_bases(seed) } else { Vec::new() };
-        let options = RebalanceOptions::new(instance.rules).hold(instance.some_services(seed));
-        (instance, options.hold_bases(bases))
-    })
+/// Options that hold some services, and for every other seed some bases.
+fn holding(instance: &Instance, seed: u64) -> RebalanceOptions {
+    let bases = if seed.is_multiple_of(2) { instance.some_bases(seed) } else { Vec::new() };
+    RebalanceOptions::new(instance.rules).hold(instance.some_services(seed)).hold_bases(bases)
 }
 
-proptest! {
-    #[test]
-    fn the_bound_of_a_plan_with_holds_is_true((instance, options) in held(), most in 0..12_usize) {
+#[test]
+fn the_bound_of_a_plan_with_holds_is_true() {
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let plan = mapping.rebalance(topology, &options.max_moves(most)).unwrap();
+        let most = usize::try_from(seed % 13).unwrap();
+        let plan = mapping.rebalance(topology, &holding(&instance, seed).max_moves(most)).unwrap();
         let verified = plan.verify(mapping, topology).unwrap();
         let Some(budget) = verified.budget() else {
-            prop_assert!(plan.lower_bound() <= Some(most));
-            return Ok(());
+            return assert!(plan.lower_bound() <= Some(most));
         };
         let after = mapping.apply(&plan).unwrap();
         let invalid = [mapping, &after].map(|it| count_invalid(it, topology, *rules));
-        prop_assert_eq!([budget.to_mend_before(), budget.to_mend()], invalid);
+        assert_eq!([budget.to_mend_before(), budget.to_mend()], invalid);
         let least = (budget.least_to_revive(), budget.least_to_mend());
-        prop_assert!((budget.to_revive(), budget.to_mend()) >= least, "{:?}", budget);
+        assert!((budget.to_revive(), budget.to_mend()) >= least, "{budget:?}");
         if budget.to_mend() == budget.least_to_mend() {
-            prop_assert!(budget.misplaced() >= budget.least_misplaced(), "{:?}", budget);
+            assert!(budget.misplaced() >= budget.least_misplaced(), "{budget:?}");
         }
-    }
+    });
+}
 
-    #[test]
-    fn no_load_gets_worse_if_no_base_needs_a_repair(
-        (instance, options) in held(),
-        most in 0..40_usize,
-    ) {
+#[test]
+fn no_load_gets_worse_if_no_base_needs_a_repair() {
+    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
         // A high tolerance makes all bases valid, and leaves the loads uneven.
         let lax = RebalanceOptions::new(*rules).tolerance(Tolerance::new(1, 1).unwrap());
         let mapping = mapping.apply(&mapping.rebalance(topology, &lax).unwrap()).unwrap();
-        let most = most % (mapping.digits().count() * usize::from(rules.replicas()));
-        let plan = mapping.rebalance(topology, &options.max_moves(most)).unwrap();
-        prop_assert!(!makes_a_load_worse(&plan, &mapping, topology, *rules));
-    }
+        let replicas = mapping.digits().count() * usize::from(rules.replicas());
+        let most = usize::try_from(seed % 41).unwrap() % replicas;
+        let plan = mapping.rebalance(topology, &holding(&instance, seed).max_moves(most)).unwrap();
+        assert!(!makes_a_load_worse(&plan, &mapping, topology, *rules));
+    });
 }
