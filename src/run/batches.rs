@@ -55,6 +55,7 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
 /// Ends what an earlier run may have left of a link, and links the missing bases.
 async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     if agenda.is_resumed {
+        handle.with(|state| state.has_predecessor = true);
         link::outwait_predecessor(handle).await?;
         link::announce(handle, &handle.with(|state| agenda.last_links(&state.mapping))).await;
     }

@@ -27,7 +27,7 @@ pub(super) struct State {
     pub(super) listed: Duration,
     /// Whether a link may have changed the mapping since.
     pub(super) is_mapping_unknown: bool,
-    /// Whether a base was found half changed, so that a link of an earlier run may be under way.
+    /// Whether an earlier run has begun the plan, so that its links and copies may be under way.
     pub(super) has_predecessor: bool,
     /// Whether a load reaches the service that it names.
     pub(super) has_direct_loads: bool,

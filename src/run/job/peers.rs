@@ -99,17 +99,23 @@ impl Job {
             self.overwrite(receiver, &view.properties.kept, row, &files).await?;
         }
         self.outcome.is_half_changed = true;
-        if next.len() == 1 && next != row {
-            // A single peer takes writes without an election, so clients must reach no other.
-            self.link(row, next, None).await?;
-            return Ok(AfterLook::Again);
-        }
-        let wait = self.replicas.copy_time().saturating_sub(self.handle().now());
+        let becomes_single = next.len() == 1 && next != row;
         // A copy of an earlier run may still arrive. It overwrites a single replica, and up to OpenIO 7
         // any master.
-        let is_exposed = row.len() == 1 || !self.handle().with(|state| state.has_direct_loads);
-        if is_exposed && !(&(stored & next) - row).is_empty() && !wait.is_zero() {
+        let is_exposed = self.handle().with(|state| {
+            if becomes_single {
+                return state.has_predecessor;
+            }
+            (row.len() == 1 || !state.has_direct_loads) && !(&(stored & next) - row).is_empty()
+        });
+        let wait = self.replicas.copy_time().saturating_sub(self.handle().now());
+        if is_exposed && !wait.is_zero() {
             self.handle().sleep(wait).await;
+            return Ok(AfterLook::Again);
+        }
+        if becomes_single {
+            // A single peer takes writes without an election, so clients must reach no other.
+            self.link(row, next, None).await?;
             return Ok(AfterLook::Again);
         }
         self.store_peers(view, next).await?;

@@ -90,3 +90,15 @@ fn a_new_address_is_stored_although_the_only_old_slave_is_behind() {
             "seed": 777650, "state": {"Renumbered": [0]}}"#,
     ]);
 }
+
+#[test]
+fn the_late_copy_of_a_killed_run_is_awaited_before_a_replica_is_left_alone() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}, {"past": "Stale", "surplus": 1}],
+            "batch": 200, "digits": 2, "faults": {"late_copies": 50, "slow_copies": 25}, "jobs":
+            8, "legs": [{"incidents": [[1, {"Stall": 0}], [3, {"Down": 0}], [5, {"Down": 0}], [18,
+            "Kill"]], "scope": "Whole"}, {"incidents": [[18, {"Down": 0}]], "scope": "Whole"}],
+            "release": "Master", "replicas": 1, "seed": 658289, "state": {"Dead": {"legs": 1,
+            "services": [2, 3]}}, "writes": 60}"#,
+    ]);
+}
