@@ -159,7 +159,7 @@ fn most_moves_of_a_base_are_kept_to() {
 #[test]
 fn limits_make_nothing_worse_if_many_bases_are_invalid() {
     let mut large = 0;
-    for_all(40, satisfiable(Size::LARGE), |instance, seed| {
+    for_all(80, satisfiable(Size::LARGE), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
         if count_invalid(mapping, topology, *rules) <= 600 {
             return;
@@ -180,7 +180,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             assert!(per_base == 1 || missed * 100 <= budget.to_mend_before());
         }
     });
-    assert!(large >= 12, "{large}");
+    assert!(large >= 24, "{large}");
 }
 
 /// In these clusters, an early path takes a domain out of its band, and no later one corrects this.

@@ -22,12 +22,14 @@ fn verified(instance: &Instance, plan: &Plan) -> Verified {
 
 #[test]
 fn a_rebalance_is_what_it_says() {
-    for_all(4_000, satisfiable(Size::SMALL).every(3, Size::MIDDLE), |instance, _| {
-        let options = RebalanceOptions::new(instance.rules).tolerance(instance.tolerance);
-        let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
-        let verified = verified(&instance, &plan);
-        assert!(verified.is_minimal() && verified.report().unwrap().is_clean());
-    });
+    for size in [Size::TINY, Size::SMALL, Size::MIDDLE] {
+        for_all(1_400, satisfiable(size), |instance, _| {
+            let options = RebalanceOptions::new(instance.rules).tolerance(instance.tolerance);
+            let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
+            let verified = verified(&instance, &plan);
+            assert!(verified.is_minimal() && verified.report().unwrap().is_clean());
+        });
+    }
 }
 
 #[test]
