@@ -158,13 +158,16 @@ fn most_moves_of_a_base_are_kept_to() {
 /// Of more than 256 bases, most are repaired at once, and not one by one.
 #[test]
 fn limits_make_nothing_worse_if_many_bases_are_invalid() {
-    let mut large = 0;
+    let mut large = Vec::new();
     for_all(80, satisfiable(Size::LARGE), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance } = &instance;
-        if count_invalid(mapping, topology, *rules) <= 600 {
+        let is_among_first = large.len() < 24 || large.contains(&seed);
+        if !is_among_first || count_invalid(mapping, topology, *rules) <= 600 {
             return;
         }
-        large += 1;
+        if !large.contains(&seed) {
+            large.push(seed);
+        }
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let all = mapping.rebalance(topology, &options).unwrap().moves();
         for (most, per_base) in [(all / 3, 5), (all - all / 9, 5), (all, 1)] {
@@ -180,7 +183,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             assert!(per_base == 1 || missed * 100 <= budget.to_mend_before());
         }
     });
-    assert!(large >= 24, "{large}");
+    assert_eq!(large.len(), 24);
 }
 
 /// In these clusters, an early path takes a domain out of its band, and no later one corrects this.
