@@ -9,9 +9,12 @@
 //! | `database` | the copies of a base |
 //! | `election` | how the peers of a base find their master |
 //! | `replication` | writes and copies |
-//! | `directory` | meta0, and what services and proxies remember of it |
+//! | `meta0s` | the three meta0 services, of which one can be stale |
+//! | `directory` | links, and what services and proxies remember of the mapping |
+//! | `freeze` | services and proxies that hang, and the requests that wait for them |
+//! | `history` | what is recorded for a judge |
 //! | `clients` | reads and writes of clients |
-//! | `message`, `proxy` | requests and replies, and the routes |
+//! | `message`, `proxy`, `properties` | requests and replies, and the routes |
 //! | `server` | the namespace behind HTTP |
 //!
 //! Elections take no time, and a service that stops leaves them at once.
@@ -30,28 +33,39 @@ mod clients;
 mod database;
 mod directory;
 mod election;
+mod freeze;
+mod history;
 mod message;
+mod meta0s;
 #[cfg(test)]
 mod orders;
+mod properties;
 mod proxy;
 mod replication;
 mod server;
 mod set;
 mod settings;
+mod writes;
 
 use std::time::Duration;
 
 use itertools::Itertools;
 use meta0::{Base, Digits, PrefixMapping};
 
-pub(crate) use self::database::{File, Writes};
+pub(crate) use self::database::File;
+pub(crate) use self::freeze::CALLER_TIMEOUT;
+pub(crate) use self::history::{Destruction, Event, Fact, Flaw, Fork, ForkKind, Means};
 pub(crate) use self::message::{Reply, Request};
 pub(crate) use self::server::{Fate, Server};
 pub(crate) use self::set::{Id, Set};
 pub(crate) use self::settings::{Dice, Faults, Release, Settings};
+pub(crate) use self::writes::Writes;
 
 use self::database::Database;
 use self::directory::Link;
+use self::freeze::{Held, Sleeper};
+use self::meta0s::Meta0s;
+use self::proxy::Serving;
 use self::replication::Transfer;
 
 /// The number of proxies.
@@ -69,6 +83,8 @@ struct Host {
     /// Until then, the conscience and the proxies don't know that it stopped or started.
     known_at: Duration,
     reloads_at: Duration,
+    /// The new address of a service that was renumbered.
+    moved_to: Option<Id>,
 }
 
 /// Work that continues in the background, even if its client is gone.
@@ -76,6 +92,7 @@ struct Host {
 enum Work {
     Link(Link),
     Transfer(Transfer),
+    Thaw(Sleeper),
 }
 
 #[derive(Debug, Clone)]
@@ -85,19 +102,6 @@ struct Job {
     work: Work,
 }
 
-/// A change that a judge may want to see. Bases are given by their index.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Event {
-    /// A master has stored other peers. `old` are those of its election.
-    Peers { base: usize, old: Set, new: Set },
-    /// A row of meta0 has changed.
-    Row { base: usize, old: Set, new: Set },
-    /// A copy has begun.
-    Copy { base: usize, to: Id, at: Duration },
-    /// A request has deleted a file with these writes.
-    Removal { base: usize, service: Id, writes: Writes },
-}
-
 #[derive(Debug, Clone)]
 pub(crate) struct Namespace {
     pub(crate) settings: Settings,
@@ -105,9 +109,22 @@ pub(crate) struct Namespace {
     pub(crate) events: Vec<Event>,
     /// What happened, in words. It is written only if a test sets it to an empty text.
     pub(crate) trace: Option<String>,
+    /// Whether the next link arrives late, and maybe several times.
+    pub(crate) delays_a_link: bool,
+    /// Whether the next copy arrives after the time-out of the proxy.
+    pub(crate) delays_a_copy: bool,
     digits: Digits,
     hosts: Vec<Host>,
+    /// The services that are neither stopped nor frozen.
     up: Set,
+    /// The services that were unreachable at some time since the last run began.
+    absent: Set,
+    /// The number of runs that have begun.
+    runs: usize,
+    meta0s: Meta0s,
+    sleepers: Vec<Sleeper>,
+    held: Vec<Held>,
+    serving: Serving,
     /// By the index of the base.
     databases: Vec<Database>,
     /// The bases whose row has ever changed.
@@ -138,7 +155,15 @@ impl Namespace {
             trace: None,
             digits: mapping.digits(),
             hosts: Vec::new(),
+            delays_a_link: false,
+            delays_a_copy: false,
             up: Set::EMPTY,
+            absent: Set::EMPTY,
+            runs: 0,
+            meta0s: Meta0s::default(),
+            sleepers: Vec::new(),
+            held: Vec::new(),
+            serving: Serving::default(),
             databases: Vec::with_capacity(mapping.num_bases()),
             linked: Vec::new(),
             flushes: [0; PROXIES],
@@ -170,6 +195,7 @@ impl Namespace {
         }
         note!(self, "{address} stops");
         self.up.remove(service);
+        self.absent.insert(service);
         self.hosts[service].known_at = self.now + self.dice.seconds_up_to(self.settings.faults.lag);
         self.abort_transfers(service);
         for base in 0..self.databases.len() {
@@ -179,9 +205,10 @@ impl Namespace {
         }
     }
 
-    /// A service starts with the files that it had, and loads its prefixes.
+    /// A service starts with the files that it had, and loads its prefixes. A frozen one thaws.
     pub(crate) fn start(&mut self, address: &str) {
         let service = self.id(address);
+        self.thaw(Sleeper::Service(service));
         if self.up.has(service) {
             return;
         }
@@ -201,7 +228,7 @@ impl Namespace {
     pub(crate) fn renumber(&mut self, old: &str, new: &str) {
         self.stop(old);
         let (from, to) = (self.id(old), self.id(new));
-        self.hosts[from].is_listed = false;
+        (self.hosts[from].is_listed, self.hosts[from].moved_to) = (false, Some(to));
         for database in &mut self.databases {
             if let Some(file) = database.take_file(from) {
                 database.replica(to).file = Some(file);
@@ -241,6 +268,10 @@ impl Namespace {
                 let result = match job.work {
                     Work::Link(link) => self.end_link(&link),
                     Work::Transfer(transfer) => self.end_transfer(transfer),
+                    Work::Thaw(sleeper) => {
+                        self.thaw(sleeper);
+                        Ok(())
+                    }
                 };
                 self.failed_jobs.extend(result.err().map(|reply| (job.number, reply)));
             } else {
@@ -263,7 +294,13 @@ impl Namespace {
             assert!(self.hosts.len() < Set::CAPACITY, "too many addresses");
             let (address, known_at) = (address.to_owned(), Duration::ZERO);
             let reloads_at = self.now + self.dice.time_up_to(RELOAD);
-            self.hosts.push(Host { address, is_listed: false, known_at, reloads_at });
+            self.hosts.push(Host {
+                address,
+                is_listed: false,
+                known_at,
+                reloads_at,
+                moved_to: None,
+            });
             self.hosts.len() - 1
         })
     }
@@ -286,7 +323,12 @@ impl Namespace {
         self.up
     }
 
-    /// The services that meta0 names for a base.
+    /// The addresses that the conscience lists.
+    pub(crate) fn listed(&self) -> impl Iterator<Item = &str> {
+        self.hosts.iter().filter(|host| host.is_listed).map(|host| host.address.as_str())
+    }
+
+    /// The services that the master of meta0 names for a base.
     pub(crate) fn row(&self, base: Base) -> Set {
         self.databases[base.index()].row
     }
@@ -308,38 +350,22 @@ impl Namespace {
 
     /// The services that have a file of a base.
     pub(crate) fn holders(&self, base: Base) -> Set {
-        (0..self.hosts.len()).filter(|service| self.file(base, *service).is_some()).collect()
+        self.databases[base.index()].files().map(|(service, _)| service).collect()
     }
 
     /// The writes to a base that were acknowledged to clients.
     pub(crate) fn acknowledged(&self, base: Base) -> Writes {
-        self.databases[base.index()].acknowledged
+        self.databases[base.index()].acknowledged.clone()
     }
 
-    /// Whether a slave has ever kept a change that its master rolled back. This takes four peers.
-    ///
-    /// The slave can then miss the next write and still have the master's version. And if half of
-    /// the peers are ahead, no write succeeds until the next election.
-    pub(crate) fn has_leftover_change(&self, base: Base) -> bool {
-        self.databases[base.index()].has_leftover_change
-    }
-
-    /// Whether a peer has had the versions of its master, and other data. No request can show this.
-    /// It follows from such a rollback, or when a peer returns to a base that was restored.
-    pub(crate) fn has_twins(&self, base: Base) -> bool {
-        self.databases[base.index()].has_twins
-    }
-
-    /// Whether a copy has overwritten a service that became master meanwhile. No request shows
-    /// such a copy on its way, and only releases before master accept it.
-    pub(crate) fn is_overwritten_late(&self, base: Base) -> bool {
-        self.databases[base.index()].is_overwritten_late
+    /// The writes that any of some services has.
+    pub(crate) fn on_disks(&self, base: Base, services: Set) -> Writes {
+        self.databases[base.index()].on_disks(services)
     }
 
     /// The number of acknowledged writes that no service in the row of a base has.
     pub(crate) fn lost(&self, base: Base) -> u32 {
-        let files = self.row(base).iter().filter_map(|service| self.file(base, service));
-        files.fold(self.acknowledged(base), |lost, file| lost & !file.writes).count_ones()
+        (self.acknowledged(base) - &self.on_disks(base, self.row(base))).len()
     }
 
     /// The row of a base, its election and its files, in one line.
@@ -353,7 +379,7 @@ impl Namespace {
         let file = |service| {
             let File { admin, users, peers, writes, .. } = database.file(service)?;
             let (address, peers) = (self.address(service), self.addresses(*peers));
-            let lacks = (database.acknowledged & !writes).count_ones();
+            let lacks = (database.acknowledged.clone() - writes).len();
             let lacks = if lacks > 0 { format!(" lacks {lacks}") } else { String::new() };
             Some(format!("{address}(v{admin}/{users} {peers}{lacks})"))
         };

@@ -129,8 +129,8 @@ proptest! {
                 prop_assert_eq!(found, before.describe(base));
             } else if down.is_none() && report.stuck.iter().all(|stuck| stuck.base != base) {
                 prop_assert_eq!(namespace.holders(base), namespace.row(base), "{}", found);
-                let writes = |service| namespace.file(base, service).unwrap().writes;
-                prop_assert_eq!([writes(1), writes(2)], [writes(0); 2], "{}", found);
+                let writes = |service| namespace.file(base, service).unwrap().writes.clone();
+                prop_assert_eq!([writes(1), writes(2)], [writes(0), writes(0)], "{}", found);
             }
         }
         prop_assert!(down.is_some() || report.stuck.is_empty(), "{report:?}");

@@ -52,12 +52,14 @@ fn run(player: &mut Player, options: &RunOptions) -> Outcome {
 fn complete(player: &mut Player, options: RunOptions, ends_back: bool) -> RunReport {
     let report = run(player, &options.back(ends_back)).unwrap();
     assert!(report.is_complete(), "{report:?}");
+    assert!(player.watch.risk.is_none(), "{:?}", player.watch.risk);
     let Stage { namespace, subjects, .. } = &mut player.stage;
     for subject in subjects {
         judge::finished(
             namespace,
+            &mut player.watch,
             subject,
-            Way { ends_back, is_straight: true, removes_kept: false },
+            Way { ends_back, removes_kept: false },
         )
         .unwrap();
     }
@@ -117,6 +119,20 @@ fn a_namespace_with_other_digits_is_refused() {
 fn a_namespace_without_replication_is_refused() {
     let player = moving("12: b c d", Settings { has_replication: false, ..Settings::default() });
     assert!(matches!(refusal(player), RunError::NoReplication { .. }));
+}
+
+#[test]
+#[ignore = "an error page skips the check"]
+fn an_error_page_passes_no_check() {
+    let old = Settings { release: Release::V5_2_2, ..Settings::default() };
+    for settings in [Settings { has_replication: false, ..Settings::default() }, old] {
+        for (first, pages) in (0..20).cartesian_product(1..5) {
+            let gaps = std::iter::once(first).chain([1; 4]).take(pages);
+            let incidents = gaps.map(|gap| (gap, Incident::PageInstead(502))).collect_vec();
+            let outcome = moving("12: b c d", settings).play(&options(), &incidents);
+            assert!(matches!(outcome, Ok(Some(Err(_)))), "{incidents:?}: {outcome:?}");
+        }
+    }
 }
 
 #[test]
@@ -195,8 +211,9 @@ fn a_stuck_base_does_not_stop_the_others() {
     for (subject, ends_back) in subjects.iter().zip([true, false, false]) {
         judge::finished(
             namespace,
+            &mut player.watch,
             subject,
-            Way { ends_back, is_straight: true, removes_kept: false },
+            Way { ends_back, removes_kept: false },
         )
         .unwrap();
     }
@@ -212,8 +229,9 @@ fn a_run_that_is_asked_to_stop_leaves_no_base_half_changed() {
             let ends_back = namespace.row(subject.base) == subject.old;
             let verdict = judge::finished(
                 namespace,
+                &mut player.watch,
                 subject,
-                Way { ends_back, is_straight: true, removes_kept: false },
+                Way { ends_back, removes_kept: false },
             );
             assert!(verdict.is_ok(), "after {requests} requests: {verdict:?}");
         }

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use meta0::{Answer, Call, Next, Run, RunError, RunOptions, RunReport};
 
-use super::judge::{Verdict, Watch, fail};
+use super::judge::{Verdict, fail};
 use super::schedule::Incident;
-use super::stage::{Kind, Stage};
-use crate::namespace::{Dice, Id, PROXIES, Reply, Request};
+use super::stage::{Kind, Stage, short_link};
+use super::watch::Watch;
+use crate::namespace::{CALLER_TIMEOUT, Dice, Faults, Id, PROXIES, Reply, Request};
 
 /// A run that has not ended after this number of turns, for each base, never ends.
 const TURNS: usize = 30_000;
@@ -31,7 +32,9 @@ pub(super) struct Player {
     /// The method, the path and the body of each request after the checks, if a test sets this
     /// to an empty list.
     pub(super) sent: Option<Vec<[String; 3]>>,
-    /// The services that incidents have stopped, in this order.
+    /// The route of each request of the last run.
+    pub(super) routes: Vec<String>,
+    /// The services that incidents have stopped or frozen, in this order.
     down: VecDeque<Id>,
     pub(super) watch: Watch,
     /// The bodies of `meta0_list` so far, and what they mean.
@@ -53,6 +56,13 @@ enum Phase {
     Lost,
 }
 
+/// What the incidents do to one request.
+struct Fate {
+    arrives: bool,
+    /// What the run gets at once, instead of the reply.
+    instead: Option<Phase>,
+}
+
 /// A run, and what is to happen to it.
 struct Attempt {
     run: Run,
@@ -71,6 +81,7 @@ impl Player {
             spares_dead_bases: false,
             silent_proxy: None,
             sent: None,
+            routes: Vec::new(),
             down: VecDeque::new(),
             watch: Watch::default(),
             listings: Vec::new(),
@@ -78,20 +89,36 @@ impl Player {
         }
     }
 
-    /// Plays one run. Returns nothing if it is killed.
+    /// Plays one run of the plan. Returns nothing if it is killed.
     pub(super) fn play(
         &mut self,
         options: &RunOptions,
         incidents: &[(usize, Incident)],
     ) -> Verdict<Option<Outcome>> {
-        let start = self.stage.namespace.now();
+        self.drive(Run::new(&self.stage.plan, options), incidents)
+    }
+
+    /// Plays one run. Returns nothing if it is killed.
+    pub(super) fn drive(
+        &mut self,
+        run: Run,
+        incidents: &[(usize, Incident)],
+    ) -> Verdict<Option<Outcome>> {
+        let outcome = self.attempt(run, incidents);
+        self.stage.namespace.abandon_requests();
+        self.stage.namespace.thaw_meta0();
+        outcome
+    }
+
+    fn attempt(&mut self, run: Run, incidents: &[(usize, Incident)]) -> Verdict<Option<Outcome>> {
+        let (start, number) = (self.stage.namespace.now(), self.stage.namespace.begin_run());
         let mut attempt = Attempt {
-            run: Run::new(&self.stage.plan, options),
+            run,
             flights: Vec::new(),
             incidents: incidents.iter().copied().collect(),
             is_killed: false,
         };
-        self.watch.forget_looks();
+        self.routes.clear();
         for _ in 0..TURNS * self.stage.subjects.len().max(1) {
             let now = self.stage.namespace.now();
             match attempt.run.next(now.saturating_sub(start)) {
@@ -102,12 +129,7 @@ impl Player {
                 Next::Wait(time) => self.wait(&mut attempt, now.saturating_add(time))?,
                 Next::Confirm(preview) => {
                     self.note(|| format!("the checks pass: {preview:?}"));
-                    for subject in &mut self.stage.subjects {
-                        if subject.kind == Kind::Healthy && preview.restored.contains(&subject.base)
-                        {
-                            subject.kind = Kind::Restored;
-                        }
-                    }
+                    self.watch.see_preview(number, &preview);
                     if let Some(sent) = &mut self.sent {
                         sent.clear();
                     }
@@ -151,8 +173,11 @@ impl Player {
         Ok(())
     }
 
-    /// Reading the mapping takes most of the time of a schedule, so the same text is read once.
+    /// Reading the mapping takes long, so the same text is read once.
     fn read(&mut self, call: &Call, reply: Reply) -> Answer {
+        if reply.http == Reply::NO_ANSWER {
+            return Answer::none("time-out");
+        }
         if let Some((_, answer)) = self.listings.iter().find(|(body, _)| *body == reply.body) {
             return answer.clone();
         }
@@ -165,18 +190,21 @@ impl Player {
 
     /// A request arrives at its proxy, after the incidents that are due.
     fn deliver(&mut self, attempt: &mut Attempt, call: Call) -> Verdict<()> {
-        let (mut arrives, mut returns) = (self.silent_proxy != Some(call.proxy()), true);
+        let is_silent = self.silent_proxy == Some(call.proxy());
+        let mut fate = Fate { arrives: !is_silent, instead: None };
         while let Some(&(0, incident)) = attempt.incidents.front() {
             attempt.incidents.pop_front();
             self.note(|| format!("incident: {incident:?}"));
             match incident {
-                Incident::Down(service) => self.stop(service),
-                Incident::Up => self.start_all(),
-                Incident::RequestLost => arrives = false,
-                Incident::ReplyLost => returns = false,
-                Incident::Stall(seconds) => self.pass(Duration::from_secs(seconds.into()))?,
+                Incident::RequestLost => fate.arrives = false,
+                Incident::ReplyLost => fate.instead = Some(Phase::Lost),
+                Incident::PageInstead(http) | Incident::PageAfter(http) => {
+                    fate.arrives &= matches!(incident, Incident::PageAfter(_));
+                    fate.instead = Some(Phase::Inbound(Reply::page(http)));
+                }
                 Incident::Stop => attempt.run.stop(),
                 Incident::Kill => attempt.is_killed = true,
+                _ => self.disturb(incident, call.proxy())?,
             }
             self.use_a_base();
         }
@@ -184,24 +212,63 @@ impl Player {
             *gap -= 1;
         }
         self.use_a_base();
-        let reply = if arrives && !attempt.is_killed { Some(self.send(&call)?) } else { None };
-        let now = self.stage.namespace.now() + self.dice.time_up_to(LATENCY);
-        attempt.flights.push(match reply.filter(|_| returns) {
-            Some(reply) => Flight { call, until: now + reply.takes, phase: Phase::Inbound(reply) },
-            None => Flight { call, until: now, phase: Phase::Lost },
-        });
+        let path = call.path();
+        self.routes.push(Request { proxy: 0, method: "", path: &path, body: "" }.route().into());
+        let reply = (fate.arrives && !attempt.is_killed).then(|| self.send(&call, &path));
+        let (takes, phase) = match (fate.instead, reply.transpose()?) {
+            (Some(phase), _) => (Duration::ZERO, phase),
+            (None, Some(reply)) if reply.takes >= CALLER_TIMEOUT => (CALLER_TIMEOUT, Phase::Lost),
+            (None, Some(reply)) => (reply.takes, Phase::Inbound(reply)),
+            (None, None) => (Duration::ZERO, Phase::Lost),
+        };
+        let until = self.stage.namespace.now() + self.dice.time_up_to(LATENCY) + takes;
+        attempt.flights.push(Flight { call, phase, until });
         Ok(())
     }
 
-    fn send(&mut self, call: &Call) -> Verdict<Reply> {
-        let (path, body) = (call.path(), call.body());
+    /// An incident in the namespace, before a request to `proxy`.
+    fn disturb(&mut self, incident: Incident, proxy: usize) -> Verdict<()> {
+        let time = |seconds: u8| Duration::from_secs(seconds.into());
+        let namespace = &mut self.stage.namespace;
+        match incident {
+            Incident::Down(place) => self.stop(place, None),
+            Incident::Freeze(place, seconds) => self.stop(place, Some(time(seconds))),
+            Incident::Up => self.start_all(),
+            Incident::Stall(seconds) => self.pass(time(seconds))?,
+            Incident::FreezeProxy(seconds) => namespace.freeze_proxy(proxy, time(seconds)),
+            Incident::FreezeMeta0(service) => namespace.freeze_meta0(service),
+            Incident::PushLost(service) => namespace.drop_a_push(service),
+            Incident::RestartMeta0 => namespace.restart_meta0(),
+            Incident::LateLink => namespace.delays_a_link = true,
+            Incident::LateCopy => namespace.delays_a_copy = true,
+            _ => unreachable!("{incident:?} happens to a request or to the run"),
+        }
+        Ok(())
+    }
+
+    /// All that incidents have stopped starts, and only `faults` are left.
+    pub(super) fn calm_down(&mut self, faults: Faults) -> Verdict<()> {
+        let namespace = &mut self.stage.namespace;
+        namespace.settings.faults = faults;
+        (namespace.delays_a_link, namespace.delays_a_copy) = (false, false);
+        namespace.calm_meta0();
+        self.start_all();
+        self.watch.see_events(&mut self.stage)
+    }
+
+    fn send(&mut self, call: &Call, path: &str) -> Verdict<Reply> {
+        let body = match call.request() {
+            meta0::Request::Link { rows } if self.stage.namespace.settings.has_short_links => {
+                Some(short_link(rows))
+            }
+            _ => call.body(),
+        };
         let body = body.as_deref().unwrap_or_default();
-        let request = Request { proxy: call.proxy(), method: call.method(), path: &path, body };
+        let request = Request { proxy: call.proxy(), method: call.method(), path, body };
         if let Some(sent) = &mut self.sent {
             sent.push([request.method, request.path, body].map(str::to_owned));
         }
         let reply = self.stage.namespace.send(request);
-        self.watch.see_request(&mut self.stage, request, &reply);
         self.watch.see_events(&mut self.stage)?;
         Ok(reply)
     }
@@ -210,7 +277,7 @@ impl Player {
     fn kill(&mut self, flights: Vec<Flight>) -> Verdict<()> {
         for flight in flights {
             if matches!(flight.phase, Phase::Outbound) && self.dice.chance(50) {
-                self.send(&flight.call)?;
+                self.send(&flight.call, &flight.call.path())?;
             }
         }
         Ok(())
@@ -237,7 +304,7 @@ impl Player {
         self.watch.see_events(&mut self.stage)
     }
 
-    /// A client may write to a base, or read from it.
+    /// A client may write to a base, or read from it. At 100 percent, it always writes.
     fn use_a_base(&mut self) {
         if self.dice.chance(self.writes) {
             let Stage { namespace, subjects, .. } = &mut self.stage;
@@ -246,7 +313,7 @@ impl Player {
                 return;
             }
             let proxy = self.dice.below(PROXIES);
-            if self.dice.chance(20) {
+            if self.writes < 100 && self.dice.chance(20) {
                 namespace.read(proxy, subject.base).ok();
             } else {
                 namespace.write(proxy, subject.base).ok();
@@ -254,8 +321,8 @@ impl Player {
         }
     }
 
-    /// Stops a service of the plan, given by its place among them.
-    fn stop(&mut self, place: usize) {
+    /// Stops a service of the plan, given by its place among them, or freezes it for some time.
+    fn stop(&mut self, place: usize, freeze: Option<Duration>) {
         let Stage { namespace, subjects, .. } = &mut self.stage;
         let services = subjects.iter().map(|it| it.old | it.new).reduce(|a, b| a | b);
         let services = services.unwrap_or_default() & namespace.up();
@@ -263,17 +330,23 @@ impl Player {
         else {
             return;
         };
+        self.down.retain(|service| !namespace.up().has(*service));
         if self.down.len() == self.most_down {
             let address = namespace.address(self.down.pop_front().unwrap()).to_owned();
             namespace.start(&address);
         }
         self.down.push_back(service);
         let address = namespace.address(service).to_owned();
-        namespace.stop(&address);
+        match freeze {
+            Some(time) => namespace.freeze(service, time),
+            None => namespace.stop(&address),
+        }
     }
 
-    /// Starts the services that incidents have stopped.
-    pub(super) fn start_all(&mut self) {
+    /// Starts the services that incidents have stopped, and thaws all that is frozen.
+    fn start_all(&mut self) {
+        self.stage.namespace.thaw_meta0();
+        self.stage.namespace.thaw_proxies();
         for service in self.down.drain(..) {
             let address = self.stage.namespace.address(service).to_owned();
             self.stage.namespace.start(&address);

@@ -12,6 +12,7 @@ use crate::namespace::{Faults, Release};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "each varies by itself")]
 pub(super) struct Schedule {
     pub(super) seed: u32,
     pub(super) release: Release,
@@ -24,6 +25,11 @@ pub(super) struct Schedule {
     pub(super) wave: usize,
     pub(super) jobs: usize,
     pub(super) batch: usize,
+    /// The patience of the disturbed runs in seconds, if it is not the default.
+    pub(super) patience: Option<u8>,
+    pub(super) allows_changed: bool,
+    /// Whether links have all prefixes of their bases, which takes much longer.
+    pub(super) has_whole_links: bool,
     pub(super) faults: Faults,
     /// The chance in percent that a client writes before a request.
     pub(super) writes: u8,
@@ -31,8 +37,20 @@ pub(super) struct Schedule {
     pub(super) legs: Vec<Leg>,
     /// Whether the last run goes back.
     pub(super) ends_back: bool,
-    /// Whether one more run follows, which removes the kept copies.
+    /// Whether the operator follows the hint to remove kept copies.
     pub(super) removes_kept: bool,
+    /// Whether the dead services return one at a time, and the operator repeats the command.
+    pub(super) returns_singly: bool,
+    pub(super) sequel: Option<Sequel>,
+}
+
+/// A second plan. The dead services of the first one return, and others die.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Sequel {
+    /// The services that die, by their place in the row of the first base.
+    pub(super) dying: Vec<usize>,
+    pub(super) legs: Vec<Leg>,
 }
 
 /// How a base changes. The services form a ring.
@@ -85,6 +103,10 @@ pub(super) enum State {
 pub(super) struct Leg {
     pub(super) is_back: bool,
     pub(super) scope: Scope,
+    /// Whether it is told to remove kept copies without a hint.
+    pub(super) removes_kept: bool,
+    /// Until its first link, `meta0_list` lacks this number of the last links.
+    pub(super) replayed_links: u8,
     /// Each incident, after a number of requests since the one before it.
     pub(super) incidents: Vec<(usize, Incident)>,
     /// The seconds until the next run.
@@ -100,14 +122,33 @@ pub(super) enum Scope {
     Wave(usize),
     /// The changes that have begun.
     Settle,
+    /// An audit with its repair, instead of the plan.
+    Audit,
 }
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Incident {
     /// A service stops. If too many would be down, the one that stopped first starts.
     Down(usize),
-    /// The services that have stopped start.
+    /// The services that have stopped start, and all that is frozen thaws.
     Up,
+    /// A service freezes for some seconds. It counts as down.
+    Freeze(usize, u8),
+    /// The proxy of this request freezes for some seconds.
+    FreezeProxy(u8),
+    /// A meta0 freezes until the run ends.
+    FreezeMeta0(usize),
+    /// A meta0 doesn't get the next link.
+    PushLost(usize),
+    RestartMeta0,
+    /// The next link arrives late, and maybe several times.
+    LateLink,
+    /// The next copy arrives after the time-out of the proxy.
+    LateCopy,
+    /// A load balancer answers with this HTTP status, and doesn't pass the request on.
+    PageInstead(u16),
+    /// It passes the request on, and answers with this status without waiting.
+    PageAfter(u16),
     RequestLost,
     /// The connection breaks while the proxy works on the request.
     ReplyLost,
@@ -131,10 +172,12 @@ impl Schedule {
                 Value::Array(values) => values.iter_mut().for_each(prune),
                 Value::Object(fields) => fields.retain(|key, value| {
                     // The variants of enums start with a capital, and have no defaults.
-                    key.starts_with(char::is_uppercase) || {
-                        prune(value);
-                        !["0", "false", "[]", "{}"].contains(&&*value.to_string())
-                    }
+                    key.starts_with(char::is_uppercase)
+                        || key == "patience" && !value.is_null()
+                        || {
+                            prune(value);
+                            !["0", "false", "[]", "null"].contains(&&*value.to_string())
+                        }
                 }),
                 _ => {}
             }
@@ -150,42 +193,57 @@ pub(super) fn schedules(
     replicas: &'static [usize],
     states: impl Strategy<Value = State>,
 ) -> impl Strategy<Value = Schedule> {
-    // With fewer digits, each link has thousands of prefixes for each base.
-    let digits = prop_oneof![400 => Just(2), 8 => Just(1), 1 => Just(0)];
+    // With more digits, each list of the mapping takes longer.
+    let digits = prop_oneof![50 => Just(1), 1 => Just(2), 1 => Just(0)];
     let cluster = (select(&Release::SUPPORTED[..]), digits, select(replicas));
     let plan = (vec(shapes(), 1..=3), states, 0..3_usize);
-    let options = (select(&[1, 2, 8][..]), select(&[200, 2, 1][..]));
     let trouble = (faults(), select(&[0, 5, 20, 60][..]), vec(legs(), 0..=3));
     let seed = (0..1_000_000_u32).no_shrink();
-    let end = (prop::bool::weighted(0.3), prop::bool::weighted(0.2));
-    (seed, cluster, plan, options, trouble, end).prop_map(
-        |(
+    (habits(), seed, cluster, plan, trouble).prop_map(|(habits, seed, cluster, plan, trouble)| {
+        let ((release, digits, replicas), (bases, state, wave)) = (cluster, plan);
+        let (faults, writes, legs) = trouble;
+        let sequel = habits.sequel.filter(|_| matches!(state, State::Dead { .. }));
+        let has_whole_links = digits == 2;
+        Schedule {
             seed,
-            cluster,
-            plan,
-            (jobs, batch),
-            (faults, writes, legs),
-            (ends_back, removes_kept),
-        )| {
-            let ((release, digits, replicas), (bases, state, wave)) = (cluster, plan);
-            Schedule {
-                seed,
-                release,
-                digits,
-                replicas,
-                bases,
-                state,
-                wave,
-                jobs,
-                batch,
-                faults,
-                writes,
-                legs,
-                ends_back,
-                removes_kept,
-            }
-        },
-    )
+            release,
+            digits,
+            replicas,
+            bases,
+            state,
+            wave,
+            has_whole_links,
+            faults,
+            writes,
+            legs,
+            sequel,
+            ..habits
+        }
+    })
+}
+
+/// Schedules that have only the options of the runs, and what the operator does.
+fn habits() -> impl Strategy<Value = Schedule> {
+    let patience = prop::option::weighted(0.4, select(&[20, 5, 1, 0][..]));
+    let pace = (select(&[1, 2, 8][..]), select(&[200, 2, 1][..]), patience);
+    let sequel = (vec(0..3_usize, 0..=3), vec(legs(), 0..=1));
+    let sequel = sequel.prop_map(|(dying, legs)| Sequel { dying, legs });
+    let choices = [0.2, 0.3, 0.6, 0.5].map(prop::bool::weighted);
+    (pace, choices, prop::option::weighted(0.3, sequel)).prop_map(|(pace, choices, sequel)| {
+        let (jobs, batch, patience) = pace;
+        let [allows_changed, ends_back, removes_kept, returns_singly] = choices;
+        Schedule {
+            jobs,
+            batch,
+            patience,
+            allows_changed,
+            ends_back,
+            removes_kept,
+            returns_singly,
+            sequel,
+            ..Schedule::default()
+        }
+    })
 }
 
 /// From 1 to `most` services are down.
@@ -212,39 +270,78 @@ fn shapes() -> impl Strategy<Value = Shape> {
 
 fn faults() -> impl Strategy<Value = Faults> {
     let percent = || select(&[0, 0, 10, 40][..]);
-    (percent(), percent(), select(&[0, 0, 0, 25][..]), percent(), select(&[0, 0, 5][..])).prop_map(
-        |(races, failed_fetches, slow_copies, writes_between_peers, lag)| Faults {
-            races,
-            failed_fetches,
-            slow_copies,
-            late_copies: 2 * slow_copies,
-            writes_between_peers,
-            lag,
-        },
+    let rare = || select(&[0, 0, 0, 25][..]);
+    (
+        [percent(), percent(), percent(), percent(), percent()],
+        rare(),
+        rare(),
+        select(&[0, 0, 5][..]),
     )
+        .prop_map(
+            |(
+                [races, failed_fetches, writes_between_peers, orphans, split_slaves],
+                slow_copies,
+                late_links,
+                lag,
+            )| Faults {
+                races,
+                failed_fetches,
+                slow_copies,
+                late_copies: 2 * slow_copies,
+                late_links,
+                orphans,
+                split_slaves,
+                writes_between_peers,
+                lag,
+            },
+        )
 }
 
-fn legs() -> impl Strategy<Value = Leg> {
-    let incident = prop_oneof![
+fn incidents() -> impl Strategy<Value = Incident> {
+    let (status, seconds) = (|| 502..=504_u16, || 1..120_u8);
+    let balancer = prop_oneof![
+        status().prop_map(Incident::PageInstead),
+        status().prop_map(Incident::PageAfter),
+    ];
+    let meta0 = prop_oneof![
+        3 => (0..3_usize).prop_map(Incident::FreezeMeta0),
+        3 => (0..3_usize).prop_map(Incident::PushLost),
+        1 => Just(Incident::RestartMeta0),
+    ];
+    let frozen = prop_oneof![
+        2 => (0..9_usize, seconds()).prop_map(|(service, time)| Incident::Freeze(service, time)),
+        1 => seconds().prop_map(Incident::FreezeProxy),
+    ];
+    prop_oneof![
         2 => Just(Incident::Up),
         1 => Just(Incident::RequestLost),
         2 => Just(Incident::ReplyLost),
         1 => (0..90_u8).prop_map(Incident::Stall),
         6 => (0..9_usize).prop_map(Incident::Down),
-    ];
+        2 => balancer,
+        1 => meta0,
+        3 => frozen,
+        1 => select(&[Incident::LateLink, Incident::LateCopy][..]),
+    ]
+}
+
+fn legs() -> impl Strategy<Value = Leg> {
     let end = prop_oneof![3 => Just(Incident::Kill), 1 => Just(Incident::Stop)];
     let gap = || prop_oneof![0..6_usize, 0..40_usize];
-    let end = prop::option::weighted(0.7, (0..70_usize, end));
+    let end = prop::option::weighted(0.7, (0..100_usize, end));
     let pause = prop_oneof![Just(0), 0..120_u8];
     let scope = prop_oneof![
         6 => Just(Scope::Whole),
         1 => (0..3_usize).prop_map(Scope::Wave),
         1 => Just(Scope::Settle),
+        1 => Just(Scope::Audit),
     ];
-    (prop::bool::weighted(0.25), scope, vec((gap(), incident), 0..8), end, pause).prop_map(
-        |(is_back, scope, mut incidents, end, pause)| {
+    let replayed = prop_oneof![12 => Just(0), 1 => 1..4_u8, 1 => Just(u8::MAX)];
+    let choices = [0.25, 0.1].map(prop::bool::weighted);
+    (choices, scope, replayed, vec((gap(), incidents()), 0..8), end, pause).prop_map(
+        |([is_back, removes_kept], scope, replayed_links, mut incidents, end, pause)| {
             incidents.extend(end);
-            Leg { is_back, scope, incidents, pause }
+            Leg { is_back, scope, removes_kept, replayed_links, incidents, pause }
         },
     )
 }

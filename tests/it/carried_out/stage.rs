@@ -4,20 +4,18 @@ use itertools::Itertools;
 use meta0::{Base, Digits, Plan, PrefixMapping, Service, Topology};
 use serde_json::json;
 
-use super::schedule::{Past, Schedule, Shape, State};
-use crate::namespace::{Dice, Namespace, Request, Set, Settings, Writes};
+use super::schedule::{Past, Schedule, Sequel, Shape, State};
+use crate::namespace::{Dice, Namespace, Request, Set, Settings};
 
 /// The addresses of the services, by their number.
 pub(super) const ADDRESSES: [&str; 9] =
     ["a:1", "b:1", "c:1", "d:1", "e:1", "f:1", "g:1", "h:1", "i:1"];
 
-/// The state of a base when the plan is made, or when a run begins.
+/// The state of a base when the plan is made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     /// A majority of its services is up.
     Healthy,
-    /// It was healthy, but a run has found it without a majority, and has said so beforehand.
-    Restored,
     WithoutQuorum,
     Dead,
     Renumbered,
@@ -33,10 +31,8 @@ pub(super) struct Subject {
     pub(super) kind: Kind,
     pub(super) old: Set,
     pub(super) new: Set,
-    /// The writes that were acknowledged before the first run.
-    pub(super) written: Writes,
-    /// Those of them that a service which is up has.
-    pub(super) surviving: Writes,
+    /// Whether it had a write before the first run.
+    pub(super) was_used: bool,
 }
 
 pub(super) struct Stage {
@@ -71,6 +67,7 @@ impl Stage {
         let settings = Settings {
             seed: schedule.seed.into(),
             release: schedule.release,
+            has_short_links: !schedule.has_whole_links,
             ..Settings::default()
         };
         let mut namespace = Namespace::new(&ADDRESSES[..schedule.services()], &before, settings);
@@ -84,11 +81,8 @@ impl Stage {
             _ => {}
         }
         let Self { namespace, subjects, .. } = &mut stage;
-        for Subject { base, kind, old, written, surviving, .. } in subjects {
-            *written = namespace.acknowledged(*base);
-            let services = if *kind == Kind::Renumbered { namespace.up() } else { *old - dead };
-            let files = services.iter().filter_map(|service| namespace.file(*base, service));
-            *surviving = *written & files.fold(0, |all, file| all | file.writes);
+        for subject in subjects {
+            subject.was_used = !namespace.acknowledged(subject.base).is_empty();
         }
         namespace.events.clear();
         stage
@@ -106,11 +100,30 @@ impl Stage {
         let subject = |base| {
             namespace.write(0, base).unwrap();
             let (old, new) = (namespace.row(base), namespace.set(after.services_of(base)));
-            let written = namespace.acknowledged(base);
-            Subject { base, kind: Kind::Healthy, old, new, written, surviving: written }
+            Subject { base, kind: Kind::Healthy, old, new, was_used: true }
         };
         let subjects = plan.changed_bases().map(subject).collect();
         Self { namespace, plan, subjects, dead: Set::EMPTY }
+    }
+
+    /// Services die, and a new plan replaces them, by former services of each base if possible.
+    pub(super) fn plan_again(&mut self, schedule: &Schedule, sequel: &Sequel) {
+        let Self { namespace, subjects, .. } = self;
+        let row = subjects[0].new.iter().collect_vec();
+        let dead: Set = sequel.dying.iter().map(|place| row[place % row.len()]).collect();
+        names(dead).for_each(|address| namespace.stop(address));
+        for subject in &mut *subjects {
+            let (former, old) = (subject.old, subject.new);
+            // Without dead services, the first one leaves.
+            let staying = (old - dead).iter().skip(usize::from(dead.is_empty()));
+            let others = former.iter().chain(0..schedule.services());
+            let receivers = others.filter(|service| !(old | dead).has(*service));
+            let new = staying.chain(receivers).unique().take(old.len()).collect();
+            let was_used = !namespace.acknowledged(subject.base).is_empty();
+            *subject = Subject { kind: Kind::of(old, dead), old, new, was_used, ..*subject };
+        }
+        self.plan = plan(schedule, &namespace.mapping(), subjects, dead);
+        self.dead = dead;
     }
 
     /// Clients write, some replicas miss writes or lose their file, and the dead services stop.
@@ -189,8 +202,8 @@ impl Stage {
             after_link.push(admin("status", Set::EMPTY, String::new()));
             linked.assign_services(base, names(new)).unwrap();
         }
-        let rows = linked.to_json_of(self.subjects.iter().map(|it| it.base).sorted());
-        let link = (0, "POST", "/v3.0/NS/admin/meta0_force".to_owned(), rows.replace('\n', ""));
+        let rows = if schedule.has_whole_links { linked.to_json() } else { short_link(&linked) };
+        let link = (0, "POST", "/v3.0/NS/admin/meta0_force".to_owned(), rows);
         let flushes = [0, 1].map(|it| (it, "POST", "/v3.0/cache/flush/high".into(), String::new()));
         let all = before_link.into_iter().chain([link]).chain(flushes).chain(after_link);
         let mut dice = Dice::new(schedule.seed.into());
@@ -208,6 +221,16 @@ impl Stage {
     }
 }
 
+impl Kind {
+    fn of(row: Set, dead: Set) -> Self {
+        match row - dead {
+            up if up.is_majority_of(row) => Self::Healthy,
+            Set::EMPTY => Self::Dead,
+            _ => Self::WithoutQuorum,
+        }
+    }
+}
+
 impl Subject {
     fn new(schedule: &Schedule, shape: &Shape, place: usize, base: Base, dead: Set) -> Self {
         let (replicas, services) = (schedule.replicas, schedule.services());
@@ -218,9 +241,7 @@ impl Subject {
             State::Missing(count) if place < count => Kind::Missing,
             State::Renumbered(_) => Kind::Renumbered,
             State::Halfway(_) => Kind::Halfway,
-            _ if (old - dead).is_majority_of(old) => Kind::Healthy,
-            _ if (old - dead).is_empty() => Kind::Dead,
-            _ => Kind::WithoutQuorum,
+            _ => Kind::of(old, dead),
         };
         let moves =
             if shape.is_only_resized && held != replicas { 0 } else { 1 + shape.more_moves };
@@ -241,8 +262,17 @@ impl Subject {
         if kind == Kind::Missing {
             old = Set::EMPTY;
         }
-        Self { base, kind, old, new, written: 0, surviving: 0 }
+        Self { base, kind, old, new, was_used: false }
     }
+}
+
+/// The body of a link with only the first prefix of each base.
+pub(super) fn short_link(rows: &PrefixMapping) -> String {
+    let bases = rows.digits().bases().filter(|base| rows.services_of(*base).len() > 0);
+    let row = |base: Base| {
+        format!(r#""{}":["{}"]"#, base.first_prefix(), rows.services_of(base).join(r#"",""#))
+    };
+    format!("{{{}}}", bases.map(row).join(","))
 }
 
 fn names(services: Set) -> impl Iterator<Item = &'static str> + Clone {

@@ -3,16 +3,17 @@
 use meta0::Base;
 
 use super::Namespace;
-use super::database::Writes;
 use super::directory::Prefix;
 use super::election::Role;
+use super::freeze::Sleeper;
 use super::message::Status;
 use super::replication::Change;
 use super::set::Id;
 use super::settings::Release;
+use super::writes::Writes;
 
 impl Namespace {
-    /// Creates a container. The first 128 writes to a base can be told apart.
+    /// Creates a container.
     pub(crate) fn write(&mut self, proxy: usize, base: Base) -> Result<(), Status> {
         let result = self.ask_any(proxy, base.index(), Prefix::OfClients, |namespace, service| {
             namespace.write_at(base.index(), service)
@@ -26,7 +27,12 @@ impl Namespace {
         let result = self.ask_any(proxy, base.index(), Prefix::OfClients, |namespace, service| {
             namespace.read_at(base.index(), service)
         });
-        note!(self, "read through {proxy}: {:?}; {}", result.map(drop), self.describe(base));
+        note!(
+            self,
+            "read through {proxy}: {:?}; {}",
+            result.as_ref().map(drop),
+            self.describe(base)
+        );
         result
     }
 
@@ -38,6 +44,9 @@ impl Namespace {
         prefix: Prefix,
         request: impl FnOnce(&mut Self, Id) -> Result<T, Status>,
     ) -> Result<T, Status> {
+        if self.sleeps(Sleeper::Proxy(proxy)) {
+            return Err(503);
+        }
         let peers = self.locate(proxy, base, prefix);
         let service = peers.into_iter().find(|peer| self.up.has(*peer) && self.seems_up(*peer));
         let result = service.map_or(Err(503), |service| request(self, service));
@@ -59,18 +68,18 @@ impl Namespace {
                 return self.write_at(base, master);
             }
             Role::SlaveOf(candidate) => {
-                self.role(base, candidate);
+                if self.up.has(candidate) {
+                    self.role(base, candidate);
+                }
                 return Err(503);
             }
             Role::Master | Role::Alone => {}
         }
-        let used = &mut self.databases[base].used;
-        let write = used.wrapping_add(1) & !*used;
-        *used |= write;
+        let write = Writes::of(self.databases[base].attempts);
+        self.databases[base].attempts += 1;
         if !self.commit(base, service, &Change::Write(write)) {
             return Err(503);
         }
-        self.databases[base].acknowledged |= write;
         Ok(())
     }
 
@@ -85,7 +94,7 @@ impl Namespace {
         match self.role(base, service) {
             Role::Unmanaged => Err(431),
             Role::Undecided => Err(503),
-            _ => Ok(self.databases[base].open(service).writes),
+            _ => Ok(self.databases[base].open(service).writes.clone()),
         }
     }
 }

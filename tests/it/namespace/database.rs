@@ -1,12 +1,11 @@
 //! The state of one base: its files, its election, and who knows its services.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::PROXIES;
 use super::set::{Id, Set};
-
-/// Writes of clients to one base, one bit for each.
-pub(crate) type Writes = u128;
+use super::writes::Writes;
 
 /// A copy of a base.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,13 +17,28 @@ pub(crate) struct File {
     pub(crate) users: u32,
     /// `sys.peers`. A base that was never replicated has none.
     pub(crate) peers: Set,
+    /// The text of `sys.peers`, if its addresses are not sorted.
+    pub(super) spelling: Option<Arc<str>>,
     /// The other keys that start with `sys.` or `user.`, and their values.
     pub(crate) keys: Vec<(String, String)>,
+    /// The number of the fork that left this file, or its source, behind. No request shows it.
+    pub(super) branch: u32,
+    /// For each [flaw](super::Flaw), the acknowledged writes that it lacks because of it. No request
+    /// shows them.
+    pub(crate) missed: [Writes; 2],
 }
 
 impl File {
-    pub(super) const EMPTY: Self =
-        Self { writes: 0, admin: 1, users: 1, peers: Set::EMPTY, keys: Vec::new() };
+    pub(super) const EMPTY: Self = Self {
+        writes: Writes::NONE,
+        admin: 1,
+        users: 1,
+        peers: Set::EMPTY,
+        spelling: None,
+        keys: Vec::new(),
+        branch: 0,
+        missed: [Writes::NONE; 2],
+    };
 
     /// Whether a table has a higher version in the other file. This can hold both ways.
     pub(super) fn is_behind(&self, other: &Self) -> bool {
@@ -53,6 +67,16 @@ pub(super) struct Member {
     pub(super) doubts_peers: bool,
     /// Until then, a request waits for the result, and makes the service join again if it leaves.
     pub(super) awaited_until: Duration,
+    /// A former master that it follows until it leaves.
+    pub(super) follows: Option<Id>,
+}
+
+/// A node of an expired session. Only its service deletes it, when it joins again or restarts.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Orphan {
+    pub(super) service: Id,
+    /// The members before it. When they have left, the election has no result.
+    pub(super) ahead: Set,
 }
 
 /// The peers that a proxy remembers for a prefix.
@@ -65,8 +89,15 @@ pub(super) struct Remembered {
 
 #[derive(Debug, Clone)]
 pub(super) struct Database {
-    /// The services that meta0 names.
+    /// The services that the master of meta0 names.
     pub(super) row: Set,
+    /// The number of the newest link that has set the row.
+    pub(super) linked_by: usize,
+    /// The peers that a majority stored last, or that a fork has set.
+    pub(super) agreed: Set,
+    /// The row before the base started empty, until it returns there.
+    pub(super) before_empty: Set,
+    pub(super) forks: u32,
     /// The services that have loaded the prefixes of the base.
     pub(super) loaded: Set,
     /// For each proxy: of the first prefix, and of the prefix that the clients use.
@@ -77,11 +108,11 @@ pub(super) struct Database {
     /// The candidate, once it has won.
     pub(super) master: Option<Id>,
     pub(super) acknowledged: Writes,
-    /// The writes that have reached any file.
-    pub(super) used: Writes,
-    pub(super) has_leftover_change: bool,
-    pub(super) has_twins: bool,
-    pub(super) is_overwritten_late: bool,
+    /// The number of writes that have reached a master.
+    pub(super) attempts: usize,
+    /// The writes that a slave has kept, although their master rolled them back.
+    pub(super) rolled_back: Writes,
+    pub(super) orphan: Option<Orphan>,
 }
 
 impl Database {
@@ -93,11 +124,14 @@ impl Database {
             replicas: Vec::new(),
             queue: Vec::new(),
             master: None,
-            acknowledged: 0,
-            used: 0,
-            has_leftover_change: false,
-            has_twins: false,
-            is_overwritten_late: false,
+            acknowledged: Writes::NONE,
+            attempts: 0,
+            rolled_back: Writes::NONE,
+            orphan: None,
+            linked_by: 0,
+            agreed: Set::EMPTY,
+            before_empty: Set::EMPTY,
+            forks: 0,
         }
     }
 
@@ -123,6 +157,24 @@ impl Database {
 
     pub(super) fn file(&self, service: Id) -> Option<&File> {
         self.replicas[self.place(service)?].file.as_ref()
+    }
+
+    pub(super) fn follows(&self, service: Id) -> Option<Id> {
+        self.replicas[self.place(service)?].member.follows
+    }
+
+    pub(super) fn files(&self) -> impl Iterator<Item = (Id, &File)> {
+        self.replicas.iter().filter_map(|replica| Some((replica.service, replica.file.as_ref()?)))
+    }
+
+    pub(super) fn files_mut(&mut self) -> impl Iterator<Item = &mut File> {
+        self.replicas.iter_mut().filter_map(|replica| replica.file.as_mut())
+    }
+
+    /// The writes that any of some services has.
+    pub(super) fn on_disks(&self, services: Set) -> Writes {
+        let files = self.files().filter(|(service, _)| services.has(*service));
+        files.fold(Writes::NONE, |all, (_, file)| all | &file.writes)
     }
 
     pub(super) fn take_file(&mut self, service: Id) -> Option<File> {
@@ -155,7 +207,10 @@ impl Database {
         };
         self.queue.remove(place);
         let member = self.member(service);
-        (member.peers, member.is_slave) = (Set::EMPTY, false);
+        (member.peers, member.is_slave, member.follows) = (Set::EMPTY, false, None);
+        if let Some(orphan) = &mut self.orphan {
+            orphan.ahead.remove(service);
+        }
         if place == 0 {
             self.master = None;
             self.replicas.iter_mut().for_each(|replica| replica.member.is_slave = false);
@@ -163,10 +218,15 @@ impl Database {
         true
     }
 
+    /// Returns whether the service had an orphan node.
+    pub(super) fn delete_orphan(&mut self, service: Id) -> bool {
+        self.orphan.take_if(|orphan| orphan.service == service).is_some()
+    }
+
     /// A service loses what it has in memory. Returns whether it was in the queue.
     pub(super) fn forget(&mut self, service: Id) -> bool {
         let Some(place) = self.place(service) else { return false };
-        let was_queued = self.dequeue(service);
+        let was_queued = self.dequeue(service) | self.delete_orphan(service);
         self.replicas[place].member = Member::default();
         was_queued
     }

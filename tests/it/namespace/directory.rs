@@ -1,18 +1,30 @@
-//! The mapping in meta0, and what services and proxies remember of it.
+//! Links, and what services and proxies remember of the mapping.
 
 use std::fmt::Write;
 use std::time::Duration;
 
 use super::database::Remembered;
+use super::history::{Fact, Origin};
 use super::message::Reply;
 use super::set::{Id, Set};
-use super::{Event, Namespace, RELOAD, Work};
+use super::{Namespace, RELOAD, Work};
+
+/// The time after which a proxy sends a link to the next meta0.
+const RESEND: Duration = Duration::from_secs(10);
+
+/// The longest time between the sending of a link and its last arrival.
+const LATEST: Duration = Duration::from_secs(57);
 
 /// A `meta0_force` under way.
 #[derive(Debug, Clone)]
 pub(super) struct Link {
     /// The rows that it writes, by the index of their base.
     rows: Vec<(usize, Set)>,
+    /// The rows that it has read before another link changed them, and writes back.
+    undone: Vec<(usize, Set)>,
+    /// When meta0 reads the mapping for it.
+    begins_at: Duration,
+    origin: Origin,
 }
 
 /// The prefix of a base that a request is about. A proxy remembers the peers of each prefix.
@@ -24,18 +36,20 @@ pub(super) enum Prefix {
 
 impl Namespace {
     /// The body of `meta0_list`.
-    pub(super) fn list(&self) -> String {
+    pub(super) fn list(&mut self) -> String {
+        let links = self.listed_links();
         let (siblings, is_swapped) = (self.digits.siblings(), self.settings.release.swaps_keys());
         let listed = if self.settings.lists_all_prefixes || is_swapped { siblings } else { 1 };
         let mut text = String::with_capacity(32 * listed * self.databases.len());
         let (mut row, mut services) = (Set::EMPTY, String::new());
         text.push('{');
-        for (base, database) in self.databases.iter().enumerate() {
-            if database.row.is_empty() {
+        for base in 0..self.databases.len() {
+            let listed_row = self.row_after(base, links);
+            if listed_row.is_empty() {
                 continue;
             }
-            if database.row != row {
-                row = database.row;
+            if listed_row != row {
+                row = listed_row;
                 services.clear();
                 self.write_list(&mut services, row);
             }
@@ -68,9 +82,43 @@ impl Namespace {
         let Some(rows) = self.read_rows(body) else {
             return Reply::error(400, 400, "Invalid JSON");
         };
+        let late = self.serving.late;
+        if late.is_none() {
+            rows.iter().for_each(|(base, new)| self.record_link(*base, *new));
+        }
+        let link = Link {
+            rows,
+            undone: Vec::new(),
+            begins_at: self.now,
+            origin: late.map_or_else(|| self.origin(), |late| late.origin),
+        };
         let least = self.settings.link_time * 2 / 7;
         let takes = least + self.dice.time_up_to(self.settings.link_time.saturating_sub(least));
-        Reply::no_content().after_job(takes, self.start_job(takes, Work::Link(Link { rows })))
+        if late.is_none()
+            && (std::mem::take(&mut self.delays_a_link)
+                || self.dice.chance(self.settings.faults.late_links))
+        {
+            return self.start_late_link(&link, takes);
+        }
+        Reply::no_content().after_job(takes, self.start_job(takes, Work::Link(link)))
+    }
+
+    /// The proxy sends a link to one meta0 after another, and each applies it at its own time.
+    fn start_late_link(&mut self, link: &Link, takes: Duration) -> Reply {
+        let answered = RESEND + self.dice.time_up_to(2 * RESEND);
+        let start = |namespace: &mut Self, ends: Duration| {
+            let begins_at = namespace.now + ends.saturating_sub(takes);
+            namespace.start_job(ends, Work::Link(Link { begins_at, ..link.clone() }))
+        };
+        for _ in 0..=self.dice.below(2) {
+            let ends = takes + self.dice.time_up_to(LATEST.saturating_sub(takes));
+            start(self, ends);
+        }
+        if self.dice.chance(50) {
+            Reply::no_content().after_job(answered, start(self, answered))
+        } else {
+            self.network_error(7, "Read timeout").after(answered)
+        }
     }
 
     /// Reads the first and the last prefix of each base.
@@ -78,16 +126,17 @@ impl Namespace {
     /// Panics unless the keys ascend and cover whole bases: the model has one row for each base.
     fn read_rows(&mut self, body: &str) -> Option<Vec<(usize, Set)>> {
         let siblings = self.digits.siblings();
+        let keys = if self.settings.has_short_links { 1 } else { siblings };
         let mut rest = body.strip_prefix('{')?.strip_suffix('}')?.trim_start();
         let mut rows = Vec::new();
         while !rest.is_empty() {
             let prefix = usize::from_str_radix(rest.get(1..5)?, 16).ok()?;
             let (open, close) = (rest.find('[')?, rest.find(']')?);
             let length = rest[close..].find('"').map_or(rest.len(), |gap| close + gap);
-            let last = rest.get(length * (siblings - 1)..).unwrap_or_default();
+            let last = rest.get(length * (keys - 1)..).unwrap_or_default();
             let last_prefix = last.get(1..5).and_then(|key| usize::from_str_radix(key, 16).ok());
             let is_whole = prefix % siblings == 0
-                && last_prefix == Some(prefix + siblings - 1)
+                && last_prefix == Some(prefix + keys - 1)
                 && last.get(5..=close) == rest.get(5..=close);
             assert!(is_whole, "a link splits the base of {prefix:04X}");
             let row = self.set(rest[open..close].split('"').skip(1).step_by(2));
@@ -104,36 +153,53 @@ impl Namespace {
         if bases.any(|(base, database)| database.row.is_empty() && !is_linked(base)) {
             return Err(Reply::error(503, 503, "Missing prefixes"));
         }
+        let mut replaced = Vec::new();
         for &(base, new) in &link.rows {
+            // A link that arrives again, or after a later one, only makes the row fall back.
+            if self.databases[base].linked_by < link.origin.number {
+                self.databases[base].linked_by = link.origin.number;
+                self.record_fork(base, new, link.origin);
+            }
+        }
+        for &(base, new) in link.rows.iter().chain(&link.undone) {
             let old = std::mem::replace(&mut self.databases[base].row, new);
-            if old == new {
-                continue;
-            }
-            // A link under way has read the old row, and will write it back.
-            for job in &mut self.jobs {
-                if let Work::Link(Link { rows }) = &mut job.work
-                    && !old.is_empty()
-                    && rows.iter().all(|(other, _)| *other != base)
-                {
-                    rows.push((base, old));
-                }
-            }
-            if let Err(place) = self.linked.binary_search(&base) {
-                self.linked.insert(place, base);
-            }
-            self.events.push(Event::Row { base, old, new });
-            self.settle(base);
-            note!(self, "link arrives: {}", self.describe(self.base(base)));
+            replaced.extend((old != new).then_some((base, old)));
+        }
+        self.meta0s.commit(replaced.clone());
+        for (base, old) in replaced {
+            self.change_row(base, old);
         }
         Ok(())
     }
 
+    fn change_row(&mut self, base: usize, old: Set) {
+        // A link under way has read the old row, and will write it back.
+        for job in &mut self.jobs {
+            if let Work::Link(Link { rows, undone, begins_at, .. }) = &mut job.work
+                && *begins_at <= self.now
+                && !old.is_empty()
+                && rows.iter().chain(&*undone).all(|(other, _)| *other != base)
+            {
+                undone.push((base, old));
+            }
+        }
+        if let Err(place) = self.linked.binary_search(&base) {
+            self.linked.insert(place, base);
+        }
+        let database = &self.databases[base];
+        let (new, acknowledged) = (database.row, database.acknowledged.clone());
+        self.record(base, Fact::Row { old, new, acknowledged });
+        self.settle(base);
+        note!(self, "link arrives: {}", self.describe(self.base(base)));
+    }
+
     /// A service loads its prefixes. Returns the bases that it has lost.
     pub(super) fn load(&mut self, service: Id) -> Vec<usize> {
-        let mut lost = Vec::new();
+        let (mut lost, links) = (Vec::new(), self.ask_meta0());
         for &base in &self.linked {
+            let row = self.row_after(base, links);
             let database = &mut self.databases[base];
-            if database.row.has(service) {
+            if row.has(service) {
                 database.loaded.insert(service);
             } else if database.loaded.has(service) {
                 database.loaded.remove(service);
@@ -167,7 +233,7 @@ impl Namespace {
 
     /// The services that a proxy asks about a prefix, in their order.
     pub(super) fn locate(&mut self, proxy: usize, base: usize, prefix: Prefix) -> Vec<Id> {
-        let (flushes, row) = (self.flushes[proxy], self.databases[base].row);
+        let (flushes, row) = (self.flushes[proxy], self.told_row(base));
         let remembered = self.remembered(proxy, base, prefix);
         if remembered.flushes != flushes || remembered.peers.is_empty() {
             *remembered = Remembered { flushes, peers: row };

@@ -30,7 +30,10 @@ impl Namespace {
     pub(super) fn role(&mut self, base: usize, service: Id) -> Role {
         match self.join(base, service, None) {
             None => return Role::Unmanaged,
-            Some(peers) if peers.len() == 1 => return Role::Alone,
+            Some(peers) if peers.len() == 1 => {
+                self.record_preference(base, service, None);
+                return Role::Alone;
+            }
             Some(_) => {}
         }
         let deadline = self.now + self.settings.election_timeout;
@@ -39,7 +42,9 @@ impl Namespace {
         let database = &mut self.databases[base];
         let role = match database.queue.first().copied() {
             _ if database.master == Some(service) => Role::Master,
-            Some(first) if database.member(service).is_slave => Role::SlaveOf(first),
+            Some(first) if database.member(service).is_slave => {
+                Role::SlaveOf(database.follows(service).unwrap_or(first))
+            }
             _ => return Role::Undecided,
         };
         database.member(service).awaited_until = Duration::ZERO;
@@ -65,6 +70,7 @@ impl Namespace {
         };
         let database = &mut self.databases[base];
         database.member(service).exists = true;
+        database.delete_orphan(service);
         if peers.len() == 1 {
             return Some(peers);
         }
@@ -86,8 +92,8 @@ impl Namespace {
 
     /// The peers in the file of a service if it is one of them, or else those in meta0.
     fn look_up_peers(&mut self, base: usize, service: Id) -> Option<Set> {
-        let database = &self.databases[base];
-        let (stored, row) = (database.file(service).map(|file| file.peers), database.row);
+        let stored = self.databases[base].file(service).map(|file| file.peers);
+        let row = self.told_row(base);
         match stored {
             Some(stored) if stored.has(service) => return Some(stored),
             None | Some(Set::EMPTY) if row.has(service) => {}
@@ -109,6 +115,9 @@ impl Namespace {
         for round in 0..ROUNDS {
             let database = &self.databases[base];
             let Some(&candidate) = database.queue.first() else { return };
+            if database.orphan.is_some_and(|orphan| orphan.ahead.is_empty()) {
+                return;
+            }
             if database.master.is_some() || self.campaign(base, candidate, round) {
                 break;
             }
@@ -145,6 +154,7 @@ impl Namespace {
         if voters.is_majority_of(peers) {
             self.databases[base].master = Some(candidate);
             self.databases[base].member(candidate).awaited_until = Duration::ZERO;
+            self.record_preference(base, candidate, None);
             return true;
         }
         self.keeps_waiting(base, candidate)
@@ -153,7 +163,7 @@ impl Namespace {
     /// A candidate without a majority tries again without end, and blocks the queue. But if a peer
     /// has refused the base, it takes the peers of meta0. Returns whether it stays as it is.
     fn keeps_waiting(&mut self, base: usize, candidate: Id) -> bool {
-        let row = self.databases[base].row;
+        let row = self.told_row(base);
         let member = self.databases[base].member(candidate);
         if !std::mem::take(&mut member.doubts_peers) || member.peers == row {
             return true;

@@ -52,12 +52,20 @@ pub(crate) struct Reply {
 }
 
 impl Reply {
+    /// The HTTP status of a reply that never arrives.
+    pub(crate) const NO_ANSWER: u16 = 0;
+
     pub(crate) fn new(http: u16, body: String) -> Self {
         Self { http, body, takes: Duration::ZERO, job: None }
     }
 
     pub(crate) fn error(http: u16, status: Status, message: &str) -> Self {
         Self::new(http, format!(r#"{{"status":{status},"message":"{message}"}}"#))
+    }
+
+    /// The error page of a load balancer.
+    pub(crate) fn page(http: u16) -> Self {
+        Self::new(http, format!("<html><body><h1>{http} Gateway Error</h1></body></html>\n"))
     }
 
     pub(super) fn no_content() -> Self {
@@ -84,7 +92,8 @@ impl Reply {
 impl Namespace {
     /// Adds a request and its reply to the trace, and then the state of its base.
     pub(super) fn note_request(&mut self, request: Request<'_>, reply: &Reply) {
-        let (proxy, route, base) = (request.proxy, request.route(), self.base_of(request));
+        let (proxy, route) = (request.proxy, request.route());
+        let base = self.base_of(request).filter(|_| !request.path.contains("type=meta0"));
         let services = request.parameter("service_id").or_else(|| request.parameter("id"));
         let body = if route == "admin/meta0_force" { "" } else { request.body };
         let words = [base.map(|base| base.to_string()), services, Some(body.replace('"', ""))];

@@ -118,8 +118,8 @@ impl Lab {
         let Self { namespace, base } = self;
         for service in (namespace.row(*base) & namespace.up()).iter() {
             let lacks =
-                namespace.acknowledged(*base) & !namespace.file(*base, service).unwrap().writes;
-            assert_eq!(lacks, 0, "{}", namespace.describe(*base));
+                namespace.acknowledged(*base) - &namespace.file(*base, service).unwrap().writes;
+            assert!(lacks.is_empty(), "{}", namespace.describe(*base));
         }
     }
 
@@ -304,6 +304,7 @@ proptest! {
     #[test]
     fn the_way_back_to_the_data_needs_more_than_the_link(settings in calm()) {
         let mut lab = Lab::new(settings);
+        let old = lab.namespace.acknowledged(lab.base);
         lab.start_empty();
         assert_eq!(lab.write(1), 1);
         lab.start("abc");
@@ -311,7 +312,7 @@ proptest! {
         assert_eq!(lab.ask("status", ""), [303, 303, 303]);
         lab.leave_until("def", "", &[200, 303, 303]);
         for proxy in 0..2 {
-            assert_eq!(lab.namespace.read(proxy, lab.base), Ok(0b111));
+            assert_eq!(lab.namespace.read(proxy, lab.base), Ok(old.clone()));
         }
     }
 }
@@ -368,5 +369,5 @@ fn the_versions_of_a_base_with_one_peer_do_not_rise() {
     let base = digits(0).base(0).unwrap();
     namespace.write(0, base).unwrap();
     let file = namespace.file(base, 0).unwrap();
-    assert_eq!((file.writes, file.admin, file.users), (1, 1, 1));
+    assert_eq!((file.writes.len(), file.admin, file.users), (1, 1, 1));
 }

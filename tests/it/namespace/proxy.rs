@@ -9,28 +9,39 @@ use serde_json::Value;
 use super::Namespace;
 use super::directory::Prefix;
 use super::election::Role;
+use super::freeze::{Late, Sleeper};
 use super::message::{Reply, Request, Status};
-use super::replication::Change;
 use super::set::{Id, Set};
 use super::settings::Release;
 
 /// A request about one base.
-struct About<'a> {
-    request: Request<'a>,
-    base: usize,
+pub(super) struct About<'a> {
+    pub(super) request: Request<'a>,
+    pub(super) base: usize,
     /// The services of the parameter `service_id`.
-    named: Option<Vec<Id>>,
+    pub(super) named: Option<Vec<Id>>,
+}
+
+/// What the namespace knows of the request that it serves.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Serving {
+    /// Set if the request has waited in a socket, so that its caller is gone.
+    pub(super) late: Option<Late>,
+    /// The time that was spent on services that don't answer.
+    pub(super) waited: Duration,
+    /// The services that the request names, and that were not in the election.
+    pub(super) summoned: Set,
 }
 
 /// The answer of one service: its status, a message, and a body in JSON or none.
-struct Said(Status, String, String);
+pub(super) struct Said(Status, String, String);
 
 impl Said {
-    fn status(status: Status, message: &str) -> Self {
+    pub(super) fn status(status: Status, message: &str) -> Self {
         Self(status, message.to_owned(), String::new())
     }
 
-    fn done(body: String) -> Self {
+    pub(super) fn done(body: String) -> Self {
         Self(200, "OK".to_owned(), body)
     }
 }
@@ -45,7 +56,14 @@ impl Namespace {
 
     /// Sends a request. Let [`Reply::takes`] pass, then give the reply to [`Self::receive`].
     pub(crate) fn send(&mut self, request: Request<'_>) -> Reply {
-        let reply = self.route(request);
+        self.serve(request, None)
+    }
+
+    pub(super) fn serve(&mut self, request: Request<'_>, late: Option<Late>) -> Reply {
+        self.serving = Serving { late, ..Serving::default() };
+        let is_held = late.is_none() && self.sleeps(Sleeper::Proxy(request.proxy));
+        let mut reply = if is_held { self.hold_at_proxy(request) } else { self.route(request) };
+        reply.takes += std::mem::take(&mut self.serving).waited;
         if self.trace.is_some() {
             self.note_request(request, &reply);
         }
@@ -87,6 +105,7 @@ impl Namespace {
             ("GET", "admin/meta0_list") => Reply::new(200, self.list()),
             ("POST", "admin/meta0_force") => self.start_link(request.body),
             ("GET", "reference/show") => self.about_base(request),
+            ("POST", _) if request.path.contains("type=meta0") => self.about_meta0(request),
             ("POST", _) if route.starts_with("admin/") => self.about_base(request),
             _ if route.matches('/').count() == 2 => {
                 Reply::error(400, 400, "Invalid parameter 'namespace'")
@@ -103,8 +122,10 @@ impl Namespace {
     }
 
     fn conscience(&self, request: Request<'_>) -> Reply {
-        if request.parameter("type").as_deref() != Some("meta1") {
-            return Reply::error(404, 453, "Service type not managed");
+        match request.parameter("type").as_deref() {
+            Some("meta0") => return self.list_meta0s(),
+            Some("meta1") => {}
+            _ => return Reply::error(404, 453, "Service type not managed"),
         }
         let mut text = String::from("[");
         for (id, host) in self.hosts.iter().enumerate().filter(|(_, host)| host.is_listed) {
@@ -121,6 +142,9 @@ impl Namespace {
             return Reply::error(400, 400, "Missing SRVID");
         };
         let service = self.id(&address);
+        if self.sleeps(Sleeper::Service(service)) {
+            return Reply::error(504, 7, "Timeout").after(Duration::from_secs(5));
+        }
         if let Err(Said(status, message, _)) = self.connect(service, request) {
             return self.network_error(status, &message);
         }
@@ -136,17 +160,22 @@ impl Namespace {
     }
 
     /// A proxy doesn't even try a service that it takes for down.
-    fn connect(&self, service: Id, request: Request<'_>) -> Result<(), Said> {
+    fn connect(&mut self, service: Id, request: Request<'_>) -> Result<(), Said> {
         let bypasses = || {
             self.settings.release == Release::Master
                 && request.path.contains("bypass_service_down=")
         };
-        if !self.up.has(service) {
+        let is_frozen = self.sleeps(Sleeper::Service(service));
+        if !self.up.has(service) && !is_frozen {
             Err(Said::status(2, "[errno=111] Connection refused"))
-        } else if self.seems_up(service) || bypasses() {
-            Ok(())
-        } else {
+        } else if !self.seems_up(service) && !bypasses() {
             Err(Said::status(8, "Request avoided, service probably down"))
+        } else if is_frozen {
+            let timeout = self.settings.copy_timeout * if bypasses() { 2 } else { 1 };
+            self.hold(Sleeper::Service(service), request, timeout);
+            Err(Said::status(7, "Read timeout"))
+        } else {
+            Ok(())
         }
     }
 
@@ -168,7 +197,15 @@ impl Namespace {
             "admin/status" | "admin/has" => release > Release::V4_2,
             _ => true,
         });
-        let named = parameter.map(|text| text.split(',').map(|name| self.id(name)).collect());
+        let mut named: Option<Vec<_>> =
+            parameter.map(|text| text.split(',').map(|name| self.id(name)).collect());
+        // The other services have had their part of a request that waited for one.
+        if let Some(Late { sleeper: Sleeper::Service(service), .. }) = self.serving.late {
+            named = Some(vec![service]);
+        }
+        let queue = &self.databases[base.index()].queue;
+        self.serving.summoned =
+            named.iter().flatten().copied().filter(|it| !queue.contains(it)).collect();
         let about = About { request, base: base.index(), named };
         let is_several = about.named.as_ref().is_some_and(|named| named.len() > 1);
         match route {
@@ -187,6 +224,7 @@ impl Namespace {
             }
             "admin/get_properties" => self.get_properties(&about),
             "admin/set_properties" => self.set_properties(&about),
+            "admin/vacuum" => self.vacuum(&about),
             "reference/show" => self.show(&about),
             _ => Reply::error(404, 404, "No handler found"),
         }
@@ -198,7 +236,11 @@ impl Namespace {
     }
 
     /// Asks the services in turn, and returns the answer of each.
-    fn ask_all(&mut self, about: &About<'_>, ask: impl Fn(&mut Self, usize, Id) -> Said) -> Reply {
+    pub(super) fn ask_all(
+        &mut self,
+        about: &About<'_>,
+        ask: impl Fn(&mut Self, usize, Id) -> Said,
+    ) -> Reply {
         let (About { request, base, .. }, faults) = (about, self.settings.faults);
         let services = self.services(about);
         if services.is_empty() {
@@ -237,7 +279,11 @@ impl Namespace {
     }
 
     /// Asks the first service that is up. After a 431, the proxy asks meta0 and tries once more.
-    fn ask_first(&mut self, about: &About<'_>, ask: impl Fn(&mut Self, Id) -> Said) -> Reply {
+    pub(super) fn ask_first(
+        &mut self,
+        about: &About<'_>,
+        ask: impl Fn(&mut Self, Id) -> Said,
+    ) -> Reply {
         let mut said = Said::status(2, "");
         for _ in 0..2 {
             let mut services = self.services(about).into_iter();
@@ -253,6 +299,7 @@ impl Namespace {
         match said {
             Said(200, _, body) => Reply::new(200, body),
             Said(503, ..) => Reply::failure(503).after(self.settings.election_timeout),
+            _ if !self.serving.waited.is_zero() => self.network_error(7, "Read timeout"),
             _ if about.named.is_some() && !is_down => Reply::new(200, String::new()),
             Said(status, ..) => Reply::failure(status),
         }
@@ -318,91 +365,13 @@ impl Namespace {
         };
         let (from, to) = (self.id(from), self.id(to));
         match self.connect(to, about.request) {
+            Ok(()) if self.sleeps(Sleeper::Service(from)) => {
+                self.hold(Sleeper::Service(from), about.request, self.settings.copy_timeout);
+                self.network_error(7, "Read timeout")
+            }
             Ok(()) => self.start_transfer(about.base, from, to),
             Err(Said(status, message, _)) => self.network_error(status, &message),
         }
-    }
-
-    fn get_properties(&mut self, about: &About<'_>) -> Reply {
-        let is_local =
-            self.settings.release == Release::Master && about.request.parameter("local").is_some();
-        let mut reply = self.ask_first(about, |namespace, service| {
-            let role = if is_local { Role::Alone } else { namespace.role(about.base, service) };
-            match role {
-                Role::Undecided => Said::status(503, ""),
-                Role::Unmanaged => Said::status(431, ""),
-                _ => namespace.properties(about.base, service),
-            }
-        });
-        if reply.body.is_empty() {
-            reply.body.push_str(r#"{"properties":{},"system":{}}"#);
-        }
-        reply
-    }
-
-    fn properties(&self, base: usize, service: Id) -> Said {
-        let Some(file) = self.databases[base].file(service) else { return Said::status(431, "") };
-        let (mut user, mut system) = (Vec::new(), String::new());
-        for (key, value) in &file.keys {
-            let value = Value::from(value.as_str());
-            match key.strip_prefix("user.") {
-                Some(key) => user.push(format!(r#""{key}":{value}"#)),
-                None => write!(system, r#""{key}":{value},"#).unwrap(),
-            }
-        }
-        if !file.peers.is_empty() {
-            write!(system, r#""sys.peers":"{}","#, self.addresses(file.peers)).unwrap();
-        }
-        let (user, admin, users) = (user.join(","), file.admin, file.users);
-        Said::done(format!(
-            "{{\"properties\":{{{user}}},\"system\":{{{system}\"sys.type\":\"meta1\",\
-             \"version:main.admin\":\"{admin}:0\",\"version:main.services\":\"1:0\",\
-             \"version:main.users\":\"{users}:0\"}}}}"
-        ))
-    }
-
-    fn set_properties(&mut self, about: &About<'_>) -> Reply {
-        let Some(change) = self.read_properties(about.request.body) else {
-            return Reply::error(400, 400, "No valid properties found in JSON object");
-        };
-        let set = |namespace: &mut Self, base, mut service| {
-            let mut role = namespace.role(base, service);
-            if let (Role::SlaveOf(master), None) = (role, &about.named) {
-                (service, role) = (master, namespace.role(base, master));
-            }
-            match role {
-                Role::SlaveOf(master) => Said::status(303, namespace.address(master)),
-                Role::Undecided => Said::status(503, ""),
-                Role::Unmanaged => Said::status(431, "Base not managed"),
-                _ if namespace.databases[base].file(service).is_none() => Said::status(431, ""),
-                _ if namespace.commit(base, service, &change) => Said::done("{}".to_owned()),
-                _ => Said::status(503, ""),
-            }
-        };
-        let is_master = self.settings.release == Release::Master;
-        if about.named.is_some() && !is_master {
-            return self.ask_all(about, set);
-        }
-        let reply = self.ask_first(about, |namespace, service| set(namespace, about.base, service));
-        if reply.http == 200 && is_master { Reply::no_content() } else { reply }
-    }
-
-    fn read_properties(&mut self, body: &str) -> Option<Change> {
-        let body: Value = serde_json::from_str(body).ok()?;
-        let (mut peers, mut keys) = (None, Vec::new());
-        for (section, prefix) in [("properties", "user."), ("system", "")] {
-            for (key, value) in body[section].as_object().into_iter().flatten() {
-                let (key, value) = (format!("{prefix}{key}"), value.as_str()?);
-                if key == "sys.peers" {
-                    peers = Some(self.set(value.split(',').filter(|name| !name.is_empty())));
-                } else if key.starts_with("sys.") || key.starts_with("user.") {
-                    keys.push((key, value.to_owned()));
-                } else {
-                    return None;
-                }
-            }
-        }
-        (peers.is_some() || !keys.is_empty()).then_some(Change::Properties { peers, keys })
     }
 
     /// No container has the ID of a base.

@@ -1,10 +1,14 @@
 //! How changes and whole files get from one service to another.
 
-use super::database::{File, Writes};
+use std::sync::Arc;
+
+use super::database::File;
+use super::history::{Fact, Means};
 use super::message::Reply;
 use super::set::{Id, Set};
 use super::settings::Release;
-use super::{Event, Namespace, Work};
+use super::writes::Writes;
+use super::{Namespace, Work};
 
 /// A transaction.
 #[derive(Debug, Clone)]
@@ -13,6 +17,7 @@ pub(super) enum Change {
     /// An empty value deletes its key.
     Properties {
         peers: Option<Set>,
+        spelling: Option<Arc<str>>,
         keys: Vec<(String, String)>,
     },
 }
@@ -21,8 +26,10 @@ impl Change {
     fn apply(&self, file: &mut File) {
         match self {
             Self::Write(write) => file.writes |= write,
-            Self::Properties { peers, keys } => {
-                file.peers = peers.unwrap_or(file.peers);
+            Self::Properties { peers, spelling, keys } => {
+                if let Some(peers) = peers {
+                    (file.peers, file.spelling) = (*peers, spelling.clone());
+                }
                 file.keys.retain(|(old, _)| keys.iter().all(|(key, _)| key != old));
                 file.keys.extend(keys.iter().filter(|(_, value)| !value.is_empty()).cloned());
                 file.keys.sort_unstable();
@@ -54,8 +61,6 @@ pub(super) struct Transfer {
     from: Id,
     to: Id,
     file: Option<File>,
-    /// Whether the receiver was the master when it began.
-    was_master: bool,
 }
 
 /// The peers of a master, by their answer to a change.
@@ -82,13 +87,18 @@ impl Namespace {
         // Versions are counted only where there is replication.
         let is_committed = if peers.is_empty() {
             change.apply(self.databases[base].open(master));
+            if let Change::Write(write) = change {
+                self.record_write(base, master, write);
+            }
             true
         } else {
             self.replicate(base, master, change, &before)
         };
         if is_committed && after.peers != before.peers {
             let old = peers | Set::of(master);
-            self.events.push(Event::Peers { base, old, new: after.peers });
+            let lists = [old, if before.peers.is_empty() { old } else { before.peers }];
+            self.databases[base].agreed = after.peers;
+            self.record(base, Fact::Peers { lists, new: after.peers });
         }
         is_committed
     }
@@ -117,9 +127,14 @@ impl Namespace {
         let is_committed = answers.applied.is_majority_of(peers);
         if is_committed {
             change.apply_and_count(self.databases[base].open(master));
+            if let Change::Write(write) = change {
+                self.record_write(base, master, write);
+            }
         } else if answers.applied.len() > 1 {
             note!(self, "  the master of {} rolls back what a slave keeps", self.base(base));
-            self.databases[base].has_leftover_change = true;
+            if let Change::Write(write) = change {
+                self.databases[base].rolled_back |= write;
+            }
         }
         let all_agree = [answers.behind, answers.ahead_by_one]
             .iter()
@@ -129,13 +144,6 @@ impl Namespace {
                 self.overwrite(base, master, peer);
             }
         }
-        let database = &mut self.databases[base];
-        let is_twin = |peer| {
-            database.file(peer).zip(database.file(master)).is_some_and(|(own, other)| {
-                own != other && !own.is_behind(other) && !other.is_behind(own)
-            })
-        };
-        database.has_twins |= is_committed && peers.iter().any(is_twin);
         self.settle(base);
         is_committed
     }
@@ -151,8 +159,14 @@ impl Namespace {
             );
             return;
         }
+        self.record_preference(base, master, Some(slave));
         let database = &mut self.databases[base];
-        database.replica(slave).file = database.file(master).cloned();
+        let file = database.file(master).cloned();
+        if (self.serving.summoned - database.row).has(slave) {
+            self.destroy(base, slave, file, Means::Summons);
+        } else {
+            database.replica(slave).file = file;
+        }
     }
 
     /// `to` fetches the file of `from`, whatever their versions.
@@ -164,15 +178,15 @@ impl Namespace {
         if file.is_none() {
             return Reply::error(404, 431, "sqlite3_open error");
         }
-        self.events.push(Event::Copy { base, to, at: self.now });
-        let was_master = self.databases[base].queue.first() == Some(&to);
-        let work = Work::Transfer(Transfer { base, from, to, file, was_master });
+        self.record(base, Fact::Copy { at: self.now });
+        let work = Work::Transfer(Transfer { base, from, to, file });
         let (faults, timeout) = (self.settings.faults, self.settings.copy_timeout);
-        if !self.dice.chance(faults.slow_copies) {
+        let is_late = self.serving.late.is_none() && std::mem::take(&mut self.delays_a_copy);
+        if !is_late && (self.serving.late.is_some() || !self.dice.chance(faults.slow_copies)) {
             let takes = self.dice.time_up_to(self.settings.copy_time);
             return Reply::no_content().after_job(takes, self.start_job(takes, work));
         }
-        if self.dice.chance(faults.late_copies) {
+        if is_late || self.dice.chance(faults.late_copies) {
             let takes = timeout + self.dice.time_up_to(timeout);
             self.start_job(takes, work);
         } else if self.settings.release == Release::Master {
@@ -193,7 +207,7 @@ impl Namespace {
     }
 
     pub(super) fn end_transfer(&mut self, transfer: Transfer) -> Result<(), Reply> {
-        let Transfer { base, from, to, file, was_master } = transfer;
+        let Transfer { base, from, to, file } = transfer;
         let file = file.ok_or_else(|| self.network_error(3, "Connection reset by peer"))?;
         let queue = &self.databases[base].queue;
         // Older releases overwrite even the file of a master.
@@ -204,9 +218,7 @@ impl Namespace {
                 return Err(Reply::error(500, 472, "only accepted from the master"));
             }
         }
-        let is_master = queue.first() == Some(&to);
-        self.databases[base].is_overwritten_late |= is_master && !was_master;
-        self.databases[base].replica(to).file = Some(file);
+        self.destroy(base, to, Some(file), Means::Copy);
         note!(self, "copy arrives at {}: {}", self.address(to), self.describe(self.base(base)));
         self.settle(base);
         Ok(())
@@ -214,8 +226,10 @@ impl Namespace {
 
     /// Deletes the file of a service, which then leaves the election. Returns whether it had one.
     pub(super) fn remove_file(&mut self, base: usize, service: Id) -> bool {
-        let Some(file) = self.databases[base].take_file(service) else { return false };
-        self.events.push(Event::Removal { base, service, writes: file.writes });
+        if self.databases[base].file(service).is_none() {
+            return false;
+        }
+        self.destroy(base, service, None, Means::Removal);
         self.leave(base, service);
         true
     }

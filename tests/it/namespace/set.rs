@@ -33,6 +33,11 @@ impl Set {
         2 * (self & all).len() > all.len()
     }
 
+    /// The number of services that are in only one of two sets.
+    pub(crate) fn distance(self, other: Self) -> usize {
+        Self(self.0 ^ other.0).len()
+    }
+
     pub(crate) fn insert(&mut self, service: Id) {
         *self = *self | Self::of(service);
     }

@@ -42,7 +42,7 @@ impl Release {
 
     /// Whether a member of an election sends its peers to the services that it invites.
     pub(super) fn passes_peers(self) -> bool {
-        self >= Self::V7
+        self >= Self::V5_2_2
     }
 }
 
@@ -55,6 +55,8 @@ pub(crate) struct Settings {
     pub(crate) has_replication: bool,
     /// Whether `meta0_list` has all prefixes, or only the first one of each base.
     pub(crate) lists_all_prefixes: bool,
+    /// Whether a link has only the first prefix of each base, which saves time.
+    pub(crate) has_short_links: bool,
     /// The maximum time of a link. It takes at least two sevenths of this.
     pub(crate) link_time: Duration,
     /// The maximum time of a copy that is not slow.
@@ -74,6 +76,7 @@ impl Default for Settings {
             reported_release: None,
             has_replication: true,
             lists_all_prefixes: false,
+            has_short_links: false,
             link_time: Duration::from_millis(3500),
             copy_time: Duration::from_millis(500),
             copy_timeout: Duration::from_secs(30),
@@ -95,6 +98,12 @@ pub(crate) struct Faults {
     pub(crate) slow_copies: u8,
     /// Such a copy still arrives, within a second time-out.
     pub(crate) late_copies: u8,
+    /// A link arrives late, and maybe several times.
+    pub(crate) late_links: u8,
+    /// A service that freezes leaves a node in an election.
+    pub(crate) orphans: u8,
+    /// A slave keeps following a master that has frozen.
+    pub(crate) split_slaves: u8,
     /// A client writes while the proxy goes from one peer to the next.
     pub(crate) writes_between_peers: u8,
     /// The maximum seconds until the conscience and the proxies know of a stop or a start.

@@ -1,0 +1,149 @@
+//! For one base of each kind: every fault at every request, then every further fault at every later
+//! request. A client writes before each request.
+//!
+//! A run can't be cloned, so each combination is a schedule that is played from its start.
+
+use itertools::Itertools;
+
+use super::schedule::{Incident, Leg, Past, Schedule, Shape, State};
+use super::tally::{Played, Tally};
+use super::watch::Excuse;
+use crate::namespace::{Flaw, Release};
+
+/// The routes that change a base or the mapping.
+const CHANGES: [&str; 5] =
+    ["admin/set_properties", "admin/copy", "admin/vacuum", "admin/meta0_force", "admin/remove"];
+
+/// A run with faults can repeat a request for minutes. Faults are tried at this number of requests.
+const REQUESTS: usize = 150;
+
+/// The faults to try at a request with this route.
+type Faults = fn(&str) -> Vec<Incident>;
+
+fn all_faults(route: &str) -> Vec<Incident> {
+    let mut faults = vec![
+        Incident::RequestLost,
+        Incident::ReplyLost,
+        Incident::PageInstead(502),
+        Incident::PageAfter(504),
+        Incident::Stall(65),
+        Incident::Stop,
+        Incident::Kill,
+        Incident::Up,
+        Incident::FreezeProxy(100),
+        Incident::FreezeMeta0(1),
+    ];
+    faults.extend((0..4).flat_map(|place| [Incident::Down(place), Incident::Freeze(place, 45)]));
+    faults.extend(delays(route));
+    faults
+}
+
+/// The faults that only a copy or a link has.
+fn delays(route: &str) -> Vec<Incident> {
+    match route {
+        "admin/copy" => vec![Incident::LateCopy],
+        "admin/meta0_force" => vec![Incident::LateLink, Incident::PushLost(1)],
+        _ => Vec::new(),
+    }
+}
+
+/// One fault of each family, and only at the requests that change something.
+fn main_faults(route: &str) -> Vec<Incident> {
+    if !CHANGES.contains(&route) {
+        return Vec::new();
+    }
+    let faults = [Incident::PageInstead(502), Incident::ReplyLost, Incident::Kill];
+    let services = [Incident::Down(0), Incident::Down(1), Incident::Freeze(3, 45)];
+    faults.into_iter().chain(services).chain(delays(route)).collect()
+}
+
+/// One base of each kind, without faults.
+fn kinds(release: Release) -> [Schedule; 9] {
+    let moved = Schedule {
+        release,
+        digits: 1,
+        replicas: 3,
+        bases: vec![Shape::default()],
+        jobs: 1,
+        batch: 200,
+        writes: 100,
+        removes_kept: true,
+        legs: vec![Leg::default()],
+        ..Schedule::default()
+    };
+    let shaped = |shape| Schedule { bases: vec![shape], ..moved.clone() };
+    let dead = |count| State::Dead { services: (0..count).collect(), legs: usize::MAX };
+    let back = Leg { is_back: true, ..Leg::default() };
+    [
+        shaped(Shape { past: Past::Unused, ..Shape::default() }),
+        Schedule { replicas: 1, ..moved.clone() },
+        shaped(Shape { surplus: 1, is_only_resized: true, ..Shape::default() }),
+        Schedule { state: dead(1), ..moved.clone() },
+        Schedule { state: dead(2), ..shaped(Shape { past: Past::Stale, ..Shape::default() }) },
+        Schedule { state: dead(3), ..moved.clone() },
+        Schedule { state: State::Renumbered(vec![0, 1]), ..moved.clone() },
+        Schedule {
+            state: State::Dead { services: vec![0, 1, 2], legs: 1 },
+            legs: vec![Leg::default(), back],
+            ends_back: true,
+            ..moved.clone()
+        },
+        moved,
+    ]
+}
+
+/// Adds each fault at each request after the last fault of a schedule, and does so again for each
+/// further entry of `levels`. A schedule that fails gets no more faults.
+fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Played) {
+    let played = play(schedule);
+    let (Some((faults, deeper)), Ok(())) = (levels.split_first(), played.verdict) else { return };
+    let last = schedule.legs.last().unwrap();
+    let passed: usize = last.incidents.iter().map(|(gap, _)| gap).sum();
+    let first = usize::from(!last.incidents.is_empty());
+    for (gap, route) in played.routes.iter().skip(passed).enumerate().take(REQUESTS).skip(first) {
+        for fault in faults(route) {
+            let mut next = schedule.clone();
+            next.legs.last_mut().unwrap().incidents.push((gap, fault));
+            // Further faults hit the run that continues.
+            if matches!(fault, Incident::Kill) {
+                next.legs.push(Leg { is_back: last.is_back, ..Leg::default() });
+            }
+            extend(&next, deeper, play);
+        }
+    }
+}
+
+#[track_caller]
+fn assert_all_hold(levels: &[Faults]) {
+    let starts = [Release::Master, Release::V6].into_iter().flat_map(kinds).collect_vec();
+    let tally = Tally::of_parts(starts.len(), |part, play| extend(&starts[part], levels, play));
+    tally.print();
+    tally.assert_within(|excuse| match excuse {
+        // Three of the kinds lose writes by their definition.
+        Excuse::Fork(_) => 300,
+        Excuse::Flaw(Flaw::RolledBack) => 1,
+        Excuse::Flaw(Flaw::ReturnedPeer) => 100,
+    });
+}
+
+#[test]
+fn no_fault_at_any_request_loses_a_write() {
+    assert_all_hold(&[all_faults]);
+}
+
+#[test]
+fn no_pair_of_the_main_faults_at_changes_loses_a_write() {
+    assert_all_hold(&[main_faults, main_faults]);
+}
+
+#[test]
+#[ignore = "takes hours"]
+fn no_pair_of_faults_loses_a_write() {
+    assert_all_hold(&[all_faults, all_faults]);
+}
+
+#[test]
+#[ignore = "takes many minutes"]
+fn no_triple_of_the_main_faults_at_changes_loses_a_write() {
+    assert_all_hold(&[main_faults, main_faults, main_faults]);
+}

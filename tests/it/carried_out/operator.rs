@@ -1,0 +1,240 @@
+//! The operator of a schedule starts its runs, follows the hints of the program, and starts the
+//! services that are down.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+use meta0::{Run, RunOptions, RunReport};
+
+use super::judge::{self, Breach, Verdict, Way, fail, kind_of};
+use super::player::{Outcome, Player};
+use super::schedule::{Leg, Schedule, Scope, Sequel, State};
+use super::stage::{ADDRESSES, Stage};
+use crate::namespace::{Faults, PROXIES, Set};
+
+/// Long enough for copies and links to end, and for all services to load their prefixes.
+const CALM: Duration = Duration::from_secs(62);
+
+/// The number of times that the operator repeats a command.
+const REPEATS: usize = 5;
+
+/// The options of an operator who has stopped the clients, as the hint for `single_replica` asks.
+fn with_clients_stopped(options: RunOptions) -> RunOptions {
+    options
+}
+
+pub(super) struct Operator<'a> {
+    pub(super) player: Player,
+    schedule: &'a Schedule,
+    /// The dead services that have not returned.
+    dead: Set,
+    has_stopped_clients: bool,
+    /// The requests of the last leg that was played.
+    pub(super) routes: Vec<String>,
+}
+
+impl<'a> Operator<'a> {
+    pub(super) fn new(schedule: &'a Schedule, has_trace: bool) -> Self {
+        let mut player = Player::new(Stage::new(schedule, has_trace), schedule.seed);
+        player.writes = schedule.writes;
+        let dead = player.stage.dead;
+        Self { player, schedule, dead, has_stopped_clients: false, routes: Vec::new() }
+    }
+
+    /// Plays the schedule. A loss is reported before a request that only broke its condition.
+    pub(super) fn play(&mut self) -> Verdict<()> {
+        match (self.play_plans(), self.player.watch.risk.take()) {
+            (Err(Breach { rule, details }), Some(risk)) => {
+                fail(rule, format!("{details}\nbefore that, {}: {}", risk.rule, risk.details))
+            }
+            (Ok(()), Some(risk)) => Err(risk),
+            (verdict, None) => verdict,
+        }
+    }
+
+    fn play_plans(&mut self) -> Verdict<()> {
+        let Schedule { state, legs, sequel, ends_back, .. } = self.schedule;
+        let dead_legs = if let State::Dead { legs, .. } = state { *legs } else { 0 };
+        self.disturb(legs, dead_legs)?;
+        if dead_legs > legs.len() || sequel.is_some() {
+            let report = self.finish(false)?;
+            if let Some(sequel) = sequel.as_ref().filter(|_| report.stuck.is_empty()) {
+                self.play_sequel(sequel)?;
+            }
+        }
+        while self.schedule.returns_singly && self.dead.len() > 1 {
+            let place = self.schedule.seed as usize % self.dead.len();
+            self.start(self.dead.iter().skip(place).take(1).collect());
+            self.player.pass(CALM)?;
+            self.player.note(|| "=== repeat, since a service has returned".to_owned());
+            self.run(&self.options(false), &Leg::default())?;
+        }
+        self.start(self.dead);
+        self.finish(*ends_back && self.can_go_back()).map(drop)
+    }
+
+    /// More services die, and a second plan replaces them.
+    fn play_sequel(&mut self, sequel: &Sequel) -> Verdict<()> {
+        self.start(self.dead);
+        self.player.pass(CALM)?;
+        self.player.note(|| "=== a second plan".to_owned());
+        self.player.stage.plan_again(self.schedule, sequel);
+        self.player.watch.may_remove_kept = false;
+        self.dead = self.player.stage.dead;
+        self.disturb(&sequel.legs, usize::MAX)?;
+        self.finish(false).map(drop)
+    }
+
+    /// The old addresses of renumbered services don't return.
+    fn can_go_back(&self) -> bool {
+        !matches!(self.schedule.state, State::Renumbered(_))
+    }
+
+    /// Plays runs with faults. The dead services return before leg number `dead_legs`.
+    fn disturb(&mut self, legs: &[Leg], dead_legs: usize) -> Verdict<()> {
+        self.player.most_down = self.most_down();
+        self.player.stage.namespace.settings.faults = self.schedule.faults;
+        for (number, leg) in legs.iter().enumerate() {
+            if number == dead_legs {
+                self.start(self.dead);
+            }
+            let is_back = leg.is_back && self.can_go_back();
+            self.player.note(|| format!("=== disturbed run, back: {is_back}, {:?}", leg.scope));
+            self.player.spares_dead_bases |= is_back;
+            self.player.stage.namespace.replay_list(leg.replayed_links.into());
+            self.player.watch.may_remove_kept |= leg.removes_kept;
+            let options = self.options(is_back).remove_kept(leg.removes_kept);
+            let outcome = self.run(&options, leg)?;
+            self.routes = std::mem::take(&mut self.player.routes);
+            if let Some(Ok(report)) = outcome
+                && let Some(options) = self.follow_hints(&options, &report)
+            {
+                self.run(&options, &Leg { scope: leg.scope, ..Leg::default() })?;
+            }
+            self.player.pass(Duration::from_secs(leg.pause.into()))?;
+        }
+        self.player.calm_down(Faults { races: self.schedule.faults.races, ..Faults::default() })
+    }
+
+    fn run(&mut self, options: &RunOptions, leg: &Leg) -> Verdict<Option<Outcome>> {
+        let Stage { namespace, plan, .. } = &self.player.stage;
+        let mut options = options.clone();
+        if let Some(seconds) = self.schedule.patience {
+            options = options.patience(Duration::from_secs(seconds.into()));
+        }
+        let run = match leg.scope {
+            Scope::Whole => Run::new(plan, &options),
+            Scope::Wave(wave) => Run::new(plan, &options.wave(wave % plan.waves().len().max(1))),
+            Scope::Settle => Run::new(plan, &options.settle(true)),
+            Scope::Audit => Run::audit(plan.digits(), namespace.listed(), &options.back(false)),
+        };
+        self.player.drive(run, &leg.incidents)
+    }
+
+    fn options(&self, is_back: bool) -> RunOptions {
+        let Schedule { jobs, batch, allows_changed, .. } = *self.schedule;
+        let options = RunOptions::new("NS").proxies(PROXIES).jobs(jobs).batch(batch);
+        let options = options.back(is_back).allow_changed(allows_changed);
+        if self.has_stopped_clients { with_clients_stopped(options) } else { options }
+    }
+
+    /// Does what a report asks for beside a repeat. Returns the new options, if they differ.
+    fn follow_hints(&mut self, options: &RunOptions, report: &RunReport) -> Option<RunOptions> {
+        let kinds = kinds(report);
+        let mut next = options.clone();
+        if self.schedule.removes_kept && kinds.iter().any(|kind| kind == "kept") {
+            self.player.watch.may_remove_kept = true;
+            next = next.remove_kept(true);
+        }
+        if kinds.iter().any(|kind| kind == "single_replica") {
+            (self.has_stopped_clients, self.player.writes) = (true, 0);
+            next = with_clients_stopped(next);
+        }
+        self.player.note(|| format!("the report has {kinds:?}"));
+        (next != *options).then_some(next)
+    }
+
+    /// The number of services that may be down at once, beside the dead ones.
+    fn most_down(&self) -> usize {
+        let Stage { subjects, dead, .. } = &self.player.stage;
+        let sizes = subjects.iter().flat_map(|subject| [subject.old.len(), subject.new.len()]);
+        let spare = (sizes.filter(|size| *size > 0).min().unwrap_or(1) - 1) / 2;
+        match self.schedule.state {
+            // In that state, restarts lose writes before any run can prevent it.
+            State::Halfway(_) => 0,
+            _ if !dead.is_empty() => spare.saturating_sub(dead.len()),
+            // A base with one or two replicas has no majority meanwhile, but loses nothing.
+            _ => spare.max(1),
+        }
+    }
+
+    fn start(&mut self, services: Set) {
+        self.dead = self.dead - services;
+        services.iter().for_each(|service| self.player.stage.namespace.start(ADDRESSES[service]));
+    }
+
+    /// Restarts the services that jam an election. Returns whether there were some.
+    fn restart_jamming(&mut self) -> bool {
+        let Stage { namespace, subjects, .. } = &mut self.player.stage;
+        let jamming = subjects.iter().fold(Set::EMPTY, |all, it| all | namespace.jamming(it.base));
+        for service in (jamming & namespace.up()).iter() {
+            let address = namespace.address(service).to_owned();
+            namespace.stop(&address);
+            namespace.start(&address);
+        }
+        !jamming.is_empty()
+    }
+
+    /// Undisturbed runs complete the plan, and the result is judged.
+    fn finish(&mut self, ends_back: bool) -> Verdict<RunReport> {
+        self.player.spares_dead_bases |= ends_back;
+        let outcome = self.repeat(ends_back)?;
+        let Player { stage: Stage { namespace, subjects, .. }, watch, .. } = &mut self.player;
+        subjects.iter().try_for_each(|it| judge::keeps_writes(namespace, watch, it.base))?;
+        let (report, removes_kept) = match outcome {
+            (Ok(report), removes_kept) => (report, removes_kept),
+            (Err(error), _) => return fail("an undisturbed run fails", error),
+        };
+        if report.stuck.is_empty() && !report.is_complete() {
+            return fail("an undisturbed run is not complete", format!("{report:?}"));
+        }
+        if report.is_complete() && subjects.iter().any(|it| namespace.is_stale(it.base)) {
+            return fail("a meta0 is stale after a complete run", "");
+        }
+        // Services load missing bases by themselves, and those that a stale meta0 has hidden.
+        namespace.pass(CALM);
+        let way = Way { ends_back, removes_kept };
+        for subject in subjects {
+            match report.stuck.iter().find(|stuck| stuck.base == subject.base) {
+                Some(stuck) => judge::stuck(namespace, watch, subject, &stuck.reason, way)?,
+                None => judge::finished(namespace, watch, subject, way)?,
+            }
+        }
+        self.player.pass(Duration::ZERO).map(|()| report)
+    }
+
+    /// Repeats the command while its report, or a jammed election, gives a reason. Returns the last
+    /// outcome, and whether that run was to remove kept copies.
+    fn repeat(&mut self, is_back: bool) -> Verdict<(Outcome, bool)> {
+        let mut options = self.options(is_back);
+        for repeats_left in (0..=REPEATS).rev() {
+            self.player.pass(CALM)?;
+            self.player.note(|| format!("=== undisturbed run, back: {is_back}"));
+            let outcome = self.player.play(&options, &[])?.unwrap();
+            let next = outcome.as_ref().ok().and_then(|report| self.follow_hints(&options, report));
+            let is_unanswered =
+                outcome.as_ref().is_ok_and(|report| kinds(report).contains(&"unanswered".into()));
+            if !(self.restart_jamming() || is_unanswered || next.is_some()) || repeats_left == 0 {
+                return Ok((outcome, options == options.clone().remove_kept(true)));
+            }
+            options = next.unwrap_or(options);
+        }
+        unreachable!("the last repeat returns")
+    }
+}
+
+/// The reasons why bases are stuck, and why old copies stay.
+fn kinds(report: &RunReport) -> Vec<String> {
+    let stuck = report.stuck.iter().map(|stuck| kind_of(&stuck.reason));
+    stuck.chain(report.old_copies.iter().map(|copies| kind_of(&copies.reason))).collect_vec()
+}

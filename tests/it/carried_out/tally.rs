@@ -1,0 +1,116 @@
+//! Plays many schedules on all cores, and counts their failures and their excuses.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::{fmt, panic, thread};
+
+use super::judge::{Verdict, fail};
+use super::number_in;
+use super::operator::Operator;
+use super::schedule::Schedule;
+use super::watch::Excuse;
+
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    pub(super) schedules: u32,
+    /// For each rule, the number of schedules that broke it.
+    pub(super) failures: BTreeMap<&'static str, u32>,
+    pub(super) excuses: BTreeMap<Excuse, Excused>,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Excused {
+    pub(super) schedules: u32,
+    writes: u32,
+}
+
+/// The result of one schedule.
+pub(super) struct Played {
+    pub(super) verdict: Verdict<()>,
+    excused: BTreeMap<Excuse, u32>,
+    /// The requests of its last leg.
+    pub(super) routes: Vec<String>,
+}
+
+/// Plays a schedule. A panic is a breach.
+pub(super) fn play(schedule: &Schedule) -> Played {
+    let played = panic::catch_unwind(|| {
+        let mut operator = Operator::new(schedule, false);
+        let verdict = operator.play();
+        Played { verdict, excused: operator.player.watch.excused(), routes: operator.routes }
+    });
+    played.unwrap_or_else(|_| Played {
+        verdict: fail("the schedule panics", ""),
+        excused: BTreeMap::new(),
+        routes: Vec::new(),
+    })
+}
+
+impl Tally {
+    pub(super) fn add(&mut self, played: &Played) {
+        self.schedules += 1;
+        if let Err(breach) = &played.verdict {
+            *self.failures.entry(breach.rule).or_default() += 1;
+        }
+        for (excuse, writes) in &played.excused {
+            let excused = self.excuses.entry(*excuse).or_default();
+            excused.schedules += 1;
+            excused.writes += writes;
+        }
+    }
+
+    /// Calls `work` for each number below `parts`, on `META0_THREADS` threads or on all cores. It
+    /// gets a function that plays and counts a schedule, and prints it if it fails.
+    pub(super) fn of_parts(
+        parts: usize,
+        work: impl Fn(usize, &dyn Fn(&Schedule) -> Played) + Sync,
+    ) -> Self {
+        let cores = || thread::available_parallelism().map_or(1, usize::from);
+        let threads = number_in("META0_THREADS").map_or_else(cores, |count| count as usize);
+        let (tally, next) = (Mutex::new(Self::default()), AtomicUsize::new(0));
+        let count = |schedule: &Schedule| {
+            let played = play(schedule);
+            tally.lock().unwrap().add(&played);
+            if let Err(breach) = &played.verdict {
+                writeln!(io::stdout(), "{}: {}", breach.rule, schedule.to_json()).unwrap();
+            }
+            played
+        };
+        let take = || Some(next.fetch_add(1, Ordering::Relaxed)).filter(|part| *part < parts);
+        thread::scope(|scope| {
+            for _ in 0..threads.max(1) {
+                scope.spawn(|| std::iter::from_fn(take).for_each(|part| work(part, &count)));
+            }
+        });
+        tally.into_inner().unwrap()
+    }
+
+    /// No schedule has failed. Of 1,000 schedules, at most `most` need each excuse.
+    #[track_caller]
+    pub(super) fn assert_within(&self, most: impl Fn(Excuse) -> u32) {
+        assert!(self.failures.is_empty(), "{self}");
+        for (excuse, excused) in &self.excuses {
+            let allowed = (u64::from(most(*excuse)) * u64::from(self.schedules)).div_ceil(1000);
+            assert!(u64::from(excused.schedules) <= allowed, "too many {excuse:?}: {self}");
+        }
+    }
+
+    pub(super) fn print(&self) {
+        write!(io::stdout(), "{self}").unwrap();
+    }
+}
+
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{} schedules", self.schedules)?;
+        for (rule, count) in &self.failures {
+            writeln!(f, "{count:8} fail: {rule}")?;
+        }
+        for (excuse, Excused { schedules, writes }) in &self.excuses {
+            writeln!(f, "{schedules:8} excuse {writes} writes: {excuse:?}")?;
+        }
+        Ok(())
+    }
+}

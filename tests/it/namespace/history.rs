@@ -1,0 +1,269 @@
+//! What the namespace records for a judge. Each event has the facts of its moment.
+
+use std::time::Duration;
+
+use super::Namespace;
+use super::database::File;
+use super::set::{Id, Set};
+use super::writes::Writes;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Event {
+    /// The index of the base.
+    pub(crate) base: usize,
+    pub(crate) fact: Fact,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum Fact {
+    /// A master has stored peers. `lists` are those of its election and of its file.
+    Peers {
+        lists: [Set; 2],
+        new: Set,
+    },
+    /// A caller sends a link to a row that is neither a fork nor the stored peers.
+    Link {
+        lists: [Set; 2],
+        new: Set,
+    },
+    /// The row has changed, after these writes were acknowledged.
+    Row {
+        old: Set,
+        new: Set,
+        acknowledged: Writes,
+    },
+    Fork(Fork),
+    /// A copy begins.
+    Copy {
+        at: Duration,
+    },
+    Destruction(Destruction),
+    /// OpenIO prefers a file that lacks these acknowledged writes, because of a flaw.
+    Loss {
+        flaw: Flaw,
+        writes: Writes,
+    },
+}
+
+/// A link makes a base continue without a majority of its peers.
+#[derive(Debug, Clone)]
+pub(crate) struct Fork {
+    pub(crate) kind: ForkKind,
+    /// The number of the run that sent the link.
+    pub(crate) run: usize,
+    /// Whether the row changes by more than one service.
+    pub(crate) is_leap: bool,
+    /// The peers that are left behind.
+    pub(crate) left: Set,
+    /// The acknowledged writes that the survivors lack.
+    pub(crate) lacking: Writes,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ForkKind {
+    Restored,
+    StartedEmpty,
+    /// A base that started empty returns to its old services.
+    WayBack,
+}
+
+/// A fault of OpenIO that the manual names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Flaw {
+    /// A slave kept a change that was rolled back, and has the master's version with other data.
+    RolledBack,
+    /// A peer that a fork left behind has returned, and the copies have diverged.
+    ReturnedPeer,
+}
+
+impl Flaw {
+    pub(crate) const ALL: [Self; 2] = [Self::RolledBack, Self::ReturnedPeer];
+}
+
+/// A file is deleted or replaced.
+#[derive(Debug, Clone)]
+pub(crate) struct Destruction {
+    pub(crate) service: Id,
+    pub(crate) means: Means,
+    pub(crate) row: Set,
+    /// The services that have a file afterwards.
+    pub(crate) holders: Set,
+    /// Whether the service counts in a majority.
+    pub(crate) is_voter: bool,
+    /// The acknowledged writes that the service loses, and that no service of the row has.
+    pub(crate) off_the_row: Writes,
+    /// Those of them that no service has.
+    pub(crate) last: Writes,
+    /// The acknowledged writes that it loses, and that a service of the row lacks without a flaw.
+    pub(crate) not_everywhere: Writes,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Means {
+    Removal,
+    Copy,
+    /// A request names a service outside the row, which joins the election and fetches the base.
+    Summons,
+}
+
+/// When a request was sent.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Origin {
+    /// A later request has a higher number.
+    pub(super) number: usize,
+    run: usize,
+    /// The services that were unreachable at some time of that run.
+    absent: Set,
+}
+
+impl Namespace {
+    /// The origin of a request that is sent now.
+    pub(super) fn origin(&mut self) -> Origin {
+        self.started_jobs += 1;
+        Origin { number: self.started_jobs, run: self.runs, absent: self.absent }
+    }
+
+    /// A run begins. Returns its number.
+    pub(crate) fn begin_run(&mut self) -> usize {
+        let is_absent = |service: &Id| !self.up.has(*service) || !self.seems_up(*service);
+        self.absent = (0..self.hosts.len()).filter(is_absent).collect();
+        self.runs += 1;
+        self.runs
+    }
+
+    pub(super) fn record(&mut self, base: usize, fact: Fact) {
+        self.events.push(Event { base, fact });
+    }
+
+    /// The peers that a majority stored last. Before that, those with which the base was created.
+    fn stored_peers(&self, base: usize) -> Set {
+        let database = &self.databases[base];
+        let newest = database.files().map(|(_, file)| file).max_by_key(|file| file.admin);
+        let lists = [database.agreed, newest.map_or(Set::EMPTY, |file| file.peers)];
+        lists.into_iter().find(|list| !list.is_empty()).unwrap_or(database.row)
+    }
+
+    /// Records the link that a caller sends now.
+    pub(super) fn record_link(&mut self, base: usize, new: Set) {
+        let (database, stored) = (&self.databases[base], self.stored_peers(base));
+        let lists = database.master.map_or([stored; 2], |master| {
+            let own = database.file(master).map(|file| file.peers).filter(|it| !it.is_empty());
+            [database.cached_peers(master), own.unwrap_or(stored)]
+        });
+        if ![database.row, stored, lists[1]].contains(&new)
+            && self.fork_kind(base, new, self.absent).is_none()
+        {
+            self.record(base, Fact::Link { lists, new });
+        }
+    }
+
+    /// What a link to `new` means, if `absent` were unreachable at some time of its run.
+    fn fork_kind(&self, base: usize, new: Set, absent: Set) -> Option<ForkKind> {
+        let (database, stored) = (&self.databases[base], self.stored_peers(base));
+        let old = database.row;
+        let renumbered: Set = old.iter().filter_map(|it| self.hosts[it].moved_to).collect();
+        if old.is_empty() || new == database.agreed || (new - old - renumbered).is_empty() {
+            None
+        } else if !((new - old) & database.before_empty).is_empty() {
+            Some(ForkKind::WayBack)
+        } else if [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list)) {
+            None
+        } else if (old - absent).is_empty() && (old & new).is_empty() {
+            Some(ForkKind::StartedEmpty)
+        } else {
+            Some(ForkKind::Restored)
+        }
+    }
+
+    /// Records the fork that a link of a run is about to make, if it makes one.
+    pub(super) fn record_fork(&mut self, base: usize, new: Set, origin: Origin) {
+        let Origin { run, absent, .. } = origin;
+        let Some(kind) = self.fork_kind(base, new, absent) else { return };
+        let stored = self.stored_peers(base);
+        let database = &mut self.databases[base];
+        let (old, peers) = (database.row, database.row | stored);
+        let (left, survivors) = match kind {
+            ForkKind::Restored => (peers & absent, (peers - absent) | (new - old)),
+            ForkKind::StartedEmpty => (peers - new, Set::EMPTY),
+            ForkKind::WayBack => (peers - new, new & self.up),
+        };
+        match kind {
+            ForkKind::Restored => {}
+            ForkKind::StartedEmpty => database.before_empty = old,
+            ForkKind::WayBack => database.before_empty = Set::EMPTY,
+        }
+        database.forks += 1;
+        database.agreed = new;
+        for service in left.iter() {
+            let branch = database.forks;
+            if let Some(file) = &mut database.replica(service).file {
+                file.branch = branch;
+            }
+        }
+        let lacking = database.acknowledged.clone() - &database.on_disks(survivors);
+        note!(self, "{kind:?}: the survivors lack {lacking:?}");
+        let is_leap = old.distance(new) > 1;
+        self.record(base, Fact::Fork(Fork { kind, run, is_leap, left, lacking }));
+    }
+
+    /// Records an acknowledged write, and the files that lack it because of a flaw.
+    pub(super) fn record_write(&mut self, base: usize, master: Id, write: &Writes) {
+        let database = &mut self.databases[base];
+        database.acknowledged |= write;
+        let own = database.open(master);
+        let (branch, users, writes) = (own.branch, own.users, own.writes.clone());
+        let leftovers = database.rolled_back.clone() - &writes;
+        for file in database.files_mut() {
+            if file.writes == writes {
+                file.branch = branch;
+            } else if (write.clone() & &file.writes).is_empty() {
+                if file.branch != branch {
+                    file.missed[Flaw::ReturnedPeer as usize] |= write;
+                } else if file.users >= users && !(leftovers.clone() & &file.writes).is_empty() {
+                    file.missed[Flaw::RolledBack as usize] |= write;
+                }
+            }
+        }
+    }
+
+    /// Records that the file of `winner` replaces that of `loser`, or else becomes the master's.
+    pub(super) fn record_preference(&mut self, base: usize, winner: Id, loser: Option<Id>) {
+        for flaw in Flaw::ALL {
+            let database = &self.databases[base];
+            let Some(file) = database.file(winner) else { return };
+            let mut writes = file.missed[flaw as usize].clone();
+            if let Some(loser) = loser {
+                writes = writes & &database.on_disks(Set::of(loser));
+            }
+            if !writes.is_empty() {
+                self.record(base, Fact::Loss { flaw, writes });
+            }
+        }
+    }
+
+    /// Replaces or deletes the file of a service because of a request, and records it.
+    pub(super) fn destroy(&mut self, base: usize, service: Id, new: Option<File>, means: Means) {
+        let stored = self.stored_peers(base);
+        let database = &mut self.databases[base];
+        let voters = database.queue.first().map_or(stored, |first| database.cached_peers(*first));
+        let old = database.on_disks(Set::of(service)) & &database.acknowledged;
+        database.replica(service).file = new;
+        let (row, holders) = (database.row, database.files().map(|(holder, _)| holder).collect());
+        let gone = old - &database.on_disks(Set::of(service));
+        let lacks = |peer| {
+            let file = database.file(peer).unwrap_or(const { &File::EMPTY });
+            file.missed.iter().fold(gone.clone() - &file.writes, |rest, missed| rest - missed)
+        };
+        let destruction = Destruction {
+            service,
+            means,
+            row,
+            holders,
+            is_voter: voters.has(service),
+            off_the_row: gone.clone() - &database.on_disks(row),
+            last: gone.clone() - &database.on_disks(holders),
+            not_everywhere: row.iter().fold(Writes::NONE, |all, peer| all | &lacks(peer)),
+        };
+        self.record(base, Fact::Destruction(destruction));
+    }
+}
