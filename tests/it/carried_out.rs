@@ -14,6 +14,7 @@ mod rare;
 mod schedule;
 mod stage;
 mod tally;
+mod trials;
 mod watch;
 
 use std::cell::RefCell;

@@ -46,6 +46,17 @@ fn named_as_kept(namespace: &Namespace, base: Base) -> Set {
     namespace.holders(base).iter().filter(|it| names.contains(&namespace.address(*it))).collect()
 }
 
+impl Subject {
+    fn moves(&self) -> usize {
+        (self.old - self.new).len().max((self.new - self.old).len())
+    }
+}
+
+/// Whether a run can't know that the copies outside the row have no writes of their own.
+fn may_keep_copies(watch: &Watch, subject: &Subject) -> bool {
+    watch.is_forked(subject.base) || subject.kind == Kind::Halfway && subject.moves() > 1
+}
+
 /// The services of the row have each acknowledged write, unless that write is excused.
 pub(super) fn keeps_writes(namespace: &Namespace, watch: &mut Watch, base: Base) -> Verdict<()> {
     let absent = namespace.acknowledged(base) - &namespace.on_disks(base, namespace.row(base));
@@ -68,7 +79,7 @@ pub(super) fn stuck(
     keeps_writes(namespace, watch, base)?;
     let (row, survivors) = (namespace.row(base), (old & namespace.up()).len());
     let is_justified = match &*kind_of(reason) {
-        "kept" => watch.is_forked(base) && !way.removes_kept,
+        "kept" => may_keep_copies(watch, subject) && !way.removes_kept,
         "last_replica" => kind == Kind::Missing && !row.is_empty(),
         "returned" => kind == Kind::Dead && survivors > 0,
         "no_old_copy" => kind == Kind::Dead && !was_used,
@@ -115,15 +126,15 @@ pub(super) fn finished(
     }
     works(namespace, base, up)?;
     is_readable(namespace, watch, base)?;
-    let moves = (subject.old - subject.new).len().max((subject.new - subject.old).len());
-    // A peer that missed two moves can return and elect services that were dropped.
-    let kept = match () {
-        () if way.removes_kept => Set::EMPTY,
-        () if watch.is_forked(base) || subject.kind == Kind::Halfway && moves > 1 => {
-            subject.old | subject.new
-        }
-        () if moves > 1 => named_as_kept(namespace, base),
-        () => Set::EMPTY,
+    let kept = if way.removes_kept {
+        Set::EMPTY
+    } else if may_keep_copies(watch, subject) {
+        subject.old | subject.new
+    } else if subject.moves() > 1 {
+        // A peer that missed two moves can return and elect services that were dropped.
+        named_as_kept(namespace, base)
+    } else {
+        Set::EMPTY
     };
     let services = subject.old | subject.new;
     if (services - namespace.up()).is_empty()
@@ -149,7 +160,9 @@ fn works(namespace: &mut Namespace, base: Base, peers: Set) -> Verdict<()> {
         return fail("a base doesn't have one master", namespace.describe(base));
     }
     for proxy in 0..PROXIES {
-        if let Err(status) = namespace.write(proxy, base) {
+        // A write fails if half of the peers are behind, and brings them up to date.
+        if let Err(status) = namespace.write(proxy, base).or_else(|_| namespace.write(proxy, base))
+        {
             let details = format!("{status}; {}", namespace.describe(base));
             return fail("a base takes no write", details);
         }

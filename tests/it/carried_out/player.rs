@@ -7,7 +7,7 @@ use meta0::{Answer, Call, Next, Run, RunError, RunOptions, RunReport};
 
 use super::judge::{Verdict, fail};
 use super::schedule::Incident;
-use super::stage::{Kind, Stage, short_link};
+use super::stage::{Kind, Stage, short_link, short_list};
 use super::watch::Watch;
 use crate::namespace::{CALLER_TIMEOUT, Dice, Faults, Id, PROXIES, Reply, Request};
 
@@ -181,7 +181,13 @@ impl Player {
         if let Some((_, answer)) = self.listings.iter().find(|(body, _)| *body == reply.body) {
             return answer.clone();
         }
-        let answer = call.request().answer(reply.http, reply.body.as_bytes());
+        let is_short = self.stage.namespace.settings.has_short_links && reply.http == 200;
+        let answer = match call.request() {
+            meta0::Request::List { digits } if is_short => {
+                Answer::Mapping(short_list(&reply.body, *digits))
+            }
+            request => request.answer(reply.http, reply.body.as_bytes()),
+        };
         if matches!(answer, Answer::Mapping(_)) {
             self.listings.push((reply.body, answer.clone()));
         }

@@ -28,7 +28,7 @@ pub(super) struct Schedule {
     /// The patience of the disturbed runs in seconds, if it is not the default.
     pub(super) patience: Option<u8>,
     pub(super) allows_changed: bool,
-    /// Whether links have all prefixes of their bases, which takes much longer.
+    /// Whether the library writes the links and reads the lists, which takes much longer.
     pub(super) has_whole_links: bool,
     pub(super) faults: Faults,
     /// The chance in percent that a client writes before a request.
@@ -194,7 +194,7 @@ pub(super) fn schedules(
     states: impl Strategy<Value = State>,
 ) -> impl Strategy<Value = Schedule> {
     // With more digits, each list of the mapping takes longer.
-    let digits = prop_oneof![50 => Just(1), 1 => Just(2), 1 => Just(0)];
+    let digits = prop_oneof![200 => Just(1), 1 => Just(2), 2 => Just(0)];
     let cluster = (select(&Release::SUPPORTED[..]), digits, select(replicas));
     let plan = (vec(shapes(), 1..=3), states, 0..3_usize);
     let trouble = (faults(), select(&[0, 5, 20, 60][..]), vec(legs(), 0..=3));

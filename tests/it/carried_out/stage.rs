@@ -111,11 +111,12 @@ impl Stage {
         let Self { namespace, subjects, .. } = self;
         let row = subjects[0].new.iter().collect_vec();
         let dead: Set = sequel.dying.iter().map(|place| row[place % row.len()]).collect();
+        namespace.begin_plan();
         names(dead).for_each(|address| namespace.stop(address));
         for subject in &mut *subjects {
             let (former, old) = (subject.old, subject.new);
-            // Without dead services, the first one leaves.
-            let staying = (old - dead).iter().skip(usize::from(dead.is_empty()));
+            // Of a base without dead services, the first one leaves.
+            let staying = (old - dead).iter().skip(usize::from((old & dead).is_empty()));
             let others = former.iter().chain(0..schedule.services());
             let receivers = others.filter(|service| !(old | dead).has(*service));
             let new = staying.chain(receivers).unique().take(old.len()).collect();
@@ -273,6 +274,18 @@ pub(super) fn short_link(rows: &PrefixMapping) -> String {
         format!(r#""{}":["{}"]"#, base.first_prefix(), rows.services_of(base).join(r#"",""#))
     };
     format!("{{{}}}", bases.map(row).join(","))
+}
+
+/// Reads a `meta0_list` with only the first prefix of each base. The library takes longer, since it
+/// goes through all prefixes.
+pub(super) fn short_list(body: &str, digits: Digits) -> PrefixMapping {
+    let mut mapping = PrefixMapping::new(digits);
+    for row in body.split(']').filter(|row| row.len() > 2) {
+        let mut words = row.split('"').skip(1).step_by(2);
+        let prefix = usize::from_str_radix(words.next().unwrap(), 16).unwrap();
+        mapping.assign_services(digits.base(prefix / digits.siblings()).unwrap(), words).unwrap();
+    }
+    mapping
 }
 
 fn names(services: Set) -> impl Iterator<Item = &'static str> + Clone {

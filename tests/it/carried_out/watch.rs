@@ -28,6 +28,12 @@ pub(super) enum Excuse {
     Flaw(Flaw),
 }
 
+impl Excuse {
+    pub(super) fn is_flaw(self) -> bool {
+        matches!(self, Self::Flaw(_))
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Watch {
     /// The writes that a base may lack.
@@ -54,7 +60,6 @@ impl Watch {
         let lists = [
             (&preview.restored, ForkKind::Restored),
             (&preview.starting_empty, ForkKind::StartedEmpty),
-            (&preview.returning, ForkKind::WayBack),
         ];
         for (bases, kind) in lists {
             self.announced.extend(bases.iter().map(|base| (run, *base, kind)));
@@ -98,7 +103,9 @@ impl Watch {
     }
 
     fn see_fork(&mut self, namespace: &mut Namespace, base: Base, fork: &Fork) {
-        if !self.announced.contains(&(fork.run, base, fork.kind)) {
+        // The operator has asked for a way back.
+        if fork.kind != ForkKind::WayBack && !self.announced.contains(&(fork.run, base, fork.kind))
+        {
             // A link that adds one service needs no quorum if the base has nothing to lose.
             if fork.is_leap || !fork.lacking.is_empty() {
                 self.see_risk(namespace, base, "a base loses its peers without an announcement");
@@ -121,7 +128,8 @@ impl Watch {
         let behind = (owed & &what.not_everywhere) - &self.excusable(base, |_| true);
         let rule = match what.means {
             Means::Copy if what.is_voter => "a copy lands on a voter",
-            Means::Removal if what.row.has(what.service) => {
+            // No meta0 shows that a list is replayed. The other rules hold even then.
+            Means::Removal if what.row.has(what.service) && !namespace.is_list_replayed() => {
                 "a file is removed while meta0 names its service"
             }
             Means::Removal if (what.row & what.holders).is_empty() => {
@@ -146,7 +154,7 @@ impl Watch {
         };
         let is_left = self.left.get(&base).is_some_and(|left| left.has(what.service));
         let exposed = if is_left { &what.off_the_row } else { &what.last };
-        let kept = self.excusable(base, |excuse| matches!(excuse, Excuse::Fork(_))) & exposed;
+        let kept = self.excusable(base, |excuse| !excuse.is_flaw()) & exposed;
         if !kept.is_empty() && !self.may_remove_kept {
             return fail("a kept copy is destroyed", details(kept));
         }

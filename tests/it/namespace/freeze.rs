@@ -92,10 +92,19 @@ impl Namespace {
         }
     }
 
-    /// The services that have to restart, because they have an orphan node or a former master.
+    /// The services that have to restart: one with an orphan node, a slave that follows a former
+    /// master, and a master whose slaves have kept a change that it rolled back.
     pub(crate) fn jamming(&self, base: Base) -> Set {
         let database = &self.databases[base.index()];
         let split = database.queue.iter().copied().filter(|it| database.follows(*it).is_some());
+        let is_outrun = |master: &Id| {
+            let own = database.file(*master);
+            let mut files =
+                database.cached_peers(*master).iter().filter_map(|it| database.file(it));
+            !database.rolled_back.is_empty()
+                && files.any(|it| own.is_some_and(|own| own.is_behind(it)))
+        };
+        let split = split.chain(database.master.filter(is_outrun));
         split.chain(database.orphan.map(|orphan| orphan.service)).collect()
     }
 

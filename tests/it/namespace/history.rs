@@ -131,6 +131,11 @@ impl Namespace {
         self.runs
     }
 
+    /// Another plan begins. None of its links is the way back of a base that started empty.
+    pub(crate) fn begin_plan(&mut self) {
+        self.databases.iter_mut().for_each(|database| database.before_empty = Set::EMPTY);
+    }
+
     pub(super) fn record(&mut self, base: usize, fact: Fact) {
         self.events.push(Event { base, fact });
     }
@@ -162,10 +167,12 @@ impl Namespace {
         let (database, stored) = (&self.databases[base], self.stored_peers(base));
         let old = database.row;
         let renumbered: Set = old.iter().filter_map(|it| self.hosts[it].moved_to).collect();
-        if old.is_empty() || new == database.agreed || (new - old - renumbered).is_empty() {
+        if old.is_empty() || (new - old - renumbered).is_empty() {
             None
-        } else if !((new - old) & database.before_empty).is_empty() {
+        } else if new == database.before_empty {
             Some(ForkKind::WayBack)
+        } else if new == database.agreed {
+            None
         } else if [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list)) {
             None
         } else if (old - absent).is_empty() && (old & new).is_empty() {
@@ -184,8 +191,7 @@ impl Namespace {
         let (old, peers) = (database.row, database.row | stored);
         let (left, survivors) = match kind {
             ForkKind::Restored => (peers & absent, (peers - absent) | (new - old)),
-            ForkKind::StartedEmpty => (peers - new, Set::EMPTY),
-            ForkKind::WayBack => (peers - new, new & self.up),
+            ForkKind::StartedEmpty | ForkKind::WayBack => (peers - new, new & self.up),
         };
         match kind {
             ForkKind::Restored => {}

@@ -102,6 +102,10 @@ impl Namespace {
         self.meta0s.replayed = (links > 0).then(|| self.meta0s.links.len().saturating_sub(links));
     }
 
+    pub(crate) fn is_list_replayed(&self) -> bool {
+        self.meta0s.replayed.is_some()
+    }
+
     /// No further link gets lost on its way to a meta0, and no list is replayed. A stale meta0 stays
     /// stale.
     pub(crate) fn calm_meta0(&mut self) {

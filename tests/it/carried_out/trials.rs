@@ -1,0 +1,94 @@
+//! The trials that lost writes on real namespaces. Each varies the moment of its faults, so that it
+//! doesn't depend on the number of requests of a run.
+
+use itertools::{Itertools, iproduct};
+
+use super::schedule::{Incident, Leg, Past, Schedule, Sequel, Shape, State};
+use super::tally::Tally;
+use crate::namespace::Release;
+
+/// One base with three replicas moves, while a client writes before each request.
+fn one_move(seed: u32, release: Release) -> Schedule {
+    let bases = vec![Shape::default()];
+    let (digits, replicas, writes) = (1, 3, 100);
+    Schedule { seed, release, digits, replicas, bases, writes, ..Schedule::default() }
+}
+
+/// The last peer is behind, the two others die, and the plan replaces both.
+fn restoration(seed: u32, release: Release) -> Schedule {
+    let bases = vec![Shape { more_moves: 1, past: Past::Stale, ..Shape::default() }];
+    let state = State::Dead { services: vec![0, 1], legs: 1 };
+    Schedule { bases, state, ..one_move(seed, release) }
+}
+
+/// A plan replaces all services of a base, and the operator follows each hint.
+fn replacement(seed: u32, legs: Vec<Leg>) -> Schedule {
+    let bases = vec![Shape { more_moves: 2, ..Shape::default() }];
+    Schedule { bases, legs, removes_kept: true, writes: 0, ..one_move(seed, Release::Master) }
+}
+
+fn leg(incidents: &[(usize, Incident)]) -> Leg {
+    Leg { incidents: incidents.to_vec(), ..Leg::default() }
+}
+
+#[track_caller]
+fn assert_all_hold(schedules: impl Iterator<Item = Schedule>) {
+    let schedules = schedules.collect_vec();
+    let tally = Tally::of_parts(schedules.len(), |part, play| drop(play(&schedules[part])));
+    // Each restoration needs its excuse.
+    tally.assert_within(|excuse| if excuse.is_flaw() { 0 } else { 1000 });
+}
+
+#[test]
+#[ignore = "the run trusts any meta0"]
+fn a_stale_meta0_makes_no_live_copy_an_old_one() {
+    assert_all_hold(iproduct!(0..8, [0, 10, 20]).map(|(seed, gap)| {
+        replacement(seed, vec![leg(&[(gap, Incident::FreezeMeta0(1))]), leg(&[]), leg(&[])])
+    }));
+}
+
+#[test]
+#[ignore = "the run trusts any list"]
+fn a_replayed_list_makes_no_live_copy_an_old_one() {
+    let replayed = |links| Leg { replayed_links: links, ..Leg::default() };
+    assert_all_hold((1..=6).map(|links| replacement(0, vec![leg(&[]), replayed(links)])));
+}
+
+#[test]
+#[ignore = "the run keeps the copy of only one dead peer"]
+fn a_restored_base_keeps_the_copy_of_each_dead_peer() {
+    assert_all_hold(
+        iproduct!(0..2, [Release::Master, Release::V6])
+            .map(|(seed, release)| Schedule { returns_singly: true, ..restoration(seed, release) }),
+    );
+}
+
+#[test]
+#[ignore = "the run reads a 503 as: nothing is kept"]
+fn a_second_restoration_spares_a_kept_copy() {
+    let pairs = (0..3).combinations(2);
+    assert_all_hold(iproduct!(pairs, [Release::V6, Release::V7]).map(|(dying, release)| {
+        Schedule { sequel: Some(Sequel { dying, legs: Vec::new() }), ..restoration(0, release) }
+    }));
+}
+
+#[test]
+#[ignore = "the run stores the peers before the copy"]
+fn a_slow_copy_overwrites_no_master() {
+    assert_all_hold(iproduct!(10..60, 0..3).map(|(gap, first)| {
+        let restarts = [first, first + 1, first + 2].map(|place| Incident::Down(place % 3));
+        let mut incidents = vec![(0, Incident::LateCopy)];
+        incidents.extend([gap, 0, 0].into_iter().zip(restarts).chain([(0, Incident::Up)]));
+        Schedule { legs: vec![leg(&incidents)], ..one_move(0, Release::V6) }
+    }));
+}
+
+#[test]
+#[ignore = "the patience shortens the wait"]
+fn a_short_patience_does_not_shorten_the_wait_for_a_late_copy() {
+    let faults = [Incident::ReplyLost, Incident::Kill];
+    assert_all_hold(iproduct!(5..45, faults).map(|(gap, fault)| {
+        let legs = vec![leg(&[(0, Incident::LateCopy), (gap, fault)]), leg(&[])];
+        Schedule { replicas: 1, patience: Some(5), legs, ..one_move(0, Release::Master) }
+    }));
+}
