@@ -333,6 +333,18 @@ impl Namespace {
         self.databases[base.index()].row
     }
 
+    /// The master of a base, if it has one.
+    pub(crate) fn master(&self, base: Base) -> Option<Id> {
+        self.databases[base.index()].master
+    }
+
+    /// A service stops, and starts at once.
+    pub(crate) fn restart(&mut self, service: Id) {
+        let address = self.address(service).to_owned();
+        self.stop(&address);
+        self.start(&address);
+    }
+
     /// The mapping that meta0 has.
     pub(crate) fn mapping(&self) -> PrefixMapping {
         let mut mapping = PrefixMapping::new(self.digits);

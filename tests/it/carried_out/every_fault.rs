@@ -14,8 +14,8 @@ use crate::namespace::{Flaw, Release};
 const CHANGES: [&str; 5] =
     ["admin/set_properties", "admin/copy", "admin/vacuum", "admin/meta0_force", "admin/remove"];
 
-/// A run with faults can repeat a request for minutes. Faults are tried at this number of requests.
-const REQUESTS: usize = 150;
+/// Of a series of requests with one route, such as those of a wait, only the first ones get faults.
+const SERIES: usize = 4;
 
 /// The faults to try at a request with this route.
 type Faults = fn(&str) -> Vec<Incident>;
@@ -41,7 +41,7 @@ fn all_faults(route: &str) -> Vec<Incident> {
 /// The faults that only a copy or a link has.
 fn delays(route: &str) -> Vec<Incident> {
     match route {
-        "admin/copy" => vec![Incident::LateCopy],
+        "admin/copy" => vec![Incident::LateCopy, Incident::LateCopyAndRestarts(3)],
         "admin/meta0_force" => vec![Incident::LateLink, Incident::PushLost(1)],
         _ => Vec::new(),
     }
@@ -100,7 +100,11 @@ fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Pl
     let last = schedule.legs.last().unwrap();
     let passed: usize = last.incidents.iter().map(|(gap, _)| gap).sum();
     let first = usize::from(!last.incidents.is_empty());
-    for (gap, route) in played.routes.iter().skip(passed).enumerate().take(REQUESTS).skip(first) {
+    for (gap, route) in played.routes.iter().skip(passed).enumerate().skip(first) {
+        let before = played.routes[..passed + gap].iter().rev();
+        if before.take_while(|other| *other == route).count() >= SERIES {
+            continue;
+        }
         for fault in faults(route) {
             let mut next = schedule.clone();
             next.legs.last_mut().unwrap().incidents.push((gap, fault));

@@ -177,11 +177,7 @@ impl<'a> Operator<'a> {
     fn restart_jamming(&mut self) -> bool {
         let Stage { namespace, subjects, .. } = &mut self.player.stage;
         let jamming = subjects.iter().fold(Set::EMPTY, |all, it| all | namespace.jamming(it.base));
-        for service in (jamming & namespace.up()).iter() {
-            let address = namespace.address(service).to_owned();
-            namespace.stop(&address);
-            namespace.start(&address);
-        }
+        (jamming & namespace.up()).iter().for_each(|service| namespace.restart(service));
         !jamming.is_empty()
     }
 

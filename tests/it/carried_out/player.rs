@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use meta0::{Answer, Call, Next, Run, RunError, RunOptions, RunReport};
+use meta0::{Answer, Base, Call, Next, Run, RunError, RunOptions, RunReport};
 
 use super::judge::{Verdict, fail};
 use super::schedule::Incident;
@@ -36,6 +36,8 @@ pub(super) struct Player {
     pub(super) routes: Vec<String>,
     /// The services that incidents have stopped or frozen, in this order.
     down: VecDeque<Id>,
+    /// The number of times that a master restarts during the next copy.
+    restarts: u8,
     pub(super) watch: Watch,
     /// The bodies of `meta0_list` so far, and what they mean.
     listings: Vec<(String, Answer)>,
@@ -83,6 +85,7 @@ impl Player {
             sent: None,
             routes: Vec::new(),
             down: VecDeque::new(),
+            restarts: 0,
             watch: Watch::default(),
             listings: Vec::new(),
             dice: Dice::new(u64::from(seed) << 32),
@@ -247,6 +250,9 @@ impl Player {
             Incident::RestartMeta0 => namespace.restart_meta0(),
             Incident::LateLink => namespace.delays_a_link = true,
             Incident::LateCopy => namespace.delays_a_copy = true,
+            Incident::LateCopyAndRestarts(count) => {
+                (namespace.delays_a_copy, self.restarts) = (true, count)
+            }
             _ => unreachable!("{incident:?} happens to a request or to the run"),
         }
         Ok(())
@@ -258,6 +264,7 @@ impl Player {
         namespace.settings.faults = faults;
         (namespace.delays_a_link, namespace.delays_a_copy) = (false, false);
         namespace.calm_meta0();
+        self.restarts = 0;
         self.start_all();
         self.watch.see_events(&mut self.stage)
     }
@@ -275,8 +282,25 @@ impl Player {
             sent.push([request.method, request.path, body].map(str::to_owned));
         }
         let reply = self.stage.namespace.send(request);
+        if let Some(base) =
+            self.stage.namespace.base_of(request).filter(|_| request.route() == "admin/copy")
+        {
+            self.restart_masters(base);
+        }
         self.watch.see_events(&mut self.stage)?;
         Ok(reply)
+    }
+
+    /// The restarts that are due during a copy. Clients make the services elect a master again.
+    fn restart_masters(&mut self, base: Base) {
+        for _ in 0..std::mem::take(&mut self.restarts) {
+            let namespace = &mut self.stage.namespace;
+            let Some(master) = namespace.master(base) else { return };
+            if self.down.len() < self.most_down {
+                namespace.restart(master);
+                self.use_a_base();
+            }
+        }
     }
 
     /// Some of the requests on their way still arrive.

@@ -145,6 +145,8 @@ pub(super) enum Incident {
     LateLink,
     /// The next copy arrives after the time-out of the proxy.
     LateCopy,
+    /// The same, and meanwhile the master of its base restarts this number of times.
+    LateCopyAndRestarts(u8),
     /// A load balancer answers with this HTTP status, and doesn't pass the request on.
     PageInstead(u16),
     /// It passes the request on, and answers with this status without waiting.
@@ -322,6 +324,7 @@ fn incidents() -> impl Strategy<Value = Incident> {
         1 => meta0,
         3 => frozen,
         1 => select(&[Incident::LateLink, Incident::LateCopy][..]),
+        1 => (1..=3_u8).prop_map(Incident::LateCopyAndRestarts),
     ]
 }
 

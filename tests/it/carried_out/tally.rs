@@ -34,6 +34,11 @@ pub(super) struct Played {
     pub(super) routes: Vec<String>,
 }
 
+/// Prints at once, although the test harness captures the output of `print!`.
+fn print(text: &str) {
+    io::stdout().write_all(text.as_bytes()).unwrap();
+}
+
 /// Plays a schedule. A panic is a breach.
 pub(super) fn play(schedule: &Schedule) -> Played {
     let played = panic::catch_unwind(|| {
@@ -74,7 +79,7 @@ impl Tally {
             let played = play(schedule);
             tally.lock().unwrap().add(&played);
             if let Err(breach) = &played.verdict {
-                writeln!(io::stdout(), "{}: {}", breach.rule, schedule.to_json()).unwrap();
+                print(&format!("{}: {}\n", breach.rule, schedule.to_json()));
             }
             played
         };
@@ -98,7 +103,7 @@ impl Tally {
     }
 
     pub(super) fn print(&self) {
-        write!(io::stdout(), "{self}").unwrap();
+        print(&self.to_string());
     }
 }
 

@@ -75,11 +75,9 @@ fn a_second_restoration_spares_a_kept_copy() {
 #[test]
 #[ignore = "the run stores the peers before the copy"]
 fn a_slow_copy_overwrites_no_master() {
-    assert_all_hold(iproduct!(10..60, 0..3).map(|(gap, first)| {
-        let restarts = [first, first + 1, first + 2].map(|place| Incident::Down(place % 3));
-        let mut incidents = vec![(0, Incident::LateCopy)];
-        incidents.extend([gap, 0, 0].into_iter().zip(restarts).chain([(0, Incident::Up)]));
-        Schedule { legs: vec![leg(&incidents)], ..one_move(0, Release::V6) }
+    assert_all_hold(iproduct!(0..10, 1..=4).map(|(seed, restarts)| {
+        let incidents = [(0, Incident::LateCopyAndRestarts(restarts))];
+        Schedule { legs: vec![leg(&incidents)], ..one_move(seed, Release::V6) }
     }));
 }
 

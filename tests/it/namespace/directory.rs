@@ -84,7 +84,9 @@ impl Namespace {
         };
         let late = self.serving.late;
         if late.is_none() {
-            rows.iter().for_each(|(base, new)| self.record_link(*base, *new));
+            for &(base, new) in &rows {
+                self.record_link(base, new);
+            }
         }
         let link = Link {
             rows,

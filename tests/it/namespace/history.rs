@@ -171,9 +171,9 @@ impl Namespace {
             None
         } else if new == database.before_empty {
             Some(ForkKind::WayBack)
-        } else if new == database.agreed {
-            None
-        } else if [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list)) {
+        } else if new == database.agreed
+            || [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list))
+        {
             None
         } else if (old - absent).is_empty() && (old & new).is_empty() {
             Some(ForkKind::StartedEmpty)
