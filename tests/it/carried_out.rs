@@ -61,11 +61,11 @@ fn with_restarts(excuse: Excuse) -> u32 {
 /// The bounds where services are dead.
 fn with_deaths(excuse: Excuse) -> u32 {
     match excuse {
-        Excuse::Fork(ForkKind::Restored) => 60,
-        Excuse::Fork(ForkKind::StartedEmpty) => 250,
-        Excuse::Fork(ForkKind::WayBack) => 100,
+        Excuse::Fork(ForkKind::Restored) => 40,
+        Excuse::Fork(ForkKind::StartedEmpty) => 200,
+        Excuse::Fork(ForkKind::WayBack) => 70,
         Excuse::Flaw(Flaw::RolledBack) => 3,
-        Excuse::Flaw(Flaw::ReturnedPeer) => 20,
+        Excuse::Flaw(Flaw::ReturnedPeer) => 10,
     }
 }
 

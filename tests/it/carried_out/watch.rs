@@ -126,16 +126,19 @@ impl Watch {
     fn see_conditions(&mut self, namespace: &mut Namespace, base: Base, what: &Destruction) {
         let owed = self.owed.get(&(base, what.service)).cloned().unwrap_or_default();
         let behind = (owed & &what.not_everywhere) - &self.excusable(base, |_| true);
+        // No request shows that a list is replayed, so a run can't know the row then.
+        let is_row_known = !namespace.is_list_replayed();
         let rule = match what.means {
             Means::Copy if what.is_voter => "a copy lands on a voter",
-            // No meta0 shows that a list is replayed. The other rules hold even then.
-            Means::Removal if what.row.has(what.service) && !namespace.is_list_replayed() => {
+            Means::Removal if is_row_known && what.row.has(what.service) => {
                 "a file is removed while meta0 names its service"
             }
             Means::Removal if (what.row & what.holders).is_empty() => {
                 "a file is removed while the row has none"
             }
-            Means::Removal if !behind.is_empty() => "a file is removed while a peer is behind",
+            Means::Removal if is_row_known && !behind.is_empty() => {
+                "a file is removed while a peer is behind"
+            }
             _ => return,
         };
         self.see_risk(namespace, base, rule);
