@@ -251,7 +251,7 @@ impl Player {
             Incident::LateLink => namespace.delays_a_link = true,
             Incident::LateCopy => namespace.delays_a_copy = true,
             Incident::LateCopyAndRestarts(count) => {
-                (namespace.delays_a_copy, self.restarts) = (true, count)
+                (namespace.delays_a_copy, self.restarts) = (true, count);
             }
             _ => unreachable!("{incident:?} happens to a request or to the run"),
         }
