@@ -101,7 +101,7 @@ pub(crate) struct Course {
 }
 
 /// A point in a course.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct CoursePoint {
     /// The number of completed changes.
     pub(crate) done: usize,
@@ -124,6 +124,11 @@ pub(crate) enum Method {
 }
 
 impl Course {
+    /// The course of a base that keeps its services.
+    pub(crate) fn staying(row: Peers) -> Self {
+        Self { rows: vec![row], waves: Vec::new(), senders: Vec::new(), has_copies: true }
+    }
+
     pub(crate) fn last(&self) -> &Peers {
         &self.rows[self.waves.len()]
     }

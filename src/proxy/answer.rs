@@ -10,7 +10,7 @@ use serde_json::{Value, from_slice};
 
 use super::directory::LinkedService;
 use super::route::Form;
-use super::status::{NO_CONTAINER, OK, SLAVE};
+use super::status::{NO_CONTAINER, OK, SLAVE, is_final};
 use crate::cluster::{ServiceList, read_services};
 use crate::mapping::PrefixMapping;
 use crate::util::Shown;
@@ -121,6 +121,8 @@ pub enum Answer {
     },
     /// The services that meta1 has linked to a reference.
     Linked(Vec<LinkedService>),
+    /// The addresses of some services.
+    Addresses(Vec<String>),
 }
 
 /// The size of one cache of a proxy. [`AdminRequest`](crate::AdminRequest) has an example.
@@ -164,6 +166,16 @@ impl Answer {
         }
     }
 
+    /// Whether the request has ended, so that it can have no further effect.
+    pub(crate) fn is_final(&self) -> bool {
+        match self {
+            Self::Done => true,
+            Self::Peers(peers) => !peers.is_empty() && peers.values().all(|it| is_final(it.status)),
+            Self::Error { status, .. } => is_final(*status),
+            _ => false,
+        }
+    }
+
     /// Reads an answer from its HTTP status and its body. `form` is that of a success.
     pub(super) fn read(form: Form, http_status: u16, body: &[u8]) -> Self {
         if (200..300).contains(&http_status) {
@@ -198,18 +210,28 @@ fn shortened(text: &str) -> String {
 
 fn read_success(form: Form, http_status: u16, body: &[u8]) -> Result<Answer, Box<dyn Error>> {
     Ok(match form {
-        Form::Done => Answer::Done,
-        Form::DoneOrPeers | Form::Accepted if body.trim_ascii().is_empty() => Answer::Done,
+        Form::Done | Form::DoneOrPeers | Form::Accepted if body.trim_ascii().is_empty() => {
+            Answer::Done
+        }
+        // The page of a load balancer is no JSON.
+        Form::Done => from_slice::<&RawValue>(body).map(|_| Answer::Done)?,
         Form::DoneOrPeers => {
             let peers = peers(body)?;
             if peers.is_empty() { Answer::Done } else { Answer::Peers(peers) }
         }
         Form::Peers => Answer::Peers(peers(body)?),
         Form::Details => Answer::Details { peers: peers(body)?, bodies: bodies(body)? },
+        Form::Elections => Answer::Peers(elections(body)?),
+        Form::Addresses => Answer::Addresses(
+            from_slice::<Vec<Listed>>(body)?.into_iter().map(|it| it.addr).collect(),
+        ),
         Form::Roles => roles(peers(body)?),
         Form::Info => {
             let Info { replication, version } = from_slice(body)?;
             Answer::Info { replication, version }
+        }
+        Form::Version if body.trim_ascii().starts_with(b"<") => {
+            return Err("expected a version, found a web page".into());
         }
         Form::Version => Answer::Info { replication: None, version: Some(text(body)) },
         Form::Settings => Answer::Properties(from_slice(body)?),
@@ -250,6 +272,16 @@ fn peers(body: &[u8]) -> serde_json::Result<BTreeMap<String, PeerAnswer>> {
     Ok(peers.into_iter().map(|(name, peer)| (name, peer.read())).collect())
 }
 
+/// Fails for an election that can't be read: it must not look like none.
+fn elections(body: &[u8]) -> serde_json::Result<BTreeMap<String, PeerAnswer>> {
+    let all: BTreeMap<String, Peer<'_>> = from_slice(body)?;
+    let bodies = all.values().filter(|it| it.status.status == OK).filter_map(|it| it.body);
+    for body in bodies.filter(|body| !["{}", r#""""#].contains(&body.get())) {
+        serde_json::from_str::<Election>(body.get())?;
+    }
+    Ok(all.into_iter().map(|(name, peer)| (name, peer.read())).collect())
+}
+
 /// The bodies of the peers. A peer without one has `""` or `null`.
 fn bodies(body: &[u8]) -> serde_json::Result<BTreeMap<String, Value>> {
     let peers: BTreeMap<String, Peer<'_>> = from_slice(body)?;
@@ -271,6 +303,11 @@ struct Status {
     status: u16,
     #[serde(default)]
     message: String,
+}
+
+#[derive(Deserialize)]
+struct Listed {
+    addr: String,
 }
 
 #[derive(Deserialize)]

@@ -24,6 +24,14 @@ pub(crate) const PEERS_KEY: &str = "sys.peers";
 /// The property of a base that names services whose old copies may have data that the base lacks.
 pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 
+/// The property of a base that names the receiver of its latest copy.
+pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
+
+/// The number of writes in the value of a property such as `version:main.users`.
+pub(crate) fn version_in(value: &str) -> Option<u64> {
+    value.split(':').next()?.parse().ok()
+}
+
 /// Statuses of OpenIO. They are inside an answer, and differ from those of HTTP.
 pub(crate) mod status {
     /// A service got a request, and did not answer in time.
@@ -33,16 +41,19 @@ pub(crate) mod status {
     /// A slave. The message is the address of its master.
     pub(crate) const SLAVE: u16 = 303;
     pub(crate) const BAD_REQUEST: u16 = 400;
+    pub(crate) const NO_ROUTE: u16 = 404;
     pub(crate) const NO_CONTAINER: u16 = 406;
     /// The service has no file of the base, or doesn't hold the base.
     pub(crate) const NO_BASE: u16 = 431;
-    /// The receiver of a copy is a slave of another service than the source.
-    pub(crate) const OTHER_MASTER: u16 = 472;
-    /// The receiver of a copy is the master.
-    pub(crate) const IS_MASTER: u16 = 473;
 
     /// Whether a status means that the service did not answer.
     pub(crate) const fn is_silence(status: u16) -> bool {
         status < 100
+    }
+
+    /// Whether a request with this status has ended: it was done, rejected, or never sent to a
+    /// service. After a reset, a time-out or an error of a server, it may still be running.
+    pub(crate) const fn is_final(status: u16) -> bool {
+        matches!(status, 2 | 5 | 6 | 8 | 200..=407 | 409..=498)
     }
 }

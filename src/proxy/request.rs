@@ -7,7 +7,7 @@ use super::answer::Answer;
 use super::directory::DirectoryRequest;
 use super::meta0::Meta0Request;
 use super::route::{Form, Route, path_of, percent_encode};
-use super::{KEPT_KEY, PEERS_KEY};
+use super::{KEPT_KEY, PEERS_KEY, RECEIVER_KEY};
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 
@@ -132,6 +132,23 @@ pub enum Request {
     Directory(DirectoryRequest),
     /// Read or upload the mapping, or list the meta1 services.
     Meta0(Meta0Request),
+    /// Ask the conscience for the addresses of the meta0 services.
+    Meta0Services,
+    /// Make the master of a base store the receiver of a copy, before the copy is sent. If the run
+    /// is killed, this tells the next one that the copy may still arrive.
+    Announce {
+        /// The base.
+        base: Base,
+        /// The receiver.
+        receiver: String,
+    },
+    /// Compact one copy of a base. This raises its versions, even if it is the only replica.
+    Vacuum {
+        /// The base.
+        base: Base,
+        /// The service that has the copy.
+        service: String,
+    },
 }
 
 impl Request {
@@ -164,6 +181,9 @@ impl Request {
                 }
                 Some(json!({"system": system}).to_string())
             }
+            Self::Announce { receiver, .. } => {
+                Some(json!({"system": {RECEIVER_KEY: receiver}}).to_string())
+            }
             Self::Admin(request) => request.body().map(|body| body.to_string()),
             Self::Directory(request) => request.body().map(|body| body.to_string()),
             Self::Meta0(request) => request.body(),
@@ -182,6 +202,23 @@ impl Request {
         self.row().action
     }
 
+    /// Whether it can overwrite or delete a file, or give a base other services.
+    pub(crate) const fn can_destroy(&self) -> bool {
+        use AdminRequest::{ElectionLeave, ElectionStatus, GetProperties};
+        match self {
+            Self::Admin(request) => {
+                !matches!(request, ElectionLeave(_) | ElectionStatus(_) | GetProperties(_))
+            }
+            Self::SetPeers { .. }
+            | Self::Link { .. }
+            | Self::Copy { .. }
+            | Self::Remove { .. }
+            | Self::Directory(_)
+            | Self::Meta0(_) => true,
+            _ => false,
+        }
+    }
+
     /// The table of the requests of a run. The other kinds have tables of their own.
     const fn row(&self) -> Route {
         match self {
@@ -194,12 +231,16 @@ impl Request {
             Self::Load { .. } => Route::get("reference/show", Form::Done),
             Self::Has { .. } => Route::post("admin/has", Form::Peers),
             Self::Status { .. } => Route::post("admin/status", Form::Peers),
-            Self::Election { .. } => Route::post("admin/debug", Form::Peers),
+            Self::Election { .. } => Route::post("admin/debug", Form::Elections),
             Self::Leave { .. } => Route::post("admin/leave", Form::Peers),
             Self::Properties { .. } => Route::post("admin/get_properties", Form::SystemProperties),
-            Self::SetPeers { .. } => Route::post("admin/set_properties", Form::Done),
+            Self::SetPeers { .. } | Self::Announce { .. } => {
+                Route::post("admin/set_properties", Form::Done)
+            }
             Self::Copy { .. } => Route::post("admin/copy", Form::Done),
             Self::Remove { .. } => Route::post("admin/remove", Form::Peers),
+            Self::Vacuum { .. } => Route::post("admin/vacuum", Form::DoneOrPeers),
+            Self::Meta0Services => Route::get("conscience/list", Form::Addresses),
             Self::Admin(request) => request.route(),
             Self::Directory(request) => request.route(),
             Self::Meta0(request) => request.route(),
@@ -216,6 +257,7 @@ impl Request {
             Self::Admin(request) => request.query().text(),
             Self::Directory(request) => request.query().text(),
             Self::Meta0(request) => request.query().text(),
+            Self::Meta0Services => Some("type=meta0".to_owned()),
             _ => self.query_of_run(),
         }
     }
@@ -231,7 +273,8 @@ impl Request {
             _ if services.is_empty() => format!("type=meta1&cid={cid}"),
             // A proxy skips a service for some seconds after it is back, unless told otherwise.
             _ => {
-                let local = if matches!(self, Self::Properties { .. }) { "&local=1" } else { "" };
+                let is_local = matches!(self, Self::Properties { .. } | Self::Vacuum { .. });
+                let local = if is_local { "&local=1" } else { "" };
                 format!(
                     "type=meta1&cid={cid}&service_id={services}{local}&bypass_service_down=true"
                 )
@@ -249,6 +292,8 @@ impl Request {
             | Self::Leave { base, .. }
             | Self::Properties { base, .. }
             | Self::SetPeers { base, .. }
+            | Self::Announce { base, .. }
+            | Self::Vacuum { base, .. }
             | Self::Copy { base, .. }
             | Self::Remove { base, .. } => Some(*base),
             _ => None,
@@ -266,6 +311,7 @@ impl Request {
             | Self::Version { service }
             | Self::Load { service, .. }
             | Self::Properties { service, .. }
+            | Self::Vacuum { service, .. }
             | Self::Remove { service, .. } => std::slice::from_ref(service),
             _ => &[],
         }

@@ -22,6 +22,9 @@ pub(super) enum Form {
     /// Proxies answer with no body, with `{}` or with peers, depending on their version.
     DoneOrPeers,
     Details,
+    /// Peers, each with the state of its election.
+    Elections,
+    Addresses,
     Roles,
     Info,
     Version,

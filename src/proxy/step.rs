@@ -47,6 +47,14 @@ pub enum StepKind {
     /// Read the peers and the versions of one copy.
     #[serde(rename = "get properties")]
     GetProperties,
+    /// Name the receiver of a copy in the base.
+    Announce,
+    /// Raise the version of a single replica, so that its copy is behind.
+    Vacuum,
+    /// List the meta0 services. A run then compares their versions, which needs requests that no step
+    /// shows.
+    #[serde(rename = "list meta0")]
+    ListMeta0,
 }
 
 impl StepKind {
@@ -64,6 +72,9 @@ impl StepKind {
         Self::List,
         Self::Election,
         Self::GetProperties,
+        Self::Announce,
+        Self::Vacuum,
+        Self::ListMeta0,
     ];
 
     /// `None` for the requests that only check a namespace, and for those that no run sends.
@@ -77,6 +88,9 @@ impl StepKind {
             | Request::Meta0(_) => return None,
             Request::List { .. } => Self::List,
             Request::Link { .. } => Self::Link,
+            Request::Meta0Services => Self::ListMeta0,
+            Request::Announce { .. } => Self::Announce,
+            Request::Vacuum { .. } => Self::Vacuum,
             Request::Flush => Self::Flush,
             Request::Load { .. } => Self::Load,
             Request::Has { .. } => Self::HasBase,
@@ -190,7 +204,7 @@ impl Step {
     #[must_use]
     pub const fn method(&self) -> &'static str {
         match self.kind {
-            StepKind::Load | StepKind::List => "GET",
+            StepKind::Load | StepKind::List | StepKind::ListMeta0 => "GET",
             _ => "POST",
         }
     }

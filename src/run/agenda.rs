@@ -3,8 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 
+use super::database::Kind;
+use super::database::permit::Link;
+use super::link::NewRow;
 use super::report::{Preview, RunError};
-use super::state::{Link, State};
+use super::state::State;
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan};
@@ -91,6 +94,15 @@ impl Agenda {
         self.starting_empty.binary_search(&base).is_ok()
     }
 
+    pub(super) fn kind(&self, base: Base) -> Kind {
+        match (self.starts_empty(base), self.is_back) {
+            (true, false) => Kind::StartEmpty,
+            (true, true) => Kind::Return,
+            (false, _) if self.courses.plan().has_copies() => Kind::Move,
+            (false, _) => Kind::Readdress,
+        }
+    }
+
     /// The bases of the plan, ascending, without foreign ones.
     fn standings(&self, mapping: &PrefixMapping) -> impl Iterator<Item = Standing> {
         let bases = self.courses.plan().changed_bases();
@@ -154,15 +166,19 @@ impl Agenda {
     }
 
     /// The rows of all missing bases. meta0 accepts no link while others are missing.
-    pub(super) fn missing(&self, mapping: &PrefixMapping) -> Vec<Link> {
-        let missing = self.standings(mapping).filter(|it| it.row.is_empty() && !self.is_settling);
-        let links = missing.map(|it| Link::new(it.base, it.row, it.course.last().clone()));
-        links.filter(|link| !link.new.is_empty()).collect()
+    pub(super) fn missing(&self, state: &State) -> Vec<(Base, Link)> {
+        let open = self
+            .standings(&state.mapping)
+            .filter(|it| !it.course.last().is_empty() && !self.is_settling);
+        let link = |it: Standing| {
+            Some((it.base, Link::first(&state.known_row(it.base), it.course.last())?))
+        };
+        open.filter_map(link).collect()
     }
 
     /// The links to announce again, since an earlier run may have stopped before that. For each
     /// service, they have the last base that it received.
-    pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<Link> {
+    pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<NewRow> {
         let (mut links, mut last) = (Vec::new(), BTreeMap::new());
         for Standing { base, row, course, point } in self.standings(mapping) {
             let Some(begun) = (point.done + usize::from(point.is_joined)).checked_sub(1) else {
@@ -172,7 +188,7 @@ impl Agenda {
                 // Nothing may make the old services join before the others have left.
                 let old = course.rows[0].clone();
                 let old_master = old.last().cloned();
-                links.push(Link { old_master, ..Link::new(base, old, Peers::new()) });
+                links.push(NewRow { base, old, new: Peers::new(), old_master });
                 continue;
             }
             for service in &row - &course.rows[0] {
@@ -182,7 +198,7 @@ impl Agenda {
         }
         for (service, (_, base)) in last {
             let new: Peers = mapping.services_of(base).map(str::to_owned).collect();
-            links.push(Link::new(base, &new - &Peers::from([service]), new));
+            links.push(NewRow { base, old: &new - &Peers::from([service]), new, old_master: None });
         }
         links
     }
@@ -212,11 +228,19 @@ impl Agenda {
             let later =
                 course.method(row, point.done, |it| !row.contains(it) || !state.dead.contains(it));
             let is_dead = method == Ok(Method::StartEmpty);
-            match (later, self.starts_empty(base)) {
+            match (&later, self.starts_empty(base)) {
                 (_, true) if self.is_back => preview.returning.push(base),
                 (Ok(Method::StartEmpty), true) => preview.starting_empty.push(base),
                 (Ok(Method::Restore(_)), false) => preview.restored.push(base),
                 _ => {}
+            }
+            let is_single = |rows: &[Peers]| rows[0].len() == 1 && !rows[1].is_subset(&rows[0]);
+            if !state.has_vacuum
+                && later == Ok(Method::Move)
+                && self.kind(base) == Kind::Move
+                && course.rows[point.done..].windows(2).any(is_single)
+            {
+                preview.single.push(base);
             }
             if !(self.is_back && self.starts_empty(base))
                 && (method.is_err() || is_dead != self.starts_empty(base))

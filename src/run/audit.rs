@@ -1,22 +1,19 @@
 //! Compares a mapping with the files that exist, and repairs the differences.
 //!
-//! # Why a repair loses no write
-//!
-//! It changes no peers, and sends no copy. A service without its file joins the election, and
-//! fetches the base as any slave that is behind. All peers have to be up for this: an empty file
-//! counts for a majority, so a candidate has to hear from the newest copy. A stray file is removed
-//! as the old copy of a move is.
+//! A repair is a [`Job`] that changes no peers, and sends no copy. A service without its file joins
+//! the election, and fetches the base as any slave that is behind. A stray file is removed as the
+//! old copy of a move is.
 
 use std::collections::BTreeMap;
 
 use super::batches::{record, with_outcomes};
 use super::checks::check_cluster;
 use super::exchange::Task;
-use super::link;
+use super::job::Job;
 use super::replicas::{Files, Replicas};
-use super::report::{Audit, Hindrance, Preview, Retention, RunError, RunReport};
-use super::state::{Handle, Outcome, pause};
-use super::view::View;
+use super::report::{Audit, Hindrance, Preview, RunError, RunReport};
+use super::state::{Handle, Outcome, confirm, pause};
+use super::{link, meta0};
 use crate::cluster::Base;
 use crate::plan::{Peers, has_quorum};
 
@@ -25,9 +22,6 @@ const SERVICES: usize = 50;
 
 /// The number of looks at a base, after which a difference or a failure counts.
 const LOOKS: u32 = 2;
-
-/// The number of attempts to repair a base.
-const ATTEMPTS: u32 = 6;
 
 impl Audit {
     fn add(&mut self, base: Base, row: &Peers, files: &Files) {
@@ -60,7 +54,7 @@ impl Audit {
 
 /// Looks at all bases, shows the result, and repairs them if the caller goes on.
 pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport, RunError> {
-    let services = check_cluster(handle, services).await?;
+    let (services, checked) = check_cluster(handle, services).await?;
     let audit = survey(handle, &services).await?;
     let mut strays: BTreeMap<_, _> =
         audit.differing().into_iter().map(|base| (base, Peers::new())).collect();
@@ -70,14 +64,18 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
         }
     }
     let changes = strays.len();
-    handle.with(|state| {
-        let down = state.silent().into_iter().collect();
-        state.preview = Some(Preview { changes, down, audit: Some(audit), ..Preview::default() });
-    });
-    handle.until(|_, state| state.preview.is_none().then_some(())).await;
+    let down = handle.with(|state| state.silent().into_iter().collect());
+    confirm(handle, Preview { changes, down, audit: Some(audit), ..checked }).await;
+    if !handle.with(|state| state.is_mapping_known || state.stop.is_some()) {
+        _ = meta0::list(handle).await;
+    }
+    if handle.with(|state| state.stop.is_none()) {
+        // A job can ask a proxy to confirm a row.
+        link::flush(handle).await;
+    }
     for_each(handle, strays.keys().copied().collect(), |replicas| {
         let strays = strays[&replicas.base].clone();
-        Box::pin(async move { repair(&replicas, &strays).await })
+        Box::pin(Job::repair(replicas, strays))
     })
     .await;
     Ok(handle.with(|state| {
@@ -98,8 +96,7 @@ async fn for_each(
         (progress.begun, progress.done, progress.parts_done) = (0, 0, 0);
     });
     for base in bases {
-        handle.until(|_, state| (state.active.len() < state.options.jobs).then_some(())).await;
-        _ = link::refresh(handle).await;
+        wait_for_tasks(handle, handle.with(|state| state.options.jobs - 1)).await;
         if handle.with(|state| state.stop.is_some()) {
             handle.with(|state| state.report.stopped = true);
             break;
@@ -119,7 +116,22 @@ async fn for_each(
             })
         });
     }
-    handle.until(|_, state| state.active.is_empty().then_some(())).await;
+    wait_for_tasks(handle, 0).await;
+}
+
+/// Waits until at most this number of tasks is left. Repairs need a mapping that is up to date.
+async fn wait_for_tasks(handle: &Handle, most: usize) {
+    loop {
+        let is_done = handle.until(|exchange, state| {
+            let is_done = state.active.len() <= most;
+            (is_done || state.is_list_due(exchange.now)).then_some(is_done)
+        });
+        let is_done = is_done.await;
+        _ = meta0::refresh(handle).await;
+        if is_done {
+            return;
+        }
+    }
 }
 
 /// Asks all services for their files. This changes nothing, and starts no election.
@@ -176,51 +188,4 @@ async fn all_files(replicas: &Replicas, services: &Peers) -> Result<Files, Hindr
         all.held.extend(files.held);
     }
     Ok(all)
-}
-
-/// Repairs one base, and tries again while that can help.
-async fn repair(replicas: &Replicas, strays: &Peers) -> Outcome {
-    use Hindrance::{Behind, Failed, NoMaster};
-    let mut failures = 0;
-    loop {
-        match try_repair(replicas, strays).await {
-            Ok(old_copies) => return Outcome { old_copies, ..Outcome::default() },
-            Err(NoMaster | Behind { .. } | Failed { .. }) if failures + 1 < ATTEMPTS => {}
-            Err(hindrance) => return Outcome { hindrance: Some(hindrance), ..Outcome::default() },
-        }
-        replicas.handle.sleep(pause(failures)).await;
-        failures += 1;
-    }
-}
-
-/// Returns the stray files that stay.
-async fn try_repair(
-    replicas: &Replicas,
-    strays: &Peers,
-) -> Result<Vec<(String, Retention)>, Hindrance> {
-    let row = &replicas.handle.with(|state| state.row(replicas.base));
-    let (strays, services) = (strays - row, row | strays);
-    let files = replicas.files(&services).await?;
-    if let Some(service) = row.difference(&files.up).next() {
-        return Err(Hindrance::Down { service: service.clone() });
-    }
-    if files.held.is_disjoint(row) {
-        return Ok(files.held.into_iter().map(|service| (service, Retention::Kept)).collect());
-    }
-    // A member of the election doesn't notice that its file is gone.
-    replicas.leave(&(row - &files.held)).await;
-    let view = View::new(replicas, row, &services).await?.ok_or(Hindrance::NoMaster)?;
-    if view.stored != *row || view.cached != *row {
-        return Err(Hindrance::OtherPeers);
-    }
-    let stale = view.members(|peers| peers != row);
-    if !stale.is_empty() {
-        view.elect(replicas, stale, row).await;
-        return Err(Hindrance::NoMaster);
-    }
-    view.compare(replicas, row, true).await?;
-    if let Some(service) = row.difference(&replicas.files(row).await?.held).next() {
-        return Err(Hindrance::Behind { service: service.clone() });
-    }
-    view.remove_others(replicas, &(&strays | &(&view.properties.kept - row)), &Peers::new()).await
 }

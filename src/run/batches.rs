@@ -9,10 +9,11 @@ use std::time::Duration;
 
 use super::agenda::{Agenda, PendingJob};
 use super::exchange::MAIN;
-use super::job::{Aim, Job, PARTS};
-use super::link;
+use super::job::{Job, PARTS};
+use super::replicas::Replicas;
 use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 use super::state::{Handle, Outcome, State};
+use super::{link, meta0};
 use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::{Answer, Request};
@@ -46,7 +47,7 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
             }
         }
     }
-    if handle.with(|state| !state.report.unflushed.is_empty()) {
+    if handle.with(|state| state.needs_flush || !state.report.unflushed.is_empty()) {
         link::flush(handle).await;
     }
     report(handle, agenda, changes)
@@ -55,12 +56,18 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
 /// Ends what an earlier run may have left of a link, and links the missing bases.
 async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     if agenda.is_resumed {
-        handle.with(|state| state.has_predecessor = true);
-        link::outwait_predecessor(handle).await?;
+        // The last link of the earlier run would overlap with ours.
+        if handle.with(|state| state.listed < link::LINK_TIME) {
+            handle.sleep(link::LINK_TIME.saturating_sub(handle.now())).await;
+            meta0::list(handle).await?;
+        }
         link::announce(handle, &handle.with(|state| agenda.last_links(&state.mapping))).await;
+    } else if handle.with(|state| state.stop.is_none()) {
+        // A job can ask a proxy to confirm a row.
+        link::flush(handle).await;
     }
-    let missing = handle.with(|state| agenda.missing(&state.mapping));
-    if handle.with(|state| state.stop.is_some()) {
+    let missing = handle.with(|state| agenda.missing(state));
+    if missing.is_empty() || handle.with(|state| state.stop.is_some()) {
         Ok(())
     } else {
         link::link(handle, missing).await
@@ -86,11 +93,12 @@ async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
     loop {
         let links = handle.with(|state| std::mem::take(&mut state.links));
         if links.is_empty() {
-            _ = link::refresh(handle).await;
+            _ = meta0::refresh(handle).await;
         }
         queue.start_batch(handle, agenda);
         if !links.is_empty() {
             let tasks: Vec<_> = links.iter().map(|link| link.task).collect();
+            let links = links.into_iter().map(|link| (link.base, link.permit)).collect();
             let result = link::link(handle, links).await;
             handle.lock(|exchange, state| {
                 state.linked.extend(tasks.iter().map(|&task| (task, result.clone())));
@@ -125,7 +133,9 @@ async fn wait_for_jobs(handle: &Handle) {
                 alarm = now.saturating_add(LULL / 4);
                 exchange.set_alarm(alarm, MAIN);
             }
-            (state.links.len() == state.active.len() || is_lull || is_overdue).then_some(())
+            let is_ready = state.links.len() == state.active.len();
+            (is_ready || is_lull || is_overdue || state.links.is_empty() && state.is_list_due(now))
+                .then_some(())
         })
         .await;
 }
@@ -184,16 +194,10 @@ impl Queue {
         });
         if is_needed {
             self.begun.extend(wave.map(|_| base));
-            let starts_empty = agenda.starts_empty(base);
+            let kind = agenda.kind(base);
             handle.start(wave.unwrap_or(0), |handle| {
-                let job = Job::new(
-                    handle.copy(),
-                    base,
-                    course,
-                    Aim::Forward(goal),
-                    starts_empty,
-                    parts(&item),
-                );
+                let replicas = Replicas { handle: handle.copy(), base };
+                let job = Job::new(replicas, course, kind, goal, parts(&item));
                 Box::pin(async move { record(&handle, base, job.carry_out().await) })
             });
         }
@@ -238,7 +242,7 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
     let silent = if handle.with(|state| state.outcomes.is_empty()) { Peers::new() } else { silent };
     let info = |service: &String| (None, Request::Info { service: service.clone() });
     let answers = handle.send_all(silent.iter().map(info).collect()).await;
-    link::list(handle).await.ok()?;
+    meta0::list(handle).await.ok()?;
     let bases = handle.lock(|exchange, state| {
         for (service, _) in
             silent.iter().zip(answers).filter(|(_, it)| matches!(it, Answer::Info { .. }))

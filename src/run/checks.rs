@@ -1,8 +1,7 @@
 //! The checks of a namespace before the first change. They change nothing.
 
-use std::time::Duration;
-
-use super::report::RunError;
+use super::meta0;
+use super::report::{Preview, RunError};
 use super::state::{Handle, pause};
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
@@ -17,9 +16,10 @@ const ATTEMPTS: u32 = 3;
 const PROBES: usize = 8;
 
 /// Checks the proxies and the services of a plan. Records the mapping, the services that are down,
-/// and whether loads are direct.
-pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<(), RunError> {
-    let (mapping, listed) = check_proxies(handle).await?;
+/// and what their version can do. Returns a preview with the state of meta0.
+pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunError> {
+    let checked = check_proxies(handle).await?;
+    let mapping = handle.with(|state| state.mapping.clone());
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
     let in_changes = plan.changes().flat_map(|change| change.from.into_iter().chain(change.to));
     let mut services = Peers::new();
@@ -38,44 +38,66 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<(), RunError> 
         let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
         handle.with(|state| state.has_direct_loads = is_direct);
     }
-    handle.lock(|exchange, state| {
-        state.set_dead(down, exchange.now);
-        (state.mapping, state.listed) = (mapping, listed);
-    });
-    Ok(())
+    Ok(checked)
 }
 
-/// Checks the proxies, `services`, and the services of the mapping. Returns all these services.
-pub(super) async fn check_cluster(handle: &Handle, mut services: Peers) -> Result<Peers, RunError> {
-    let (mapping, listed) = check_proxies(handle).await?;
-    services.extend(mapping.names().map(str::to_owned));
-    let down = check_services(handle, &services).await?;
-    handle.lock(|exchange, state| {
-        state.set_dead(down, exchange.now);
-        (state.mapping, state.listed) = (mapping, listed);
-    });
-    Ok(services)
+/// Checks the proxies, `services`, and the services of the mapping. Returns all these services, and
+/// a preview with the state of meta0.
+pub(super) async fn check_cluster(
+    handle: &Handle,
+    mut services: Peers,
+) -> Result<(Peers, Preview), RunError> {
+    let checked = check_proxies(handle).await?;
+    handle.with(|state| services.extend(state.mapping.names().map(str::to_owned)));
+    check_services(handle, &services).await?;
+    Ok((services, checked))
 }
 
-/// Checks the digits of each proxy. Returns the mapping, and the time at which it was asked for.
-async fn check_proxies(handle: &Handle) -> Result<(PrefixMapping, Duration), RunError> {
+/// Checks the digits of each proxy, and records the mapping.
+async fn check_proxies(handle: &Handle) -> Result<Preview, RunError> {
     let (proxies, digits) = handle.with(|state| (state.options.proxies, state.mapping.digits()));
     for proxy in 0..proxies {
         check_digits(handle, proxy, digits).await?;
     }
-    let listed = handle.now();
-    Ok((read_mapping(handle, digits).await?, listed))
+    let (asked, (comparison, checked)) = (handle.now(), check_meta0(handle).await);
+    let mapping = read_mapping(handle, digits).await?;
+    let is_known = match comparison {
+        Some(comparison) => comparison.stale.is_empty() && comparison.is_still_true(handle).await,
+        None => false,
+    };
+    handle.with(
+        |state| if is_known { state.set_mapping(mapping, asked) } else { state.mapping = mapping },
+    );
+    Ok(checked)
 }
 
-/// Sends a request to one proxy, and again if there is no answer or the proxy is busy.
+/// Compares the meta0 services. Returns the result, if there is one, and a preview with it.
+pub(super) async fn check_meta0(handle: &Handle) -> (Option<meta0::Comparison>, Preview) {
+    let mut result = meta0::compare(handle).await;
+    // During a link, the versions differ for a moment.
+    for failures in 1..ATTEMPTS {
+        if !result.as_ref().is_ok_and(|comparison| comparison.stale.is_empty()) {
+            handle.sleep(pause(failures + 1)).await;
+            result = meta0::compare(handle).await;
+        }
+    }
+    let stale_meta0 = result.iter().flat_map(|comparison| comparison.stale.clone()).collect();
+    let meta0_failure = result.as_ref().err().map(ToString::to_string);
+    (result.ok(), Preview { stale_meta0, meta0_failure, ..Preview::default() })
+}
+
+/// Whether an answer says nothing about its request. It can be the page of a load balancer.
+const fn is_inconclusive(answer: &Answer) -> bool {
+    matches!(answer, Answer::None { .. } | Answer::Error { status: 500.., .. })
+}
+
+/// Sends a request to one proxy, and again if the answer is inconclusive.
 async fn ask(handle: &Handle, proxy: usize, request: &Request) -> Answer {
     let mut failures = 0;
     loop {
         let answer = handle.send_to(proxy, request.clone()).await;
         failures += 1;
-        if failures == ATTEMPTS
-            || !matches!(answer, Answer::None { .. } | Answer::Error { status: 500.., .. })
-        {
+        if failures == ATTEMPTS || !is_inconclusive(&answer) {
             return answer;
         }
         handle.sleep(pause(failures)).await;
@@ -140,57 +162,75 @@ async fn check_keys(handle: &Handle, mapping: &PrefixMapping) -> Result<(), RunE
                 right += usize::from(peers.keys().eq(mapping.services_of(base)));
                 wrong += usize::from(peers.keys().eq(mapping.services_of(swapped(base))));
             }
-            answer @ Answer::None { .. } => return Err(RunError::proxy(0, &request, &answer)),
-            _ => {}
+            // The mapping lacks the base.
+            Answer::Error { .. }
+                if mapping.services_of(base).len() == 0
+                    || mapping.services_of(swapped(base)).len() == 0 => {}
+            answer => return Err(RunError::proxy(0, &request, &answer)),
         }
     }
     // The cache of the proxy can be out of date for some prefixes.
     if wrong > right { Err(RunError::SwappedKeys) } else { Ok(()) }
 }
 
-/// Checks the replication and the version of each service that answers. Returns the others.
+/// Checks the replication and the version of each service that answers. Records and returns the
+/// others.
 async fn check_services(handle: &Handle, services: &Peers) -> Result<Peers, RunError> {
     let info = |service: &String| Request::Info { service: service.clone() };
     let answers = handle.send_all(services.iter().map(|it| (Some(0), info(it))).collect()).await;
     let mut down = Peers::new();
     for (service, mut answer) in services.iter().cloned().zip(answers) {
-        if matches!(answer, Answer::None { .. }) {
+        if is_inconclusive(&answer) && !is_down(&answer) {
             answer = ask(handle, 0, &info(&service)).await;
         }
         let version = match answer {
             Answer::Info { replication: Some(mode), .. } if mode == "NONE" => {
                 return Err(RunError::NoReplication { service });
             }
-            Answer::Info { version: None, .. } => {
-                match ask(handle, 0, &Request::Version { service: service.clone() }).await {
-                    Answer::Info { version, .. } => version,
-                    _ => None,
-                }
+            Answer::Info { replication: Some(_), version: Some(version) } => version,
+            Answer::Info { replication: Some(_), version: None } => {
+                read_version(handle, &service).await?
             }
-            Answer::Info { version, .. } => version,
-            // A name that is no address gets 400.
-            Answer::Error { status, .. }
-                if is_silence(status) || status == BAD_REQUEST || status >= 500 =>
-            {
+            answer if is_down(&answer) => {
                 down.insert(service);
                 continue;
             }
             answer => return Err(RunError::proxy(0, &info(&service), &answer)),
         };
-        if let Some(version) = version.filter(|version| is_old(version)) {
+        if is_old(&version) {
             return Err(RunError::OldVersion { service, version });
         }
+        handle.with(|state| state.has_vacuum &= !matches!(numbers(&version)[..], [4, _, ..]));
     }
+    handle.lock(|exchange, state| state.set_dead(down.clone(), exchange.now));
     Ok(down)
+}
+
+/// Whether a proxy says that it can't reach a service.
+fn is_down(answer: &Answer) -> bool {
+    let Answer::Error { status, message } = answer else { return false };
+    // A name that is no address gets one of the other two answers.
+    is_silence(*status) || *status == BAD_REQUEST || message.contains("client creation")
+}
+
+async fn read_version(handle: &Handle, service: &str) -> Result<String, RunError> {
+    let request = Request::Version { service: service.to_owned() };
+    match ask(handle, 0, &request).await {
+        Answer::Info { version: Some(version), .. } => Ok(version),
+        answer => Err(RunError::proxy(0, &request, &answer)),
+    }
+}
+
+fn numbers(version: &str) -> Vec<u32> {
+    let number = version.rsplit('/').next().unwrap_or(version).trim_start_matches('v');
+    number.split(['.', '-']).map_while(|part| part.parse().ok()).collect()
 }
 
 /// Whether a version is certainly too old. It is a release such as `5.2.2`, or a branch such as
 /// `master/5.2`. The branch of 4.8.0 is `master/4.7`, so only the keys of the mapping tell there.
 fn is_old(version: &str) -> bool {
-    let number = version.rsplit('/').next().unwrap_or(version).trim_start_matches('v');
-    let numbers = number.split(['.', '-']).map_while(|part| part.parse::<u32>().ok());
     matches!(
-        numbers.collect::<Vec<_>>()[..],
+        numbers(version)[..],
         [..=3, _, ..] | [4, ..=6, ..] | [4, 7, _, ..] | [5, ..=1, ..] | [5, 2, ..=2, ..]
     )
 }

@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
+use super::database::permit::Permitted;
 use crate::proxy::{Answer, Request};
 
 pub(super) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
@@ -90,7 +91,8 @@ pub(super) struct Exchange {
     unsent: BTreeMap<(Urgency, usize, u64), Unsent>,
     /// The urgency and the task of each request that is under way.
     sent: BTreeMap<u64, (Urgency, usize)>,
-    answers: BTreeMap<u64, Answer>,
+    /// Each with the proxy that got its request.
+    answers: BTreeMap<u64, (usize, Answer)>,
     alarms: BTreeSet<(Duration, usize)>,
     pub(super) woken: BTreeSet<usize>,
     /// New tasks with their numbers, until the run takes them.
@@ -158,7 +160,7 @@ impl Exchange {
         if call.proxy == self.proxy && matches!(answer, Answer::None { .. }) {
             self.proxy = (self.proxy + 1) % self.proxies;
         }
-        self.answers.insert(call.id, answer);
+        self.answers.insert(call.id, (call.proxy, answer));
         self.woken.insert(task);
     }
 }
@@ -226,21 +228,33 @@ impl<S: Send> Handle<S> {
 
     /// Sends a request to any proxy.
     pub(super) async fn send(&self, request: Request) -> Answer {
-        self.receive(self.post(None, request)).await
+        self.receive(self.post_harmless(None, request)).await.1
     }
 
     pub(super) async fn send_to(&self, proxy: usize, request: Request) -> Answer {
-        self.receive(self.post(Some(proxy), request)).await
+        self.receive(self.post_harmless(Some(proxy), request)).await.1
     }
 
     /// Sends requests at the same time, each to one proxy or to any.
     pub(super) async fn send_all(&self, requests: Vec<(Option<usize>, Request)>) -> Vec<Answer> {
-        let ids: Vec<_> = requests.into_iter().map(|(proxy, it)| self.post(proxy, it)).collect();
+        let ids: Vec<_> = requests.into_iter().map(|(to, it)| self.post_harmless(to, it)).collect();
         let mut answers = Vec::with_capacity(ids.len());
         for id in ids {
-            answers.push(self.receive(id).await);
+            answers.push(self.receive(id).await.1);
         }
         answers
+    }
+
+    /// The only way to send a request that can destroy data. Returns it with its proxy and its answer.
+    pub(super) async fn send_permitted(&self, request: Permitted) -> (Request, usize, Answer) {
+        let request = request.into_request();
+        let (proxy, answer) = self.receive(self.post(None, request.clone())).await;
+        (request, proxy, answer)
+    }
+
+    fn post_harmless(&self, proxy: Option<usize>, request: Request) -> u64 {
+        assert!(!request.can_destroy(), "{} needs a permit", request.action());
+        self.post(proxy, request)
     }
 
     fn post(&self, proxy: Option<usize>, request: Request) -> u64 {
@@ -258,7 +272,7 @@ impl<S: Send> Handle<S> {
         })
     }
 
-    async fn receive(&self, id: u64) -> Answer {
+    async fn receive(&self, id: u64) -> (usize, Answer) {
         self.until(|exchange, _| exchange.answers.remove(&id)).await
     }
 }

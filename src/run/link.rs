@@ -3,17 +3,21 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::database::permit::Link;
+use super::database::{Effect, Late};
+use super::meta0::{list, refresh};
 use super::report::Hindrance;
-use super::state::{Handle, Link, pause};
+use super::state::{Handle, pause};
 use crate::cluster::Base;
-use crate::mapping::PrefixMapping;
+use crate::plan::Peers;
 use crate::proxy::{Answer, Request};
 
-/// The time after which a link without an answer has ended. Links that overlap lose updates.
-const LINK_TIME: Duration = Duration::from_secs(5);
+/// The time after which a link without an answer has usually ended. Links that overlap lose
+/// updates, which the run then has to make again.
+pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
 
-/// The age from which the mapping is read again before it is used.
-const MAX_AGE: Duration = Duration::from_secs(30);
+/// The time after which a proxy sends a link to the next meta0 too, whatever it answers in the end.
+const RESEND_TIME: Duration = Duration::from_secs(10);
 
 /// The number of times that a flush is sent, and that the mapping is read to see a link.
 const ATTEMPTS: u32 = 3;
@@ -22,110 +26,58 @@ const ATTEMPTS: u32 = 3;
 /// miss a given service less than once in a million times.
 const BLIND_LOADS: usize = 14;
 
-/// Reads the mapping. The run gives up if that fails for too long.
-pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
-    let (digits, patience) = handle.with(|state| (state.mapping.digits(), state.options.patience));
-    let (request, end) = (Request::List { digits }, handle.now().saturating_add(patience));
-    let mut failures = 0;
-    loop {
-        let asked = handle.now();
-        let answer = handle.send(request.clone()).await;
-        let result = handle.lock(|exchange, state| match answer {
-            Answer::Mapping(mapping) if mapping.digits() == digits => {
-                (state.mapping, state.listed) = (mapping, asked);
-                Some(Ok(()))
-            }
-            _ if state.is_before(end, exchange.now) => None,
-            answer => {
-                let failure = Hindrance::failed(&request, answer);
-                state.is_mapping_unknown = true;
-                state.give_up(failure.to_string(), exchange.now);
-                Some(Err(failure))
-            }
-        });
-        match result {
-            Some(result) => return result,
-            None => handle.sleep(pause(failures)).await,
-        }
-        failures += 1;
-    }
+/// A row that has changed, for the services and proxies that have to learn it.
+pub(super) struct NewRow {
+    pub(super) base: Base,
+    pub(super) old: Peers,
+    pub(super) new: Peers,
+    /// See [`Link::old_master`].
+    pub(super) old_master: Option<String>,
 }
 
-/// Reads the mapping if somebody else may have changed it.
-pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
-    if handle.with(|state| state.has_predecessor) {
-        outwait_predecessor(handle).await?;
-    }
-    let is_old =
-        handle.lock(|exchange, state| exchange.now.saturating_sub(state.listed) >= MAX_AGE);
-    if is_old { list(handle).await } else { Ok(()) }
-}
-
-/// Reads the mapping once the last link of an earlier run has ended.
-pub(super) async fn outwait_predecessor(handle: &Handle) -> Result<(), Hindrance> {
-    if handle.with(|state| state.listed >= LINK_TIME) {
-        return Ok(());
-    }
-    handle.sleep(LINK_TIME.saturating_sub(handle.now())).await;
-    list(handle).await
-}
-
-/// Records that an earlier run has left a base half changed. Its last link may still arrive, so this
-/// waits until the main task has read the mapping again. Returns whether it had to wait.
-pub(super) async fn notice_predecessor(handle: &Handle) -> bool {
-    handle.with(|state| state.has_predecessor = true);
-    let mut has_waited = false;
-    while handle.with(|state| state.listed < LINK_TIME && !state.is_mapping_unknown) {
-        handle.sleep(pause(1)).await;
-        has_waited = true;
-    }
-    has_waited
-}
-
-/// Links bases, unless somebody else has changed them. The run gives up if that fails.
-pub(super) async fn link(handle: &Handle, mut links: Vec<Link>) -> Result<(), Hindrance> {
+/// Links bases, unless their rows have changed meanwhile. The run gives up if that fails.
+pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Result<(), Hindrance> {
+    refresh(handle).await?;
     if let Some(message) = handle.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
     }
-    refresh(handle).await?;
-    handle.with(|state| links.retain(|link| state.row(link.base) == link.old));
-    if links.is_empty() {
-        return Ok(());
-    }
-    let result = force(handle, &links).await;
+    let result = force(handle, &mut links).await;
     result.inspect_err(|it| {
         handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now));
     })
 }
 
 /// Sends a link until the mapping shows it, and announces it.
-async fn force(handle: &Handle, links: &[Link]) -> Result<(), Hindrance> {
-    let (digits, patience) = handle.with(|state| (state.mapping.digits(), state.options.patience));
-    let rows = PrefixMapping::from_rows(digits, links.iter().map(|link| (link.base, &link.new)));
-    let rows = rows.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
-    let (request, end) = (Request::Link { rows }, handle.now().saturating_add(patience));
+async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hindrance> {
+    let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
     loop {
-        let answer = handle.send(request.clone()).await;
+        // A permit holds only for the row that it was made for.
+        handle.with(|state| {
+            links.retain(|(base, it)| [it.old_row(), it.new_row()].contains(&&state.row(*base)));
+        });
+        if links.is_empty() {
+            return Ok(());
+        }
+        let rows: Vec<_> = links.iter().map(NewRow::of).collect();
+        let (request, answer) = send(handle, links).await?;
         if answer == Answer::Done {
             // Until a receiver has loaded its bases, it refuses the clients that reach it.
-            announce(handle, links).await;
+            announce(handle, &rows).await;
         } else {
             handle.sleep(LINK_TIME).await;
         }
-        // Only the master of meta0 is sure to have the link, and any of its services may answer.
         for failures in 0..ATTEMPTS {
             list(handle).await?;
-            if handle.with(|state| links.iter().all(|link| state.row(link.base) == link.new)) {
-                if answer != Answer::Done || failures > 0 {
-                    announce(handle, links).await;
+            if handle.with(|state| rows.iter().all(|row| state.row(row.base) == row.new)) {
+                let was_stale = handle.with(|state| state.needs_flush);
+                if answer != Answer::Done || failures > 0 || was_stale {
+                    announce(handle, &rows).await;
                 }
                 return Ok(());
             }
             handle.sleep(pause(failures)).await;
         }
         if !handle.lock(|exchange, state| state.is_before(end, exchange.now)) {
-            // After a clear refusal, the bases can go back to the rows that meta0 has.
-            handle.with(|state| state.is_mapping_unknown |= answer.error().is_none());
             return Err(match answer {
                 Answer::Done => Hindrance::failed(&request, "meta0 doesn't list the new services"),
                 answer => Hindrance::failed(&request, answer),
@@ -134,12 +86,39 @@ async fn force(handle: &Handle, links: &[Link]) -> Result<(), Hindrance> {
     }
 }
 
+/// Sends a link once. Without a quick and clear answer, it may still arrive.
+async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answer), Hindrance> {
+    let request = Link::request(handle.with(|state| state.mapping.digits()), links);
+    let request = request.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
+    let start = handle.now();
+    let (request, proxy, answer) = handle.send_permitted(request).await;
+    if !answer.is_final() || handle.now() >= start.saturating_add(RESEND_TIME) {
+        handle.lock(|exchange, state| {
+            for (base, link) in links {
+                let late = Late {
+                    request: request.action(),
+                    effect: Effect::Peers(link.new_row().clone()),
+                };
+                state.add_late(*base, late, (proxy, &answer), exchange.now);
+            }
+        });
+    }
+    Ok((request, answer))
+}
+
+impl NewRow {
+    fn of((base, link): &(Base, Link)) -> Self {
+        let (old, new) = (link.old_row().clone(), link.new_row().clone());
+        Self { base: *base, old, new, old_master: link.old_master().cloned() }
+    }
+}
+
 /// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
 /// a service also loads its bases when it starts, when a client reads one, and every minute.
-pub(super) async fn announce(handle: &Handle, links: &[Link]) {
+pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
     // The master leaves last. Otherwise a candidate follows it, and the new services get its file.
     for is_master in [false, true] {
-        let leave = |link: &Link| {
+        let leave = |link: &NewRow| {
             let master = link.old_master.as_ref()?;
             let services = link.old.iter().filter(|service| (*service == master) == is_master);
             let services: Vec<_> = services.cloned().collect();
@@ -175,6 +154,7 @@ pub(super) async fn announce(handle: &Handle, links: &[Link]) {
 
 /// Flushes all proxies, and records those that fail. Their clients get errors, and lose nothing.
 pub(super) async fn flush(handle: &Handle) {
+    handle.with(|state| state.needs_flush = false);
     let mut proxies: Vec<_> = (0..handle.with(|state| state.options.proxies)).collect();
     for failures in 0..ATTEMPTS {
         if failures > 0 && !proxies.is_empty() {

@@ -5,8 +5,10 @@
 //! | `checks.rs` | the checks before the first change |
 //! | `agenda.rs` | the jobs that the plan and the present mapping leave |
 //! | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
-//! | `job/` | the procedure for one base, and why it loses no write |
-//! | `view.rs`, `replicas.rs` | what a job sees of its base, and the requests for that |
+//! | `meta0.rs` | how the mapping is read, so that it is up to date |
+//! | `database/` | the pure decision for one base, its conditions, and why it loses no write |
+//! | `job/`, `replicas.rs` | the work on one base: look, decide, act |
+//! | `late.rs` | the requests that may still take effect |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
 //! | `options.rs`, `report.rs` | the input and the results of a run |
 //! | `audit.rs` | a run without a plan: it finds and repairs missing and stray files |
@@ -16,15 +18,17 @@ mod agenda;
 mod audit;
 mod batches;
 mod checks;
+mod database;
 mod exchange;
 mod job;
+mod late;
 mod link;
+mod meta0;
 mod options;
 mod replicas;
 mod report;
 mod state;
 mod steps;
-mod view;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -119,18 +123,7 @@ impl Run {
     pub fn new(plan: &Plan, options: &RunOptions) -> Self {
         let own = plan.clone();
         let mut run = Self::with_main(options, plan.digits(), |handle| {
-            Box::pin(async move {
-                checks::check(&handle, &own).await?;
-                let agenda = handle.with(|state| {
-                    let agenda = Agenda::new(own, state)?;
-                    let preview = agenda.preview(state)?;
-                    (state.restored, state.preview) =
-                        (Some(preview.restored.clone()), Some(preview));
-                    Ok(agenda)
-                })?;
-                handle.until(|_, state| state.preview.is_none().then_some(())).await;
-                Ok(batches::carry_out(&handle, &agenda).await)
-            })
+            Box::pin(async move { carry_out(&handle, own).await })
         });
         run.plan = Some(plan.clone());
         run
@@ -159,7 +152,7 @@ impl Run {
     ///             let body = match call.request() {
     ///                 Request::Config => r#"{"ns.meta1_digits": "1"}"#,
     ///                 Request::List { .. } => r#"{"0000": ["a:1"]}"#,
-    ///                 Request::Info { .. } => r#"{"version": "7.0.1"}"#,
+    ///                 Request::Info { .. } => r#"{"replication": "QUORUM", "version": "7.0.1"}"#,
     ///                 _ => r#"{"a:1": {"status": {"status": 200}}, "c:1": {"status": {"status": 200}}}"#,
     ///             };
     ///             run.answer(&call, call.request().answer(200, body.as_bytes()));
@@ -180,6 +173,20 @@ impl Run {
         let services = services.into_iter().map(Into::into).collect();
         Self::with_main(options, digits, |handle| {
             Box::pin(async move { audit::audit(&handle, services).await })
+        })
+    }
+
+    /// Prepares a run that only compares the meta0 services of a namespace, since one of them can
+    /// keep serving an old mapping. The result is in [`Preview::stale_meta0`] and
+    /// [`Preview::meta0_failure`]. The run then ends, and has changed nothing. Drive it as the
+    /// example of [`Run::audit`] does.
+    #[must_use]
+    pub fn compare_meta0(options: &RunOptions) -> Self {
+        Self::with_main(options, Digits::MAX, |handle| {
+            Box::pin(async move {
+                state::confirm(&handle, checks::check_meta0(&handle).await.1).await;
+                Ok(RunReport::default())
+            })
         })
     }
 
@@ -236,7 +243,12 @@ impl Run {
     /// Takes the answer to a request: that of [`Request::answer`](crate::Request::answer), or
     /// [`Answer::none`]. A second answer to the same request is ignored.
     pub fn answer(&mut self, call: &Call, answer: Answer) {
-        self.handle.lock(|exchange, _| exchange.answer(call, answer));
+        self.handle.lock(|exchange, state| {
+            if !matches!(answer, Answer::None { .. }) {
+                state.late.heard_proxy(call.proxy(), exchange.now);
+            }
+            exchange.answer(call, answer);
+        });
     }
 
     /// Begins no further change. Those that have begun are finished or taken back, so go on with
@@ -262,6 +274,32 @@ impl Run {
         });
         steps.into_iter().flatten()
     }
+}
+
+/// The main task of a run with a plan.
+async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
+    let Preview { stale_meta0, meta0_failure, .. } = checks::check(handle, &plan).await?;
+    let prepare = |state: &mut State| {
+        let agenda = Agenda::new(plan.clone(), state)?;
+        agenda.preview(state).map(|preview| (agenda, preview))
+    };
+    let (mut agenda, preview) = handle.with(prepare).map_err(|error| match error {
+        RunError::OtherMapping { .. } | RunError::WaveOrder { .. } if !stale_meta0.is_empty() => {
+            RunError::StaleMeta0 { services: stale_meta0.clone() }
+        }
+        error => error,
+    })?;
+    let mut abandoned = [&preview.restored[..], &preview.starting_empty].concat();
+    abandoned.sort_unstable();
+    handle.with(|state| state.abandoned = Some(abandoned));
+    state::confirm(handle, Preview { stale_meta0, meta0_failure, ..preview }).await;
+    if !handle.with(|state| state.is_mapping_known || state.stop.is_some())
+        && meta0::list(handle).await.is_ok()
+    {
+        agenda = handle.with(prepare)?.0;
+    }
+    drop(plan);
+    Ok(batches::carry_out(handle, &agenda).await)
 }
 
 impl fmt::Debug for Run {

@@ -16,6 +16,7 @@ pub struct RunOptions {
     pub(super) settle: bool,
     pub(super) remove_kept: bool,
     pub(super) allow_changed: bool,
+    pub(super) clients_stopped: bool,
 }
 
 impl RunOptions {
@@ -33,6 +34,7 @@ impl RunOptions {
             settle: false,
             remove_kept: false,
             allow_changed: false,
+            clients_stopped: false,
         }
     }
 
@@ -60,6 +62,8 @@ impl RunOptions {
 
     /// How long to wait for a service that stops answering, and to repeat a request that fails.
     /// The default is 60 s. A service that is down from the start gets a quarter of this time.
+    ///
+    /// It never shortens the wait for a request that may still take effect.
     #[must_use]
     pub fn patience(self, patience: Duration) -> Self {
         Self { patience, ..self }
@@ -99,5 +103,12 @@ impl RunOptions {
     #[must_use]
     pub fn allow_changed(self, allow_changed: bool) -> Self {
         Self { allow_changed, ..self }
+    }
+
+    /// Confirms that no client writes during the run. Without this, the bases of
+    /// [`Preview::single`](crate::Preview::single) are stuck.
+    #[must_use]
+    pub fn clients_stopped(self, clients_stopped: bool) -> Self {
+        Self { clients_stopped, ..self }
     }
 }

@@ -33,6 +33,18 @@ pub struct Preview {
     pub blocked: Vec<Base>,
     /// The bases that somebody else has changed. They stay as they are.
     pub foreign: Vec<Base>,
+    /// The bases with a single replica that OpenIO 4 can't move safely while clients write. They
+    /// move only with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub single: Vec<Base>,
+    /// The meta0 services that may serve an old mapping. The rest of the preview may then be out of
+    /// date too. If you go on, the run first brings them up to date, or gives up.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stale_meta0: Vec<String>,
+    /// The reason why the meta0 services could not be compared. If you go on, the run tries again,
+    /// and changes nothing until it has succeeded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub meta0_failure: Option<String>,
     /// The result of [`Run::audit`](crate::Run::audit). The changes are then the bases to repair.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audit: Option<Audit>,
@@ -86,6 +98,9 @@ pub struct RunProgress {
     pub parts: usize,
     /// The number of parts that are done or left out.
     pub parts_done: usize,
+    /// The number of bases that wait, for about a minute, until a request without an answer can't
+    /// take effect. It can be one of an earlier run.
+    pub waiting: usize,
 }
 
 /// The result of a [`Run`](crate::Run), which has an example.
@@ -189,6 +204,16 @@ pub enum Hindrance {
         /// The request, and its last answer.
         message: String,
     },
+    /// A request has had no answer, and may still take effect.
+    Unanswered {
+        /// The request.
+        request: String,
+    },
+    /// Only services outside the mapping have a file of the base. No option removes these files.
+    Stranded,
+    /// The base has a single replica, and OpenIO can't move it safely while clients write: see
+    /// [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    SingleReplica,
 }
 
 impl Hindrance {
@@ -234,6 +259,15 @@ impl fmt::Display for Hindrance {
             Self::Foreign => f.write_str("somebody else changed the mapping there"),
             Self::OtherPeers => f.write_str("the replicas have other peers than the mapping"),
             Self::Failed { message } => Shown(message).fmt(f),
+            Self::Unanswered { request } => {
+                write!(f, "{} has had no answer, and may still take effect", Shown(request))
+            }
+            Self::Stranded => {
+                f.write_str("only services outside the mapping have a file of the base")
+            }
+            Self::SingleReplica => f.write_str(
+                "this version of OpenIO can lose writes while it moves a single replica",
+            ),
         }
     }
 }
@@ -310,6 +344,12 @@ pub enum RunError {
         /// The bases of the plan that are in none of its states, ascending. If there are none,
         /// other replicas have changed.
         foreign: Vec<Base>,
+    },
+    /// The mapping doesn't fit the plan, but some meta0 services may serve an old one.
+    #[error("meta0 is out of date on {}", first_few(.services.iter().map(|it| Shown(it)), 4))]
+    StaleMeta0 {
+        /// These services.
+        services: Vec<String>,
     },
     /// The plan doesn't have the wave.
     #[error("the plan has only {}", plural(*.waves as u64, "wave"))]

@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::exchange::MAIN;
+use super::database::permit::Link;
+use super::database::{Fact, Late};
+use super::late::LateRequests;
 use super::options::RunOptions;
 use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport};
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
+use crate::proxy::Answer;
 
 pub(super) type Handle = super::exchange::Handle<State>;
 
@@ -20,15 +23,26 @@ pub(super) fn pause(failures: u32) -> Duration {
     Duration::from_millis(125 << failures.min(4))
 }
 
+/// Shows the caller a preview, and waits until it goes on.
+pub(super) async fn confirm(handle: &Handle, preview: Preview) {
+    handle.with(|state| state.preview = Some(preview));
+    handle.until(|_, state| state.preview.is_none().then_some(())).await;
+    handle.with(|state| state.is_confirmed = true);
+}
+
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(super) struct State {
     pub(super) options: RunOptions,
     /// The mapping that meta0 listed last, and the time at which it was asked.
     pub(super) mapping: PrefixMapping,
     pub(super) listed: Duration,
-    /// Whether a link may have changed the mapping since.
-    pub(super) is_mapping_unknown: bool,
-    /// Whether an earlier run has begun the plan, so that its links and copies may be under way.
-    pub(super) has_predecessor: bool,
+    /// Whether the meta0 services were up to date then, and have not failed since.
+    pub(super) is_mapping_known: bool,
+    /// Whether a stale meta0 may have given the proxies old rows.
+    pub(super) needs_flush: bool,
+    pub(super) late: LateRequests,
+    /// Whether the services can raise the version of a single replica.
+    pub(super) has_vacuum: bool,
     /// Whether a load reaches the service that it names.
     pub(super) has_direct_loads: bool,
     /// The services that don't answer, each with the time until which it is awaited.
@@ -39,12 +53,15 @@ pub(super) struct State {
     pub(super) stop: Option<Duration>,
     /// The preview, until the caller has taken it.
     pub(super) preview: Option<Preview>,
-    /// The bases that the preview has named as restored, ascending. `None` without a preview.
-    pub(super) restored: Option<Vec<Base>>,
+    /// Whether the caller has gone on after the preview.
+    pub(super) is_confirmed: bool,
+    /// The bases that the preview has named as restored or starting empty, ascending. `None` without
+    /// a preview.
+    pub(super) abandoned: Option<Vec<Base>>,
     /// The bases that a task works on.
     pub(super) active: BTreeSet<Base>,
     /// The links that tasks wait for, and the time at which the first one began to wait.
-    pub(super) links: Vec<Link>,
+    pub(super) links: Vec<WaitingLink>,
     pub(super) first_link: Duration,
     /// The results of links, by task.
     pub(super) linked: BTreeMap<usize, Result<(), Hindrance>>,
@@ -60,22 +77,11 @@ pub(super) struct State {
     pub(super) report: RunReport,
 }
 
-/// The part of a link for one base.
-pub(super) struct Link {
+/// The part of a link for one base, and the task that waits for it.
+pub(super) struct WaitingLink {
     pub(super) task: usize,
     pub(super) base: Base,
-    pub(super) old: Peers,
-    pub(super) new: Peers,
-    /// The master of the old services, if they have to leave the election before clients reach the
-    /// new ones.
-    pub(super) old_master: Option<String>,
-}
-
-impl Link {
-    /// A link for which no job waits.
-    pub(super) const fn new(base: Base, old: Peers, new: Peers) -> Self {
-        Self { task: MAIN, base, old, new, old_master: None }
-    }
+    pub(super) permit: Link,
 }
 
 /// The result of a job, for the report.
@@ -94,14 +100,17 @@ impl State {
             options,
             mapping: PrefixMapping::new(digits),
             listed: Duration::ZERO,
-            is_mapping_unknown: false,
-            has_predecessor: false,
+            is_mapping_known: false,
+            needs_flush: false,
+            late: LateRequests::default(),
+            has_vacuum: true,
             has_direct_loads: true,
             silent: BTreeMap::new(),
             dead: Peers::new(),
             stop: None,
             preview: None,
-            restored: None,
+            is_confirmed: false,
+            abandoned: None,
             active: BTreeSet::new(),
             links: Vec::new(),
             first_link: Duration::ZERO,
@@ -120,19 +129,49 @@ impl State {
         self.mapping.services_of(base).map(str::to_owned).collect()
     }
 
-    pub(super) fn may_restore(&self, base: Base) -> bool {
-        self.restored.as_ref().is_none_or(|bases| bases.binary_search(&base).is_ok())
+    /// The same, if meta0 is known to be up to date.
+    pub(super) fn known_row(&self, base: Base) -> Fact<Peers> {
+        if self.is_mapping_known { Fact::Known(self.row(base)) } else { Fact::Unknown }
+    }
+
+    /// Records a mapping from meta0 services that are up to date.
+    pub(super) fn set_mapping(&mut self, mapping: PrefixMapping, asked: Duration) {
+        (self.mapping, self.listed, self.is_mapping_known) = (mapping, asked, true);
+        self.late.note_list(asked);
+    }
+
+    /// Whether jobs wait for the mapping to be read, since a late request has ended.
+    pub(super) fn is_list_due(&self, now: Duration) -> bool {
+        self.is_mapping_known && self.progress.waiting > 0 && self.late.is_list_due(now)
+    }
+
+    /// Records a request that may still take effect, with the answer of its proxy.
+    pub(super) fn add_late(
+        &mut self,
+        base: Base,
+        late: Late,
+        from: (usize, &Answer),
+        now: Duration,
+    ) {
+        let (proxy, answer) = from;
+        self.late.add(base, late, matches!(answer, Answer::None { .. }).then_some(proxy), now);
+    }
+
+    pub(super) fn may_abandon(&self, base: Base) -> bool {
+        self.abandoned.as_ref().is_none_or(|bases| bases.binary_search(&base).is_ok())
     }
 
     /// Records the services that are down at the start.
     pub(super) fn set_dead(&mut self, services: Peers, now: Duration) {
         let end = now.saturating_add(self.options.patience / 4);
         self.silent = services.iter().map(|service| (service.clone(), end)).collect();
+        services.iter().for_each(|service| self.late.heard_service(service, false, now));
         self.dead = services;
     }
 
     /// Records whether a service has answered.
     pub(super) fn heard(&mut self, service: &str, has_answered: bool, now: Duration) {
+        self.late.heard_service(service, has_answered, now);
         if has_answered {
             self.silent.remove(service);
             self.dead.remove(service);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::agenda::Agenda;
+use super::meta0::VERSION_KEY;
 use super::{Next, Run, RunOptions, batches};
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
@@ -22,7 +23,7 @@ impl Plan {
     /// down. The bases of [`Plan::bases_without_steps`] are left out. Services are named by their
     /// address, and the first one of a base that is up stands for its master.
     ///
-    /// A move has about 25 steps. They are made on demand.
+    /// A move has about 30 steps. They are made on demand.
     ///
     /// # Errors
     ///
@@ -41,8 +42,9 @@ impl Plan {
     /// let plan = old.diff(&new)?;
     /// let steps: Vec<_> = plan.steps(&old, &cluster, "NS")?.collect();
     /// assert!(steps.iter().filter_map(Step::body).eq([
-    ///     r#"{"system":{"sys.peers":"a,b,c,d"}}"#,
+    ///     r#"{"system":{"sys.meta0.copy":"d"}}"#,
     ///     r#"{"from":"a","to":"d"}"#,
+    ///     r#"{"system":{"sys.peers":"a,b,c,d"}}"#,
     ///     r#"{"00AF":["a","b","c","d"]}"#,
     ///     r#"{"system":{"sys.peers":"b,c,d"}}"#,
     ///     r#"{"00AF":["b","c","d"]}"#,
@@ -100,7 +102,7 @@ impl Plan {
     ///
     /// let forged = String::from_utf8(file)?.replace(r#"\"to\":\"b\""#, r#"\"to\":\"c\""#);
     /// let error = plan.verify_steps(&forged, &old, &topology).unwrap_err();
-    /// assert_eq!(error.path(), "steps[5].body");
+    /// assert_eq!(error.path(), "steps[7].body");
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn verify_steps(
@@ -152,6 +154,7 @@ struct Database {
     files: Peers,
     stored: Peers,
     kept: String,
+    version: u32,
     /// The peers of its election, if it has one.
     cached: Option<Peers>,
 }
@@ -168,7 +171,7 @@ impl Rehearsal {
         let own = agenda.clone();
         let run = Run::with_main(&options, mapping.digits(), |handle| {
             handle.with(|state| {
-                state.mapping = mapping.clone();
+                state.set_mapping(mapping.clone(), Duration::ZERO);
                 state.set_dead(down.clone(), Duration::ZERO);
             });
             Box::pin(async move { Ok(batches::carry_out(&handle, &own).await) })
@@ -191,6 +194,11 @@ impl Rehearsal {
     fn answer(&mut self, request: &Request) -> Answer {
         match (request, request.base()) {
             (Request::List { .. }, _) => Answer::Mapping(self.mapping.clone()),
+            (Request::Meta0Services, _) => Answer::Addresses(vec!["meta0".to_owned()]),
+            (Request::Admin(_), _) => Answer::DatabaseProperties {
+                user: BTreeMap::new(),
+                system: [(VERSION_KEY.to_owned(), "1".to_owned())].into(),
+            },
             (Request::Link { rows }, _) => {
                 let is_linked =
                     self.mapping.try_extend(rows.iter().filter(|(_, row)| row.len() > 0));
@@ -220,8 +228,12 @@ impl Rehearsal {
                 }
                 () => row.clone(),
             };
-            Database { files, stored: row.clone(), kept: String::new(), cached: None }
+            Database { files, stored: row.clone(), kept: String::new(), version: 1, cached: None }
         });
+        if matches!(request, Request::Has { services, .. } if services.is_empty()) {
+            let peer = PeerAnswer { status: OK, message: String::new(), election: None };
+            return Answer::Peers(row.into_iter().map(|service| (service, peer.clone())).collect());
+        }
         let answer = database.answer(request, &row, is_up);
         if matches!(request, Request::Remove { .. })
             && database.files == row
@@ -238,8 +250,11 @@ impl Database {
         match request {
             Request::Properties { .. } => {
                 let peers = self.stored.iter().cloned().collect::<Vec<_>>().join(",");
-                let system =
-                    [(PEERS_KEY, &*peers), (KEPT_KEY, &self.kept), ("version:main.admin", "1")];
+                let system = [
+                    (PEERS_KEY, &*peers),
+                    (KEPT_KEY, &self.kept),
+                    ("version:main.admin", &self.version.to_string()),
+                ];
                 return Answer::Properties(
                     system.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
                 );
@@ -248,6 +263,7 @@ impl Database {
                 self.stored = peers.iter().cloned().collect();
                 self.kept = kept.as_ref().map_or(std::mem::take(&mut self.kept), |it| it.join(","));
             }
+            Request::Vacuum { .. } => self.version += 1,
             Request::Copy { to, .. } => _ = self.files.insert(to.clone()),
             Request::Remove { service, .. } => _ = self.files.remove(service),
             Request::Leave { .. } => self.cached = None,

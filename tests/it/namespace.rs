@@ -111,6 +111,7 @@ pub(crate) struct Namespace {
     pub(crate) trace: Option<String>,
     /// Whether the next link arrives late, and maybe several times.
     pub(crate) delays_a_link: bool,
+    pub(crate) has_stopped_clients: bool,
     /// Whether the next copy arrives after the time-out of the proxy.
     pub(crate) delays_a_copy: bool,
     digits: Digits,
@@ -156,6 +157,7 @@ impl Namespace {
             digits: mapping.digits(),
             hosts: Vec::new(),
             delays_a_link: false,
+            has_stopped_clients: false,
             delays_a_copy: false,
             up: Set::EMPTY,
             absent: Set::EMPTY,

@@ -293,15 +293,15 @@ impl Plan {
     }
 }
 
-/// Whether an earlier release wrote these steps: they link bases, and never check the result.
+/// Whether an earlier release wrote these steps: they link bases, and never check that meta0 is up
+/// to date.
 fn is_outdated(steps: &[&RawValue]) -> bool {
     #[derive(Deserialize)]
     struct Kind {
         kind: StepKind,
     }
     let kinds = || steps.iter().filter_map(|step| serde_json::from_str::<Kind>(step.get()).ok());
-    let checks = [StepKind::List, StepKind::Election, StepKind::GetProperties];
-    !kinds().any(|it| checks.contains(&it.kind)) && kinds().any(|it| it.kind == StepKind::Link)
+    !kinds().any(|it| it.kind == StepKind::ListMeta0) && kinds().any(|it| it.kind == StepKind::Link)
 }
 
 /// The namespace in the route of a step, still encoded.

@@ -1,44 +1,39 @@
-//! The procedure for one base: look at it, do the next thing, and look again.
+//! The work on one base: look at it, decide, act, and look again.
 //!
-//! # Why no write is lost
-//!
-//! A base has peers in three places: the *row* in meta0, the *stored* peers in each copy, and the
-//! *cached* peers with which each service joined the election. A master acknowledges a write when a
-//! majority of its cached peers has it. A candidate asks a majority of its cached peers, and gives
-//! way to a newer copy. So no write is lost as long as any two lists in use have overlapping
-//! majorities. That holds for *adjacent* lists, which differ by at most one service.
-//!
-//! So the peers change by one service at a time, and only when every list that can be seen is
-//! adjacent to the new one. Storing the peers is itself a write to a majority.
-//!
-//! A service that is down can't be seen, and may return with older peers. It then finds a majority
-//! only with a service that was dropped. The old copy there stores the new peers, and so refuses
-//! its writes. Without a file, the dropped service would create the base again and accept them. So
-//! an old copy stays until all remaining peers have been seen.
+//! [`decide`] makes all decisions about data. A job adds time: how long to wait, when to try again,
+//! and when to take a change back.
 
-mod damaged;
-mod peers;
+mod act;
+mod look;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use self::peers::is_adjacent;
-use super::link::notice_predecessor;
-use super::replicas::{Files, Replicas, only};
-use super::report::{Hindrance, Retention};
-use super::state::{GRACE, Handle, Link, Outcome, pause};
-use super::view::View;
-use crate::cluster::Base;
-use crate::plan::{Course, CoursePoint, Peers, has_quorum};
+use self::act::act;
+use self::look::{inspect, look};
+use super::database::{
+    Action, Effect, Fact, Facts, Goal, Kind, Late, Memory, Step, Then, decide, is_interrupted,
+};
+use super::replicas::Replicas;
+use super::report::Hindrance;
+use super::state::{GRACE, Handle, Outcome, pause};
+use crate::plan::{Course, CoursePoint, Peers};
 
-/// The number of looks after which a base that gets nowhere counts as failing.
-const LOOKS: u32 = 4;
+/// The number of steps after which a base whose row stays the same counts as failing.
+const STEPS: u32 = 6;
+
+/// The number of failures that even a run without patience allows for each row.
+const FAILURES: u32 = 5;
+
+/// The number of times that a job waits for late requests while the row stays the same.
+const LATE_WAITS: u32 = 4;
 
 /// The parts of a change in the progress of a run: before each of its two links, and after them.
 pub(super) const PARTS: usize = 3;
 
 /// Where a job brings its base.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Aim {
+enum Aim {
     /// Past this number of changes, and past a change that has begun.
     Forward(usize),
     /// Back to the row before a change that has begun.
@@ -52,331 +47,289 @@ pub(super) struct Job {
     replicas: Replicas,
     /// The course in the direction of the run.
     course: Course,
+    kind: Kind,
     aim: Aim,
-    is_back: bool,
-    /// Whether the plan starts the base empty.
-    starts_empty: bool,
+    /// Services outside the course whose files are to be removed.
+    strays: Peers,
     /// The parts of the progress that the job has yet to report.
     parts: usize,
-    /// `None` if they have to be asked for.
-    files: Option<Files>,
-    /// Services whose old copies have to be kept, besides those that the base names.
-    kept: Peers,
-    /// The number of elections in which a receiver was favoured.
-    attempts: usize,
+    memory: Memory,
+    /// Whether the job has changed the base, so that the signs of a change may be its own.
+    has_acted: bool,
+    /// Whether it has looked at the base.
+    has_looked: bool,
+    /// Whether the latest look found a silent service for which the run still waits.
+    is_waiting: bool,
     outcome: Outcome,
 }
 
-/// What follows a look.
-enum AfterLook {
+/// What follows a step.
+enum AfterStep {
     Again,
     End,
+    /// The run has stopped before the job began.
+    Skipped,
+}
+
+/// The effort that a job has spent on one row.
+#[derive(Default)]
+struct Effort {
+    steps: u32,
+    failures: u32,
+    late_waits: u32,
+    /// The time at which the job gives up.
+    end: Option<Duration>,
 }
 
 impl Job {
-    /// `parts` is the share of the job in the progress of the run.
+    /// A job that makes the first `changes` of a course. `parts` is its share in the progress.
     pub(super) fn new(
-        handle: Handle,
-        base: Base,
+        replicas: Replicas,
         course: Course,
-        aim: Aim,
-        starts_empty: bool,
+        kind: Kind,
+        changes: usize,
         parts: usize,
     ) -> Self {
+        let can_raise = replicas.handle.with(|state| state.has_vacuum);
+        let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
         Self {
-            is_back: handle.with(|state| state.options.back),
-            replicas: Replicas { handle, base },
+            replicas,
             course,
-            aim,
-            starts_empty,
+            kind,
+            aim: Aim::Forward(changes),
+            strays: Peers::new(),
             parts,
-            files: None,
-            kept: Peers::new(),
-            attempts: 0,
+            memory: Memory { is_raised, ..Memory::default() },
+            has_acted: false,
+            has_looked: false,
+            is_waiting: false,
             outcome: Outcome::default(),
         }
+    }
+
+    /// Gives the services of a base their missing files, and removes those of `strays`.
+    pub(super) async fn repair(replicas: Replicas, strays: Peers) -> Outcome {
+        let (row, patience) =
+            replicas.handle.with(|it| (it.row(replicas.base), it.options.patience));
+        let mut job = Self::new(replicas, Course::staying(row), Kind::Repair, 0, 0);
+        (job.aim, job.strays) = (Aim::Stay, strays);
+        let hindrance = job.reach(patience.min(GRACE)).await.err();
+        Outcome { hindrance, old_copies: job.outcome.old_copies, ..Outcome::default() }
     }
 
     const fn handle(&self) -> &Handle {
         &self.replicas.handle
     }
 
-    /// The point that the base has reached.
-    fn point(&self) -> Option<CoursePoint> {
-        self.course.point(&self.handle().with(|state| state.row(self.replicas.base)))
+    fn row(&self) -> Peers {
+        self.handle().with(|state| state.row(self.replicas.base))
     }
 
     fn has_reached(&self, aim: Aim) -> bool {
-        self.point().is_some_and(|point| matches!(aim, Aim::Forward(goal) if point.done >= goal))
+        let point = self.course.point(&self.row());
+        point.is_some_and(|point| matches!(aim, Aim::Forward(goal) if point.done >= goal))
     }
 
     /// Brings the base to its aim. If that fails, takes back the change that has begun. Returns
     /// `None` if the run stops before the job has begun.
     pub(super) async fn carry_out(mut self) -> Option<Outcome> {
-        let (services, is_change, aim) = (self.course.services(), self.parts == PARTS, self.aim);
-        // A job waits for its turn in its first request.
-        self.files = self.replicas.files(&services).await.ok();
-        let (patience, is_stopping) =
-            self.handle().with(|it| (it.options.patience, it.stop.is_some()));
-        if is_stopping && !self.point().is_some_and(|point| point.is_joined) {
-            return None;
-        }
-        if let Err(hindrance) = self.reach(patience).await {
-            let (has_failed, is_unknown) = self
-                .handle()
-                .with(|state| (state.report.failure.is_some(), state.is_mapping_unknown));
-            let may_settle = hindrance != Hindrance::Foreign && !is_unknown;
-            self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
-            // If the row was right already, this last attempt can complete the change.
-            let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
-            let is_late = is_settled && hindrance == Hindrance::NoMaster && self.has_reached(aim);
-            self.outcome.hindrance = (!is_late).then_some(hindrance);
+        let (is_change, aim) = (self.parts == PARTS, self.aim);
+        let patience = self.handle().with(|state| state.options.patience);
+        match self.reach(patience).await {
+            Ok(AfterStep::Skipped) => return None,
+            Ok(_) => {}
+            Err(hindrance) => {
+                let (has_failed, is_known) = self
+                    .handle()
+                    .with(|state| (state.report.failure.is_some(), state.is_mapping_known));
+                let may_settle = hindrance != Hindrance::Foreign && is_known;
+                self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
+                // If the row was right already, this last attempt can complete the change.
+                let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
+                let is_late =
+                    is_settled && hindrance == Hindrance::NoMaster && self.has_reached(aim);
+                self.outcome.hindrance = (!is_late).then_some(hindrance);
+            }
         }
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
         self.outcome.lacked = self.handle().with(|state| {
             state.progress.begun += usize::from(self.parts == PARTS);
             state.progress.done += usize::from(is_change && is_done);
             state.progress.parts_done += self.parts;
-            services.into_iter().filter(|service| state.is_silent(service)).collect()
+            self.course.services().into_iter().filter(|service| state.is_silent(service)).collect()
         });
         Some(self.outcome)
     }
 
-    /// Advances until the aim is reached. Gives up when it has failed for `patience`.
-    async fn reach(&mut self, patience: Duration) -> Result<(), Hindrance> {
-        let (mut row, mut looks, mut failures, mut end) = (Peers::new(), 0, 0, None);
+    /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.
+    async fn reach(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
+        let (mut rows, mut effort) = (BTreeSet::new(), Effort::default());
         loop {
-            let now = self.handle().with(|state| state.row(self.replicas.base));
-            if now != row {
-                (row, looks, failures, end) = (now, 0, 0, None);
+            if rows.insert(self.row()) {
+                effort = Effort::default();
             }
-            let hindrance = match self.advance(&row).await {
-                Ok(AfterLook::End) => return Ok(()),
-                Ok(AfterLook::Again) if looks < LOOKS => {
-                    looks += 1;
+            let hindrance = match self.step().await {
+                Ok(AfterStep::Again) if effort.steps < STEPS => {
+                    effort.steps += 1;
                     continue;
                 }
-                Ok(AfterLook::Again) => Hindrance::NoMaster,
+                Ok(AfterStep::Again) => Hindrance::NoMaster,
+                Ok(end) => return Ok(end),
                 Err(hindrance) => hindrance,
             };
-            (self.files, looks) = (None, 0);
-            // The time for which a service is awaited doesn't count.
-            if matches!(hindrance, Hindrance::Down { .. } | Hindrance::NoQuorum) {
-                if self.awaited(&self.course.services()).is_none() {
-                    return Err(hindrance);
-                }
-            } else {
-                let end = *end.get_or_insert(self.handle().now().saturating_add(patience));
-                if !self.may_pass(&hindrance, end) {
-                    return Err(hindrance);
-                }
+            effort.steps = 0;
+            self.memory.attempts += 1;
+            if !self.outwait(&hindrance, &mut effort, patience).await {
+                return Err(hindrance);
             }
-            self.handle().sleep(pause(failures)).await;
-            failures += 1;
         }
     }
 
-    /// Whether another attempt may succeed, and there is time for it.
-    fn may_pass(&self, hindrance: &Hindrance, end: Duration) -> bool {
-        use Hindrance::{Behind, Failed, NoMaster};
-        matches!(hindrance, NoMaster | Behind { .. } | Failed { .. })
-            && self.handle().lock(|exchange, state| {
-                state.is_before(end, exchange.now) && !state.is_mapping_unknown
-            })
+    /// Waits until another attempt may succeed. Returns false if none will, or the time is up.
+    async fn outwait(
+        &self,
+        hindrance: &Hindrance,
+        effort: &mut Effort,
+        patience: Duration,
+    ) -> bool {
+        use Hindrance::{Behind, Down, Failed, NoMaster, NoQuorum, Unanswered};
+        let (handle, base) = (self.handle(), self.replicas.base);
+        let is_ending =
+            || handle.with(|state| state.is_mapping_known && state.late.is_ending(base));
+        let may_pass = match hindrance {
+            // Neither a stop nor a short patience cuts this time.
+            Unanswered { .. } if is_ending() && effort.late_waits < LATE_WAITS => {
+                handle.with(|state| state.progress.waiting += 1);
+                while is_ending() {
+                    handle.sleep(pause(2)).await;
+                }
+                handle.with(|state| state.progress.waiting -= 1);
+                *effort = Effort { late_waits: effort.late_waits + 1, ..Effort::default() };
+                return true;
+            }
+            // The time for which a service is awaited doesn't count.
+            Down { .. } | NoQuorum if self.is_waiting => true,
+            NoMaster | Behind { .. } | Failed { .. } | Unanswered { .. } => {
+                let end = *effort.end.get_or_insert(handle.now().saturating_add(patience));
+                handle.lock(|exchange, state| {
+                    state.is_mapping_known
+                        && (effort.failures < FAILURES || state.is_before(end, exchange.now))
+                })
+            }
+            _ => false,
+        };
+        if may_pass {
+            handle.sleep(pause(effort.failures)).await;
+            effort.failures += 1;
+        }
+        may_pass
     }
 
-    /// One of these services that doesn't answer, and for which the run still waits.
-    fn awaited(&self, services: &Peers) -> Option<String> {
-        let is_forward = matches!(self.aim, Aim::Forward(_));
-        self.handle().lock(|exchange, state| {
-            services.iter().find(|it| is_forward && state.is_awaited(it, exchange.now)).cloned()
+    /// Looks at the base, and takes the next step.
+    async fn step(&mut self) -> Result<AfterStep, Hindrance> {
+        // A job waits for its turn in its first request.
+        let services = &self.course.services() | &self.strays;
+        let facts = look(&self.replicas, &services, self.memory.clone()).await;
+        let is_joined = self.course.point(&self.row()).is_some_and(|point| point.is_joined);
+        let is_first = !std::mem::replace(&mut self.has_looked, true);
+        if is_first && !is_joined && self.handle().with(|state| state.stop.is_some()) {
+            return Ok(AfterStep::Skipped);
+        }
+        self.outcome.is_half_changed |= is_joined;
+        let mut facts = facts?;
+        loop {
+            let Step { actions, then } = self.decide(&mut facts, is_joined);
+            for action in actions {
+                self.count(&action);
+                act(&self.replicas, &mut self.memory, action).await?;
+            }
+            match then {
+                Then::Inspect(inspection) => {
+                    inspect(&self.replicas, &mut facts, inspection).await?;
+                    self.memory.confirmed.clone_from(&facts.memory.confirmed);
+                }
+                Then::LookAgain => return Ok(AfterStep::Again),
+                Then::Hindered(hindrance) => return Err(hindrance),
+                Then::End(old_copies) => {
+                    (self.outcome.old_copies, self.outcome.is_half_changed) =
+                        (old_copies, is_joined);
+                    return Ok(AfterStep::End);
+                }
+            }
+        }
+    }
+
+    fn decide(&mut self, facts: &mut Facts, is_joined: bool) -> Step {
+        let Replicas { handle, base } = &self.replicas;
+        if let Fact::Known(is_changing) = facts.is_changing() {
+            self.outcome.is_half_changed = is_changing || is_joined;
+        }
+        self.is_waiting = facts.replicas.keys().any(|it| facts.is_awaited(it))
+            && matches!(self.aim, Aim::Forward(_));
+        let goal = self.goal(facts);
+        if goal.has_two_histories() {
+            facts.memory.kept.extend(&goal.former - &goal.target);
+        }
+        if !self.has_acted && is_interrupted(facts, &goal) {
+            let services = facts.master.known().and_then(|master| facts.content(master));
+            let receiver = services.and_then(|content| content.receiver.clone());
+            let receiver =
+                receiver.filter(|it| facts.row.known().is_some_and(|row| !row.contains(it)));
+            facts.late = handle.with(|state| {
+                for effect in receiver.map(Effect::File).into_iter().chain([Effect::Unknown]) {
+                    let late = Late { request: "a request of an earlier run", effect };
+                    state.late.add(*base, late, None, Duration::ZERO);
+                }
+                state.late.of(*base)
+            });
+        }
+        decide(facts, &goal)
+    }
+
+    /// Records an action that is about to be taken.
+    fn count(&mut self, action: &Action) {
+        let is_change = matches!(action, Action::Link(_))
+            || matches!(action, Action::StorePeers(permit) if permit.new_peers().is_some());
+        self.outcome.is_half_changed |= is_change;
+        self.has_acted |= is_change || matches!(action, Action::Announce(_) | Action::Copy(_));
+        if let Action::Link(_) = action {
+            let (is_first, part) = (self.parts == PARTS, usize::from(self.parts > 1));
+            self.parts -= part;
+            self.handle().with(|state| {
+                state.progress.begun += usize::from(is_first);
+                state.progress.parts_done += part;
+            });
+        }
+    }
+
+    fn goal(&self, facts: &Facts) -> Goal<'_> {
+        let (course, base) = (&self.course, self.replicas.base);
+        let row = facts.row.known().cloned().unwrap_or_default();
+        let CoursePoint { done, is_joined } = course.point(&row).unwrap_or_default();
+        self.handle().with(|state| {
+            let may_begin = self.outcome.is_half_changed || self.has_acted || state.stop.is_none();
+            let target = match self.aim {
+                Aim::Forward(goal) if is_joined || (done < goal && may_begin) => {
+                    &course.rows[done + 1]
+                }
+                Aim::Retreat => &course.rows[done],
+                _ => &row,
+            };
+            // The receivers of later changes get their copies by a later job.
+            let is_last = self.aim == Aim::Retreat || state.options.settle;
+            let last = if is_last { course.waves.len().min(done + 1) } else { done };
+            let former = course.rows[..=last].iter().flatten().filter(|_| course.has_copies);
+            Goal {
+                course,
+                kind: self.kind,
+                target: target.clone(),
+                original: if state.options.back { course.last() } else { &course.rows[0] },
+                former: former.chain(&self.strays).cloned().collect(),
+                is_advancing: matches!(self.aim, Aim::Forward(_)),
+                may_abandon: state.may_abandon(base) && state.stop.is_none(),
+                remove_kept: state.options.remove_kept,
+                clients_stopped: state.options.clients_stopped,
+            }
         })
     }
-
-    /// Fails while the run waits for one of these services, unless the plan replaces it as dead.
-    fn wait_for(&self, services: &Peers) -> Result<(), Hindrance> {
-        let replaced = self.handle().with(|state| &(services & &state.dead) - self.course.last());
-        self.awaited(&(services - &replaced))
-            .map_or(Ok(()), |service| Err(Hindrance::Down { service }))
-    }
-
-    /// The row to reach next.
-    fn target(&self, row: &Peers, CoursePoint { done, is_joined }: CoursePoint) -> Peers {
-        let may_begin = self.outcome.is_half_changed || self.handle().with(|it| it.stop.is_none());
-        match self.aim {
-            Aim::Forward(goal) if is_joined || (done < goal && may_begin) => {
-                &self.course.rows[done + 1]
-            }
-            Aim::Retreat => &self.course.rows[done],
-            _ => row,
-        }
-        .clone()
-    }
-
-    /// The services of the base before the plan.
-    fn original(&self) -> &Peers {
-        if self.is_back { self.course.last() } else { &self.course.rows[0] }
-    }
-
-    /// Looks at the base, and does the next thing.
-    async fn advance(&mut self, row: &Peers) -> Result<AfterLook, Hindrance> {
-        let point = self.course.point(row).ok_or(Hindrance::Foreign)?;
-        self.outcome.is_half_changed |= point.is_joined;
-        let files = match self.files.take() {
-            Some(files) => files,
-            None => self.replicas.files(&self.course.services()).await?,
-        };
-        let target = self.target(row, point);
-        if target != *row
-            && matches!(self.aim, Aim::Forward(_))
-            && self.bypass_master(row, point, &files).await?
-        {
-            return Ok(AfterLook::Again);
-        }
-        if !has_quorum(row, |service| files.up.contains(service)) {
-            let is_untouched = row == self.original() && files.held.is_subset(row);
-            return if is_untouched { Ok(AfterLook::End) } else { Err(Hindrance::NoQuorum) };
-        }
-        // Only a base with a file can name the copies to keep.
-        let has_kept = target == *row && (self.starts_empty || !self.kept.is_empty());
-        if files.held.is_disjoint(row) {
-            match row.first().filter(|_| row.len() == 1 && (has_kept || target != *row)) {
-                // If a client created it meanwhile, no version would show its writes.
-                Some(single) => {
-                    self.replicas.create(single).await;
-                    return Ok(AfterLook::Again);
-                }
-                None if !has_kept => return self.advance_unused(row, &target, &files).await,
-                None => {}
-            }
-        }
-        if self.starts_empty {
-            self.separate(row, &files).await?;
-        }
-        let services = self.course.services();
-        let Some(view) = View::new(&self.replicas, row, &services).await? else {
-            self.favour_receiver(row, &files).await?;
-            return Err(Hindrance::NoMaster);
-        };
-        if services.difference(&files.up).any(|service| view.is_up(service)) {
-            // A service has returned. It may have a file, which a copy would overwrite.
-            return Ok(AfterLook::Again);
-        }
-        if view.stored != *row || !is_adjacent(&view.cached, row) {
-            self.outcome.is_half_changed = true;
-            if notice_predecessor(self.handle()).await {
-                return Ok(AfterLook::Again);
-            }
-            return self.reconcile(&view, &target, files).await;
-        }
-        let stale = view.members(|peers| peers != row);
-        if !stale.is_empty() {
-            // A slave with other stored peers would join with these again.
-            for slave in stale.intersection(row).filter(|service| **service != view.master) {
-                view.is_current(&self.replicas, slave).await?;
-            }
-            view.elect(&self.replicas, stale, row).await;
-            return Ok(AfterLook::Again);
-        }
-        self.outcome.is_half_changed = point.is_joined;
-        match one_nearer(row, &target) {
-            Some(next) => self.change_peers(&view, &next, files).await,
-            None => self.finish(&view).await,
-        }
-    }
-
-    /// Advances a base that has no file, and creates none. Its peers come from meta0. If a client
-    /// creates it meanwhile, the next look finds peers that are adjacent to the row.
-    async fn advance_unused(
-        &mut self,
-        row: &Peers,
-        target: &Peers,
-        files: &Files,
-    ) -> Result<AfterLook, Hindrance> {
-        if let Some(next) = one_nearer(row, target) {
-            self.wait_for(&(row | &next))?;
-            // A file that is left at the receiver would become the base.
-            if let Some(service) = next.intersection(&files.held).next() {
-                self.remove_unless_kept(service).await?;
-            }
-            self.link(row, &next, None).await?;
-            return Ok(AfterLook::Again);
-        }
-        // A candidate without a majority creates no file, but keeps others from being elected.
-        let mut stale = self.replicas.elections(&files.up).await?;
-        stale.retain(|_, peers| peers.as_ref().is_some_and(|peers| peers != row));
-        if !stale.is_empty() {
-            self.replicas.leave(&stale.into_keys().collect()).await;
-            return Ok(AfterLook::Again);
-        }
-        // If the base has no file, an old copy is the only one.
-        let old = files.held.iter().filter(|_| self.course.has_copies);
-        self.outcome.old_copies = old.map(|it| (it.clone(), Retention::Kept)).collect();
-        self.outcome.is_half_changed = self.course.point(row).is_none_or(|it| it.is_joined);
-        Ok(AfterLook::End)
-    }
-
-    async fn remove_unless_kept(&self, service: &str) -> Result<(), Hindrance> {
-        if !self.course.has_copies {
-            return Ok(());
-        }
-        if !self.handle().with(|state| state.options.remove_kept) {
-            return Err(Hindrance::Kept { service: service.to_owned() });
-        }
-        let is_removed = self.replicas.remove(service).await?;
-        is_removed.then_some(()).ok_or_else(|| Hindrance::Down { service: service.to_owned() })
-    }
-
-    /// Checks the copies of a base that has its peers, and removes those of other services.
-    async fn finish(&mut self, view: &View) -> Result<AfterLook, Hindrance> {
-        let row = &view.row;
-        let others = &(&self.former(row) | &view.properties.kept) - row;
-        if self.starts_empty {
-            self.kept.extend(others.iter().cloned());
-        }
-        self.wait_for(&(row | &others))?;
-        view.compare(&self.replicas, row, true).await?;
-        self.outcome.old_copies = view.remove_others(&self.replicas, &others, &self.kept).await?;
-        self.wait_for(&others).map(|()| AfterLook::End)
-    }
-
-    /// The services that can have a copy from the plan, and don't get one by a later job.
-    fn former(&self, row: &Peers) -> Peers {
-        if !self.course.has_copies {
-            return Peers::new();
-        }
-        let done = self.course.point(row).map_or(0, |point| point.done);
-        let is_last = self.aim == Aim::Retreat || self.handle().with(|it| it.options.settle);
-        let last = if is_last { self.course.waves.len().min(done + 1) } else { done };
-        self.course.rows[..=last].iter().flatten().cloned().collect()
-    }
-
-    /// Waits for the next link, which gives the base a new row.
-    async fn link(
-        &mut self,
-        old: &Peers,
-        new: &Peers,
-        old_master: Option<String>,
-    ) -> Result<(), Hindrance> {
-        let (task, base) = (self.handle().task, self.replicas.base);
-        let (is_first, part) = (self.parts == PARTS, usize::from(self.parts > 1));
-        self.parts -= part;
-        self.handle().lock(|exchange, state| {
-            if state.links.is_empty() {
-                state.first_link = exchange.now;
-            }
-            state.links.push(Link { task, base, old: old.clone(), new: new.clone(), old_master });
-            state.last_event = exchange.now;
-            state.progress.begun += usize::from(is_first);
-            state.progress.parts_done += part;
-        });
-        self.handle().until(|_, state| state.linked.remove(&task)).await
-    }
-}
-
-/// The peers with one service more of the target, or else with one service less. `None` if they
-/// are the target.
-fn one_nearer(peers: &Peers, target: &Peers) -> Option<Peers> {
-    let service = target.difference(peers).chain(peers.difference(target)).next()?;
-    Some(peers ^ &only(service))
 }

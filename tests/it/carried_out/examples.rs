@@ -122,7 +122,6 @@ fn a_namespace_without_replication_is_refused() {
 }
 
 #[test]
-#[ignore = "an error page skips the check"]
 fn an_error_page_passes_no_check() {
     let old = Settings { release: Release::V5_2_2, ..Settings::default() };
     for settings in [Settings { has_replication: false, ..Settings::default() }, old] {

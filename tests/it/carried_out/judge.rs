@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::stage::{Kind, Subject};
 use super::watch::{Excuse, Watch};
-use crate::namespace::{Flaw, Namespace, PROXIES, Request, Set, Writes};
+use crate::namespace::{Flaw, Namespace, PROXIES, Release, Request, Set, Writes};
 
 /// A guarantee that doesn't hold.
 #[derive(Debug, Clone)]
@@ -78,8 +78,11 @@ pub(super) fn stuck(
     let Subject { base, kind, old, new, was_used } = *subject;
     keeps_writes(namespace, watch, base)?;
     let (row, survivors) = (namespace.row(base), (old & namespace.up()).len());
+    // Without a master, older releases can't tell whether the file of a receiver is kept.
+    let hides_kept =
+        namespace.settings.release < Release::Master && !namespace.up().is_majority_of(row);
     let is_justified = match &*kind_of(reason) {
-        "kept" => may_keep_copies(watch, subject) && !way.removes_kept,
+        "kept" => (may_keep_copies(watch, subject) || hides_kept) && !way.removes_kept,
         "last_replica" => kind == Kind::Missing && !row.is_empty(),
         "returned" => kind == Kind::Dead && survivors > 0,
         "no_old_copy" => kind == Kind::Dead && !was_used,

@@ -18,17 +18,11 @@ const CALM: Duration = Duration::from_secs(62);
 /// The number of times that the operator repeats a command.
 const REPEATS: usize = 5;
 
-/// The options of an operator who has stopped the clients, as the hint for `single_replica` asks.
-fn with_clients_stopped(options: RunOptions) -> RunOptions {
-    options
-}
-
 pub(super) struct Operator<'a> {
     pub(super) player: Player,
     schedule: &'a Schedule,
     /// The dead services that have not returned.
     dead: Set,
-    has_stopped_clients: bool,
     /// The requests of the last leg that was played.
     pub(super) routes: Vec<String>,
 }
@@ -38,7 +32,7 @@ impl<'a> Operator<'a> {
         let mut player = Player::new(Stage::new(schedule, has_trace), schedule.seed);
         player.writes = schedule.writes;
         let dead = player.stage.dead;
-        Self { player, schedule, dead, has_stopped_clients: false, routes: Vec::new() }
+        Self { player, schedule, dead, routes: Vec::new() }
     }
 
     /// Plays the schedule. A loss is reported before a request that only broke its condition.
@@ -135,7 +129,7 @@ impl<'a> Operator<'a> {
         let Schedule { jobs, batch, allows_changed, .. } = *self.schedule;
         let options = RunOptions::new("NS").proxies(PROXIES).jobs(jobs).batch(batch);
         let options = options.back(is_back).allow_changed(allows_changed);
-        if self.has_stopped_clients { with_clients_stopped(options) } else { options }
+        options.clients_stopped(self.player.stage.namespace.has_stopped_clients)
     }
 
     /// Does what a report asks for beside a repeat. Returns the new options, if they differ.
@@ -147,8 +141,8 @@ impl<'a> Operator<'a> {
             next = next.remove_kept(true);
         }
         if kinds.iter().any(|kind| kind == "single_replica") {
-            (self.has_stopped_clients, self.player.writes) = (true, 0);
-            next = with_clients_stopped(next);
+            (self.player.stage.namespace.has_stopped_clients, self.player.writes) = (true, 0);
+            next = next.clients_stopped(true);
         }
         self.player.note(|| format!("the report has {kinds:?}"));
         (next != *options).then_some(next)

@@ -43,7 +43,6 @@ fn a_peer_that_missed_two_moves_leaves_only_copies_that_are_named_as_kept() {
 }
 
 #[test]
-#[ignore = "a copy lands on a voter"]
 fn a_lost_request_on_the_way_back_spares_the_data_of_a_dead_base() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 1, "past": "Written", "surplus": -1}, {"past": "Written"}],
@@ -65,7 +64,6 @@ fn a_lost_request_on_the_way_back_spares_the_data_of_a_dead_base() {
 }
 
 #[test]
-#[ignore = "a copy lands on a voter"]
 fn the_late_link_of_a_killed_run_is_awaited_before_a_removal() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 2, "past": "Written"}, {"first": 2, "past": "Written"}, {"first":
@@ -94,7 +92,6 @@ fn a_new_address_is_stored_although_the_only_old_slave_is_behind() {
 }
 
 #[test]
-#[ignore = "a copy lands on a voter"]
 fn the_late_copy_of_a_killed_run_is_awaited_before_a_replica_is_left_alone() {
     assert_all_hold(&[
         r#"{"bases": [{"past": "Written"}, {"past": "Written"}, {"past": "Stale", "surplus": 1}],

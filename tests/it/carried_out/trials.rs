@@ -40,7 +40,6 @@ fn assert_all_hold(schedules: impl Iterator<Item = Schedule>) {
 }
 
 #[test]
-#[ignore = "the run trusts any meta0"]
 fn a_stale_meta0_makes_no_live_copy_an_old_one() {
     assert_all_hold(iproduct!(0..8, [0, 10, 20]).map(|(seed, gap)| {
         replacement(seed, vec![leg(&[(gap, Incident::FreezeMeta0(1))]), leg(&[]), leg(&[])])
@@ -48,14 +47,12 @@ fn a_stale_meta0_makes_no_live_copy_an_old_one() {
 }
 
 #[test]
-#[ignore = "the run trusts any list"]
 fn a_replayed_list_makes_no_live_copy_an_old_one() {
     let replayed = |links| Leg { replayed_links: links, ..Leg::default() };
     assert_all_hold((1..=6).map(|links| replacement(0, vec![leg(&[]), replayed(links)])));
 }
 
 #[test]
-#[ignore = "the run keeps the copy of only one dead peer"]
 fn a_restored_base_keeps_the_copy_of_each_dead_peer() {
     assert_all_hold(
         iproduct!(0..2, [Release::Master, Release::V6])
@@ -64,7 +61,6 @@ fn a_restored_base_keeps_the_copy_of_each_dead_peer() {
 }
 
 #[test]
-#[ignore = "the run reads a 503 as: nothing is kept"]
 fn a_second_restoration_spares_a_kept_copy() {
     let pairs = (0..3).combinations(2);
     assert_all_hold(iproduct!(pairs, [Release::V6, Release::V7]).map(|(dying, release)| {
@@ -73,7 +69,6 @@ fn a_second_restoration_spares_a_kept_copy() {
 }
 
 #[test]
-#[ignore = "the run stores the peers before the copy"]
 fn a_slow_copy_overwrites_no_master() {
     assert_all_hold(iproduct!(0..10, 1..=4).map(|(seed, restarts)| {
         let incidents = [(0, Incident::LateCopyAndRestarts(restarts))];
@@ -82,7 +77,6 @@ fn a_slow_copy_overwrites_no_master() {
 }
 
 #[test]
-#[ignore = "the patience shortens the wait"]
 fn a_short_patience_does_not_shorten_the_wait_for_a_late_copy() {
     let faults = [Incident::ReplyLost, Incident::Kill];
     assert_all_hold(iproduct!(5..45, faults).map(|(gap, fault)| {

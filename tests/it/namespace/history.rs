@@ -172,6 +172,7 @@ impl Namespace {
         } else if new == database.before_empty {
             Some(ForkKind::WayBack)
         } else if new == database.agreed
+            || old.distance(new) == 1 && self.up.is_majority_of(old)
             || [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list))
         {
             None

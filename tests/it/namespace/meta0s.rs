@@ -152,6 +152,16 @@ impl Namespace {
         Reply::new(200, format!("[{}]", entries.format(",")))
     }
 
+    /// The answer to `forward/info`, if the address is that of a meta0.
+    pub(super) fn meta0_info(&self, address: &str) -> Option<Reply> {
+        let service = META0S.iter().position(|it| *it == address)?;
+        Some(if self.meta0s.services[service].hangs {
+            Reply::error(504, 7, "Timeout").after(Duration::from_secs(5))
+        } else {
+            Reply::new(200, r#"{"replication":"QUORUM"}"#.to_owned())
+        })
+    }
+
     /// The routes with `type=meta0`.
     pub(super) fn about_meta0(&mut self, request: Request<'_>) -> Reply {
         let named = match request.parameter("service_id") {

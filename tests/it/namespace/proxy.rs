@@ -141,6 +141,9 @@ impl Namespace {
         let Some(address) = request.parameter("id") else {
             return Reply::error(400, 400, "Missing SRVID");
         };
+        if let Some(reply) = self.meta0_info(&address) {
+            return reply;
+        }
         let service = self.id(&address);
         if self.sleeps(Sleeper::Service(service)) {
             return Reply::error(504, 7, "Timeout").after(Duration::from_secs(5));
@@ -251,7 +254,10 @@ impl Namespace {
             if !text.is_empty() && self.dice.chance(faults.races) {
                 self.settle(*base);
             }
-            if !text.is_empty() && self.dice.chance(faults.writes_between_peers) {
+            if !text.is_empty()
+                && !self.has_stopped_clients
+                && self.dice.chance(faults.writes_between_peers)
+            {
                 self.settle(*base);
                 self.write(1 - request.proxy, self.base(*base)).ok();
             }

@@ -1,0 +1,66 @@
+//! The steps that no master can make: for databases without a quorum, for dead ones, and to new
+//! addresses. Here the link comes first. The job then finds a master, and stores the peers.
+
+use super::facts::{Depth, only};
+use super::permit::{Link, StorePeers, check_dead, check_old_data};
+use super::step::{Action, Decision, Inspection, Step};
+use super::view::View;
+use crate::plan::{Peers, has_quorum};
+
+pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
+    let View { facts, goal, row } = *view;
+    check_dead(facts, goal)?;
+    let survivors = row & &facts.holders();
+    let mut receivers = next - row;
+    receivers.retain(|receiver| !survivors.is_empty() && !facts.is_copied(receiver));
+    if facts.depth < Depth::Elections && !receivers.is_empty() {
+        // Up to OpenIO 7, reading a copy without a master fails after a long wait.
+        let is_needed = receivers.iter().any(|receiver| facts.has_file(receiver));
+        let read = if is_needed { survivors } else { Peers::new() };
+        return Ok(Step::inspect(Inspection::Elections(read)));
+    }
+    // A receiver that is a peer already can have writes that the survivors lack.
+    if let Some(receiver) = receivers.iter().find(|it| !facts.is_peer_of(it, &survivors)) {
+        let is_member = facts.cached(receiver).is_some();
+        let action =
+            if is_member { Action::Leave(only(receiver)) } else { view.copy_to(receiver)? };
+        return Ok(Step::of(vec![action]));
+    }
+    let dead = row.iter().filter(|service| !facts.is_up(service)).cloned().collect();
+    let mut actions = vec![Action::Link(Link::restore(facts, goal, next)?), Action::Keep(dead)];
+    if !survivors.is_empty() {
+        actions.extend(view.favour_receiver(next));
+    }
+    Ok(Step::of(actions))
+}
+
+pub(super) fn start_empty(view: &View<'_>) -> Decision {
+    Ok(Step::of(vec![Action::Link(Link::start_empty(view.facts, view.goal)?)]))
+}
+
+pub(super) fn readdress(view: &View<'_>) -> Decision {
+    let View { facts, goal, .. } = *view;
+    let next = goal.course.last();
+    let link = Link::first(&facts.row, next).map_or_else(|| Link::readdress(facts, goal), Ok)?;
+    let mut actions = vec![Action::Link(link)];
+    if !facts.holders().is_empty() {
+        actions.extend(view.favour_receiver(next));
+    }
+    Ok(Step::of(actions))
+}
+
+/// Links a database that started empty with its old services. Nothing is copied.
+pub(super) fn return_to_data(view: &View<'_>) -> Decision {
+    let View { facts, goal, row } = *view;
+    view.wait_for(goal.course.last())?;
+    check_old_data(facts, goal)?;
+    let mut actions = Vec::new();
+    if has_quorum(row, |service| facts.has_file(service)) {
+        if facts.depth < Depth::Master {
+            return Ok(Step::inspect(Inspection::Master(row.clone())));
+        }
+        actions.push(Action::StorePeers(StorePeers::back_to_data(facts, goal)?));
+    }
+    actions.push(Action::Link(Link::back_to_data(facts, goal)?));
+    Ok(Step::of(actions))
+}

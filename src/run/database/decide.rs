@@ -1,0 +1,237 @@
+//! The step for each situation.
+
+use super::damaged::{readdress, restore, return_to_data, start_empty};
+use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent};
+use super::goal::{Goal, Kind};
+use super::permit::{self, Check, Link, Refusal, RemoveFile, StorePeers};
+use super::situation::{Situation, situation};
+use super::step::{Action, Decision, Inspection, Step};
+use super::view::View;
+use crate::plan::{Peers, has_quorum};
+use crate::run::report::{Hindrance, Retention};
+
+/// Returns the next step for a database.
+pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
+    let step = permit::row(facts).and_then(|row| respond(&View { facts, goal, row }));
+    step.unwrap_or_else(|refusal| match refusal {
+        Refusal::Hindered(hindrance) => Step::against(hindrance, Vec::new()),
+        Refusal::Unconfirmed => Step::inspect(Inspection::Row),
+    })
+}
+
+fn respond(view: &View<'_>) -> Decision {
+    let View { facts, goal, row } = *view;
+    let lead = || facts.lead().ok_or(Hindrance::NoMaster);
+    match situation(facts, goal, row) {
+        Situation::Blocked(hindrance) => Err(hindrance.into()),
+        Situation::Returning => return_to_data(view),
+        Situation::Dead => start_empty(view),
+        Situation::WithoutQuorum(next) => restore(view, &next),
+        Situation::Readdressed => readdress(view),
+        Situation::Untouched => Ok(Step::end(Vec::new(), Vec::new())),
+        Situation::Unused(Some(next)) => {
+            view.wait_for(&(row | &next))?;
+            Ok(Step::of(vec![Action::Link(Link::unused(facts, &next)?)]))
+        }
+        Situation::Unused(None) => end_unused(view),
+        Situation::Stranded => Err(Hindrance::Stranded.into()),
+        Situation::Uncreated(single) => Ok(Step::of(vec![Action::Create(single)])),
+        Situation::Unexamined(services) => Ok(examine(view, services)),
+        Situation::Mixed(old) => Ok(Step::against(Hindrance::NoMaster, vec![Action::Leave(old)])),
+        Situation::Leaderless => find_master(view),
+        Situation::Overtaken(service) => {
+            Ok(Step::against(Hindrance::NoMaster, view.favour(&service)))
+        }
+        Situation::Twin(service) => outdate(view, &lead()?, service),
+        Situation::Changing(next) | Situation::Replaced(next) | Situation::Ready(next) => {
+            change(view, &lead()?, &next)
+        }
+        Situation::FellBack => follow_master(view, &lead()?),
+        Situation::Usurped => depose(view, &lead()?),
+        Situation::Relinked => store_row(view, &lead()?),
+        Situation::Outvoted => Ok(Step::of(view.elect(&lead()?, row))),
+        Situation::Arrived => finish(view, &lead()?),
+    }
+}
+
+fn examine(view: &View<'_>, services: Peers) -> Step {
+    if view.goal.has_two_histories() && view.facts.depth < Depth::Elections {
+        return Step::inspect(Inspection::Elections(Peers::new()));
+    }
+    Step::inspect(Inspection::Master(services))
+}
+
+fn end_unused(view: &View<'_>) -> Decision {
+    if view.facts.depth < Depth::Elections {
+        return Ok(Step::inspect(Inspection::Elections(Peers::new())));
+    }
+    // A candidate without a majority creates no file, but keeps others from being elected.
+    let stale = view.facts.members(|peers| peers != view.row);
+    if !stale.is_empty() {
+        return Ok(Step::of(vec![Action::Leave(stale)]));
+    }
+    wait_for_late_peers(view.facts)?;
+    Ok(Step::end(Vec::new(), Vec::new()))
+}
+
+/// A database has not arrived while a late request can give it other peers.
+fn wait_for_late_peers(facts: &Facts) -> Check<()> {
+    permit::refuse_late(facts, |effect| !matches!(effect, Effect::File(_)))
+}
+
+fn find_master(view: &View<'_>) -> Decision {
+    let View { facts, goal, row } = *view;
+    // Before OpenIO 5.2.2, the second peer of a single replica votes only if the row names it.
+    let pair = row.first().filter(|_| row.len() == 1).and_then(|single| facts.cached(single));
+    if let Some(pair) = pair.filter(|pair| goal.passes(pair))
+        && pair.difference(row).all(|service| facts.is_idle(service))
+    {
+        return Ok(Step::of(vec![Action::Link(Link::check(facts, pair)?)]));
+    }
+    Ok(Step::against(Hindrance::NoMaster, view.favour_receiver(row)))
+}
+
+/// Makes a slave fetch the file of the master, although their versions are the same.
+fn outdate(view: &View<'_>, lead: &Lead<'_>, slave: String) -> Decision {
+    let action = if view.facts.memory.is_raised == Fact::Known(false) {
+        Action::StorePeers(StorePeers::again(view.facts, view.facts.memory.attempts % 2 == 0)?)
+    } else {
+        Action::Raise(lead.master.clone())
+    };
+    Ok(Step::against(Hindrance::Behind { service: slave }, vec![action]))
+}
+
+/// Changes the peers to `next`, which is adjacent to the row and to the lists of the master.
+fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
+    let View { facts, goal, row } = *view;
+    if let Some(step) = prepare(view, lead, next)? {
+        return Ok(step);
+    }
+    let mut actions = Vec::new();
+    let named = &(row | &lead.stored) | &lead.cached;
+    if let Some(receiver) = next.difference(&named).find(|receiver| !facts.is_copied(receiver)) {
+        actions.extend([Action::Announce(receiver.clone()), view.copy_to(receiver)?]);
+    }
+    let raise = |service: &String| {
+        (facts.memory.is_raised != Fact::Known(false)).then(|| Action::Raise(service.clone()))
+    };
+    if lead.cached.len() == 1 && next.len() > 1 {
+        // The master has to be ahead of the copy. The next look has the evidence.
+        if !actions.is_empty() || facts.memory.is_raised == Fact::Unknown {
+            return Ok(Step::of(actions.into_iter().chain(raise(lead.master)).collect()));
+        }
+    }
+    let single = next.first().filter(|_| next.len() == 1);
+    if single.is_some() && next != row {
+        // A single peer takes writes without an election, so clients must reach no other.
+        return Ok(Step::of(vec![Action::Link(Link::check(facts, next)?)]));
+    }
+    // The election changes the peers too, so it needs this check even if they are stored.
+    let store = StorePeers::check(facts, goal, next)?;
+    actions.extend((lead.stored != *next).then_some(Action::StorePeers(store)));
+    if next != row {
+        actions.push(Action::Link(Link::check(facts, next)?));
+    }
+    actions.extend(view.elect(lead, next));
+    // The old copy must never win an election, and the writes of a single replica raise no version.
+    actions.extend(single.and_then(raise));
+    Ok(Step::of(actions))
+}
+
+/// The step that has to come before the peers change to `next`, if there is one.
+fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>> {
+    let View { facts, goal, row } = *view;
+    let is_distant = |peers: &Peers| !is_adjacent(peers, next);
+    let mut distant = facts.members(is_distant);
+    distant.extend(row.iter().filter(|it| facts.stored(it).is_some_and(is_distant)).cloned());
+    if !distant.is_empty() {
+        return Ok(Some(Step::of(vec![Action::Leave(distant)])));
+    }
+    view.wait_for(&(row | next))?;
+    if let Some(service) = next.difference(row).find(|service| !facts.is_up(service)) {
+        return Err(Hindrance::Down { service: service.clone() }.into());
+    }
+    let is_single = lead.cached.len() == 1 && next.len() > 1;
+    if is_single && facts.memory.is_raised == Fact::Known(false) && !goal.clients_stopped {
+        return Err(Hindrance::SingleReplica.into());
+    }
+    let drops = [row, &lead.stored, &lead.cached].iter().any(|peers| !peers.is_subset(next));
+    Ok(view.catch_up(lead, drops.then_some(next)))
+}
+
+/// Takes a row forward to the peers that the database uses.
+fn follow_master(view: &View<'_>, lead: &Lead<'_>) -> Decision {
+    let View { facts, row, .. } = *view;
+    if let Some(step) = view.catch_up(lead, None) {
+        return Ok(step);
+    }
+    let mut actions = Vec::new();
+    if has_quorum(row, |service| !facts.is_current(service)) {
+        // The row may have had a master of its own.
+        let silent = row.difference(&lead.cached).filter(|service| !facts.is_up(service));
+        actions.push(Action::Keep(silent.cloned().collect()));
+    }
+    actions.push(Action::Link(Link::to_master(facts)?));
+    actions.push(Action::Leave(facts.members(|peers| *peers != lead.cached)));
+    Ok(Step::of(actions))
+}
+
+/// Ends an election whose peers are far from the stored ones. This follows when a peer returns
+/// that has missed a whole move, or when a dropped service reads an old row.
+fn depose(view: &View<'_>, lead: &Lead<'_>) -> Decision {
+    let Lead { stored, cached, .. } = lead;
+    view.wait_for(stored)?;
+    let mut actions = Vec::new();
+    if !has_quorum(stored, |service| cached.contains(service)) {
+        // Services that the master doesn't write to are always behind, so it may have the only copy.
+        if view.goal.kind != Kind::Readdress {
+            actions.push(Action::Keep(cached - stored));
+        }
+    } else if !has_quorum(stored, |service| view.facts.is_current(service)) {
+        return view.catch_up(lead, Some(&(stored & cached))).ok_or(Hindrance::NoQuorum.into());
+    }
+    actions.extend(view.elect(lead, stored));
+    let first = stored.iter().find(|service| view.facts.is_current(service));
+    actions.extend(first.cloned().map(Action::Join));
+    Ok(Step::of(actions))
+}
+
+fn store_row(view: &View<'_>, lead: &Lead<'_>) -> Decision {
+    let View { facts, goal, row } = *view;
+    if let Some(step) = view.catch_up(lead, Some(&(row & &lead.cached))) {
+        return Ok(step);
+    }
+    let mut actions = vec![Action::StorePeers(StorePeers::after_link(facts, goal)?)];
+    actions.extend(view.elect(lead, row));
+    Ok(Step::of(actions))
+}
+
+/// Checks the copies of a database that has its peers, and removes those of other services.
+fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
+    let View { facts, goal, row } = *view;
+    let kept = facts.kept(lead.content);
+    if kept != lead.content.kept {
+        return Ok(Step::of(vec![Action::StorePeers(StorePeers::again(facts, false)?)]));
+    }
+    let others = &(&goal.former | &kept) - row;
+    view.wait_for(&(row | &others))?;
+    if let Some(step) = view.catch_up(lead, Some(row)) {
+        return Ok(step);
+    }
+    wait_for_late_peers(facts)?;
+    let (mut actions, mut old_copies) = (Vec::new(), Vec::new());
+    for service in others.into_iter().filter(|service| !facts.lacks_file(service)) {
+        if kept.contains(&service) && !goal.remove_kept {
+            old_copies.push((service, Retention::Kept));
+        } else if !row.iter().all(|peer| facts.is_up(peer)) {
+            old_copies.push((service, Retention::PeerDown));
+        } else if !facts.is_up(&service) {
+            old_copies.push((service, Retention::Down));
+        } else {
+            actions.push(Action::Remove(RemoveFile::check(facts, goal, &service)?));
+        }
+    }
+    // The database has to forget the kept copies that are removed.
+    let is_last = actions.is_empty() || kept.is_empty();
+    Ok(if is_last { Step::end(actions, old_copies) } else { Step::of(actions) })
+}

@@ -1,0 +1,296 @@
+//! What is known of a database after one look.
+
+use std::collections::BTreeMap;
+
+use crate::plan::{Peers, has_quorum};
+
+/// The result of a question. An error, a time-out or a question that was not asked is `Unknown`.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(in crate::run) enum Fact<T> {
+    Known(T),
+    #[default]
+    Unknown,
+}
+
+impl<T> Fact<T> {
+    pub(in crate::run) const fn known(&self) -> Option<&T> {
+        match self {
+            Self::Known(value) => Some(value),
+            Self::Unknown => None,
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(in crate::run) struct Facts {
+    /// Known only from a directory that is up to date.
+    pub(in crate::run) row: Fact<Peers>,
+    /// The services that were asked. Nothing is known of the others.
+    pub(in crate::run) replicas: BTreeMap<String, Replica>,
+    pub(in crate::run) depth: Depth,
+    /// The master on which the services agree.
+    pub(in crate::run) master: Fact<String>,
+    /// The requests that may still take effect.
+    pub(in crate::run) late: Vec<Late>,
+    pub(in crate::run) memory: Memory,
+}
+
+/// How far a look has gone.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::run) enum Depth {
+    /// Which services have a file.
+    Files,
+    /// Also which are in the election. This starts none.
+    Elections,
+    /// Also the master and the copies. This starts the election, which creates missing files.
+    Master,
+}
+
+/// What is known of one service.
+#[derive(Debug, Clone)]
+pub(in crate::run) struct Replica {
+    pub(in crate::run) presence: Presence,
+    /// Its cached peers, or `None` if it isn't in the election.
+    pub(in crate::run) election: Fact<Option<Peers>>,
+    pub(in crate::run) content: Fact<Content>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::run) enum Presence {
+    WithFile,
+    WithoutFile,
+    /// It doesn't answer, so it may have a file.
+    Silent {
+        /// Whether the run still waits for it.
+        is_awaited: bool,
+        /// Whether it has not answered since the start of the run.
+        is_dead: bool,
+    },
+}
+
+/// What one copy stores about itself.
+#[derive(Debug, Clone)]
+pub(in crate::run) struct Content {
+    /// `None` if the database has never had more than one replica.
+    pub(in crate::run) peers: Option<Peers>,
+    /// The services whose old copies may have writes that the master lacks.
+    pub(in crate::run) kept: Peers,
+    /// The receiver of the latest copy.
+    pub(in crate::run) receiver: Option<String>,
+    pub(in crate::run) version: Fact<Version>,
+}
+
+/// The version of a copy, compared with that of the master.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::run) enum Version {
+    /// It lacks a write of the master.
+    Behind,
+    Same,
+    /// It has all writes of the master, and more.
+    Ahead,
+}
+
+/// A request that has had no clear answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::run) struct Late {
+    /// Its name in a report.
+    pub(in crate::run) request: &'static str,
+    pub(in crate::run) effect: Effect,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::run) enum Effect {
+    /// It links or stores these peers.
+    Peers(Peers),
+    /// It overwrites or removes the file of this service.
+    File(String),
+    /// It is of an earlier run, and can do anything.
+    Unknown,
+}
+
+/// What a job knows from its own requests, and no look shows.
+#[derive(Debug, Clone, Default)]
+pub(in crate::run) struct Memory {
+    /// The copies that it has sent, by receiver.
+    pub(in crate::run) copies: BTreeMap<String, Copied>,
+    /// Services with kept copies that the database doesn't name yet.
+    pub(in crate::run) kept: Peers,
+    /// The row that it has linked, or that the directory has confirmed for this very database. A
+    /// list of all rows can be old without a sign.
+    pub(in crate::run) confirmed: Option<Peers>,
+    /// Whether the version of the master has risen since the latest copy and the latest change of
+    /// its peers. False if it can't rise.
+    pub(in crate::run) is_raised: Fact<bool>,
+    /// The number of failures so far. Each attempt takes another sender or candidate.
+    pub(in crate::run) attempts: usize,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::run) enum Copied {
+    Done,
+    /// It ran out of time. `overwrites` says whether the receiver had a file before.
+    Slow {
+        overwrites: bool,
+    },
+}
+
+/// A master that can write, with its lists of peers.
+#[derive(Debug, Clone)]
+pub(super) struct Lead<'a> {
+    pub(super) master: &'a String,
+    pub(super) content: &'a Content,
+    pub(super) stored: Peers,
+    pub(super) cached: Peers,
+}
+
+pub(in crate::run) fn only(service: &str) -> Peers {
+    Peers::from([service.to_owned()])
+}
+
+/// Whether two lists differ by at most one service, so that their majorities overlap.
+pub(super) fn is_adjacent(one: &Peers, other: &Peers) -> bool {
+    one.symmetric_difference(other).count() <= 1
+}
+
+impl Replica {
+    pub(in crate::run) const fn new(presence: Presence) -> Self {
+        Self { presence, election: Fact::Unknown, content: Fact::Unknown }
+    }
+
+    pub(in crate::run) const fn is_up(&self) -> bool {
+        !matches!(self.presence, Presence::Silent { .. })
+    }
+
+    fn cached(&self) -> Option<&Peers> {
+        self.election.known()?.as_ref()
+    }
+}
+
+impl Facts {
+    fn presence(&self, service: &str) -> Option<Presence> {
+        self.replicas.get(service).map(|replica| replica.presence)
+    }
+
+    pub(in crate::run) fn services(&self, test: impl Fn(&Replica) -> bool) -> Peers {
+        self.replicas.iter().filter(|(_, it)| test(it)).map(|(name, _)| name.clone()).collect()
+    }
+
+    pub(in crate::run) fn is_up(&self, service: &str) -> bool {
+        self.replicas.get(service).is_some_and(Replica::is_up)
+    }
+
+    /// Whether a service was seen with a file.
+    pub(in crate::run) fn has_file(&self, service: &str) -> bool {
+        self.presence(service) == Some(Presence::WithFile)
+    }
+
+    /// Whether a service was seen without a file.
+    pub(in crate::run) fn lacks_file(&self, service: &str) -> bool {
+        self.presence(service) == Some(Presence::WithoutFile)
+    }
+
+    pub(in crate::run) fn is_awaited(&self, service: &str) -> bool {
+        matches!(self.presence(service), Some(Presence::Silent { is_awaited: true, .. }))
+    }
+
+    /// Whether a service has not answered since the start of the run.
+    pub(super) fn is_dead(&self, service: &str) -> bool {
+        matches!(self.presence(service), Some(Presence::Silent { is_dead: true, .. }))
+    }
+
+    /// The services that were seen with a file.
+    pub(super) fn holders(&self) -> Peers {
+        self.services(|replica| replica.presence == Presence::WithFile)
+    }
+
+    /// The services in the election whose cached peers pass a test.
+    pub(super) fn members(&self, test: impl Fn(&Peers) -> bool) -> Peers {
+        self.services(|replica| replica.cached().is_some_and(&test))
+    }
+
+    pub(in crate::run) fn cached(&self, service: &str) -> Option<&Peers> {
+        self.replicas.get(service)?.cached()
+    }
+
+    /// Whether a service was seen outside the election.
+    pub(in crate::run) fn is_idle(&self, service: &str) -> bool {
+        self.replicas.get(service).is_some_and(|it| it.election == Fact::Known(None))
+    }
+
+    pub(in crate::run) fn content(&self, service: &str) -> Option<&Content> {
+        self.replicas.get(service)?.content.known()
+    }
+
+    pub(super) fn has_version(&self, service: &str, version: Version) -> bool {
+        self.content(service).is_some_and(|content| content.version == Fact::Known(version))
+    }
+
+    /// The stored peers with which a service joins the election. One that isn't among its stored
+    /// peers takes the row.
+    pub(super) fn stored(&self, service: &str) -> Option<&Peers> {
+        self.content(service)?.peers.as_ref().filter(|peers| peers.contains(service))
+    }
+
+    /// Whether one of some services was seen with `service` among its peers.
+    pub(super) fn is_peer_of(&self, service: &str, services: &Peers) -> bool {
+        let lists = services.iter().flat_map(|it| [self.cached(it), self.stored(it)]);
+        lists.flatten().any(|peers| peers.contains(service))
+    }
+
+    /// The master, if it is known and can write.
+    pub(super) fn lead(&self) -> Option<Lead<'_>> {
+        let master = self.master.known()?;
+        let content = self.content(master)?;
+        // A single replica has no election.
+        let cached = self.replicas.get(master)?.election.known()?.clone();
+        let cached = cached.unwrap_or_else(|| only(master));
+        let stored = content.peers.clone().unwrap_or_else(|| cached.clone());
+        // A master with peers that is in no election has just left it.
+        let has_left = cached.len() == 1
+            && (stored.len() > 1 && stored.contains(master) || self.row.known()?.len() > 2);
+        // A master stays one when it loses its majority.
+        let can_write = !has_left && has_quorum(&cached, |service| self.is_up(service));
+        can_write.then_some(Lead { master, content, stored, cached })
+    }
+
+    /// Whether a service was seen with the file of the master: its version and its peers.
+    pub(super) fn is_current(&self, service: &str) -> bool {
+        let peers = |service: &str| self.content(service).and_then(|it| it.peers.as_ref());
+        let master = self.master.known().and_then(|master| peers(master));
+        self.has_file(service)
+            && self.has_version(service, Version::Same)
+            && peers(service).zip(master).is_none_or(|(own, master)| own == master)
+    }
+
+    /// The services whose files may have writes that the master lacks, by what `content` names.
+    pub(super) fn kept(&self, content: &Content) -> Peers {
+        let mut kept = &content.kept | &self.memory.kept;
+        // A peer that has the file of the master has no other one.
+        let is_peer = |service: &str| content.peers.as_ref().is_some_and(|it| it.contains(service));
+        kept.retain(|it| !(self.lacks_file(it) || is_peer(it) && self.is_current(it)));
+        kept
+    }
+
+    /// Whether a copy of this job has arrived.
+    pub(super) fn is_copied(&self, receiver: &str) -> bool {
+        // No list names a receiver, so nothing else gives it a file.
+        let copied = self.memory.copies.get(receiver);
+        self.has_file(receiver)
+            && matches!(copied, Some(Copied::Done | Copied::Slow { overwrites: false }))
+    }
+
+    /// Whether the lists of the master differ from the row. Unknown without a master.
+    pub(in crate::run) fn is_changing(&self) -> Fact<bool> {
+        match (self.row.known(), self.lead()) {
+            (Some(row), Some(lead)) => Fact::Known(lead.stored != *row || lead.cached != *row),
+            _ => Fact::Unknown,
+        }
+    }
+
+    /// All lists of peers that a service was seen to use, or to store for its next election.
+    pub(super) fn lists(&self) -> Vec<Peers> {
+        let seen = self.replicas.keys().flat_map(|it| [self.cached(it), self.stored(it)]);
+        let of_master = self.lead().into_iter().flat_map(|lead| [lead.stored, lead.cached]);
+        seen.flatten().cloned().chain(of_master).collect()
+    }
+}

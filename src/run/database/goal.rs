@@ -1,0 +1,55 @@
+//! Where a database is to go, and what the operator allows on the way.
+
+use crate::plan::{Course, Peers};
+
+#[derive(Debug, Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a permission of its own")]
+pub(in crate::run) struct Goal<'a> {
+    /// The rows that the database may have, in the direction of the run.
+    pub(in crate::run) course: &'a Course,
+    pub(in crate::run) kind: Kind,
+    /// The row to reach next.
+    pub(in crate::run) target: Peers,
+    /// The services before the plan. A run that goes back ends with them.
+    pub(in crate::run) original: &'a Peers,
+    /// The services whose files are to be removed at the target.
+    pub(in crate::run) former: Peers,
+    /// Whether the job still follows the course, and so waits for services. If not, it only ends
+    /// what has begun.
+    pub(in crate::run) is_advancing: bool,
+    /// Whether the operator was told that the database continues without its dead services.
+    pub(in crate::run) may_abandon: bool,
+    pub(in crate::run) remove_kept: bool,
+    pub(in crate::run) clients_stopped: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::run) enum Kind {
+    /// The data goes to other services.
+    Move,
+    /// The services keep their files, and have new addresses.
+    Readdress,
+    /// The database is dead, and starts empty on other services.
+    StartEmpty,
+    /// The database has started empty, and returns to its old services.
+    Return,
+    /// The peers stay. Missing files are fetched, and stray ones are removed.
+    Repair,
+}
+
+impl Goal<'_> {
+    /// Whether the old and the new services have different data, which must never meet.
+    pub(in crate::run) const fn has_two_histories(&self) -> bool {
+        matches!(self.kind, Kind::StartEmpty | Kind::Return)
+    }
+
+    /// Whether a move passes through these peers.
+    pub(super) fn passes(&self, peers: &Peers) -> bool {
+        self.kind == Kind::Move && self.course.point(peers).is_some()
+    }
+
+    /// The service that should send the next copy of a database with this row.
+    pub(super) fn sender(&self, row: &Peers) -> Option<&String> {
+        self.course.senders.get(self.course.point(row)?.done)?.as_ref()
+    }
+}

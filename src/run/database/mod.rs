@@ -1,0 +1,73 @@
+//! Decides the next step for one replicated database. All of this is pure, and knows nothing of
+//! meta0 or of prefixes: a *directory* names the services of the database in its *row*.
+//!
+//! [`decide`] takes the [`Facts`] of one look and a [`Goal`]. It names their situation, and returns
+//! the step for it. A step that can destroy data or cut it off has a [permit], which only the check
+//! of its condition can make. So a mistake in a decision makes a database stuck, and loses nothing.
+//!
+//! # Why no write is lost
+//!
+//! A database has peers in three places: the row, the *stored* peers in each copy, and the *cached*
+//! peers with which each service joined the election. A master acknowledges a write when a majority
+//! of its cached peers has it. A candidate asks a majority of its cached peers, and gives way to a
+//! newer copy. So no write is lost as long as any two lists in use have overlapping majorities.
+//! That holds for *adjacent* lists, which differ by at most one service.
+//!
+//! So the peers change by one service at a time. A request without an answer may still take effect,
+//! so its list counts as in use too.
+//!
+//! A copy overwrites its receiver whenever it arrives. So it comes first, while no list names the
+//! receiver. The receiver fetches what it lacks when it joins the election.
+//!
+//! A service that is down can't be seen, and may return with older peers. It then finds a majority
+//! only with a service that was dropped. The old copy there stores the new peers, and so refuses
+//! its writes. Without a file, the dropped service would create the database again and accept them.
+//! So an old copy stays until all remaining peers have been seen.
+//!
+//! # Situations
+//!
+//! The first one that fits counts. A move passes through `Ready`, `Ready` and `Arrived`.
+//!
+//! | situation | what is known | step |
+//! |---|---|---|
+//! | `Blocked` | the row is unknown or foreign, or the services that are up allow no change | none |
+//! | `Returning` | the database started empty, and is to get its old data back | store the old peers, link |
+//! | `Dead` | no replica is up | link the new services |
+//! | `WithoutQuorum` | too few replicas are up, and one more makes a quorum | copy, link |
+//! | `Readdressed` | services have new addresses, or the row is empty | link |
+//! | `Untouched` | too few replicas are up, and there is nothing to do | end |
+//! | `Unused` | no service has a file | link, end |
+//! | `Stranded` | only services outside the row have a file | none |
+//! | `Uncreated` | a single replica has no file yet | create it |
+//! | `Unexamined` | only the files | start the election, read the copies |
+//! | `Mixed` | old services are in the election of a database that started empty | they leave |
+//! | `Leaderless` | there is no master | elect one |
+//! | `Overtaken` | a copy is ahead of the master | elect it |
+//! | `Twin` | a slave has the version of the master, and other peers | make the master newer |
+//! | `Changing` | the lists differ by one service | store peers, link, elect |
+//! | `Replaced` | one service took the place of another in one step | change to the list with both |
+//! | `FellBack` | the row is older than the peers of the master | link these peers |
+//! | `Usurped` | the master was elected with peers far from its stored ones | elect again |
+//! | `Relinked` | the row was linked without a master | store it, and keep the old copies |
+//! | `Outvoted` | a member of the election has other peers than the master | it leaves |
+//! | `Ready` | all lists agree, and are not the target | copy, store peers, link, elect |
+//! | `Arrived` | all lists are the target | remove old copies, end |
+
+mod damaged;
+mod decide;
+mod facts;
+mod goal;
+pub(super) mod permit;
+mod situation;
+mod step;
+#[cfg(test)]
+mod tests;
+mod view;
+
+pub(super) use decide::decide;
+pub(super) use facts::{
+    Content, Copied, Depth, Effect, Fact, Facts, Late, Memory, Presence, Replica, Version, only,
+};
+pub(super) use goal::{Goal, Kind};
+pub(super) use situation::is_interrupted;
+pub(super) use step::{Action, Inspection, Step, Then};

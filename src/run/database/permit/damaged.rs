@@ -1,0 +1,137 @@
+//! The conditions for storing peers and for linking where no master can change the peers one by one.
+
+use super::{Check, Link, StorePeers, check_late, confirmed_row, lead, refuse_late, require, row};
+use crate::plan::{Peers, has_quorum};
+use crate::run::database::facts::{Effect, Fact, Facts, is_adjacent};
+use crate::run::database::goal::{Goal, Kind};
+use crate::run::report::Hindrance;
+
+impl Link {
+    /// Gives a database its first row. There is nothing to cut off.
+    pub(in crate::run) fn first(old: &Fact<Peers>, new: &Peers) -> Option<Self> {
+        let old = old.known().filter(|old| old.is_empty())?.clone();
+        Some(Self { old, new: new.clone(), old_master: None })
+    }
+
+    /// Changes the row of a database that was never used. If a client creates it meanwhile, its
+    /// peers are adjacent to the new row.
+    pub(in crate::run::database) fn unused(facts: &Facts, next: &Peers) -> Check<Self> {
+        let row = row(facts)?;
+        check_late(facts, next)?;
+        require(is_adjacent(row, next), Hindrance::OtherPeers)?;
+        // An acknowledged write is on a majority, so there is none.
+        require(has_quorum(row, |it| facts.lacks_file(it)), Hindrance::NoQuorum)?;
+        // A file on a new service would become the database.
+        let is_empty = |it: &String| facts.lacks_file(it) || row.contains(it) && !facts.is_up(it);
+        require((row | next).iter().all(is_empty), Hindrance::Stranded)?;
+        Self::new(facts, next)
+    }
+
+    /// Gives a database without a quorum a row with one. Writes that the survivors lack are cut off.
+    pub(in crate::run::database) fn restore(
+        facts: &Facts,
+        goal: &Goal<'_>,
+        next: &Peers,
+    ) -> Check<Self> {
+        let row = row(facts)?;
+        check_dead(facts, goal)?;
+        let survivors: Peers = row.iter().filter(|it| facts.is_up(it)).cloned().collect();
+        // A survivor outside the new row could elect a second master with a peer that returns.
+        require(!survivors.is_disjoint(next), Hindrance::NoQuorum)?;
+        let is_unused = survivors.iter().all(|it| facts.lacks_file(it));
+        for receiver in next - row {
+            // Any other file of a receiver could win the election.
+            let is_ready = facts.is_copied(&receiver)
+                || facts.is_peer_of(&receiver, &survivors)
+                || is_unused && facts.lacks_file(&receiver);
+            require(is_ready, Hindrance::Stranded)?;
+        }
+        check_leap(facts, next)?;
+        Self::new(facts, next)
+    }
+
+    /// Gives a dead database other services. All its writes are cut off.
+    pub(in crate::run::database) fn start_empty(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
+        require(!row(facts)?.iter().any(|it| facts.is_up(it)), Hindrance::Returned)?;
+        check_dead(facts, goal)?;
+        require(goal.kind == Kind::StartEmpty, Hindrance::Dead)?;
+        check_leap(facts, goal.course.last())?;
+        Self::new(facts, goal.course.last())
+    }
+
+    /// Gives services their new addresses. The same files stay in the row.
+    pub(in crate::run::database) fn readdress(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
+        let next = goal.course.last();
+        require(goal.kind == Kind::Readdress, Hindrance::OtherPeers)?;
+        if let Some(service) = row(facts)?.difference(next).find(|it| facts.has_file(it)) {
+            return Err(Hindrance::OldAddress { service: service.clone() }.into());
+        }
+        require(has_quorum(next, |it| facts.is_up(it)), Hindrance::NoQuorum)?;
+        check_leap(facts, next)?;
+        Self::new(facts, next)
+    }
+
+    /// Gives a database that started empty its old services. The writes since then are cut off.
+    pub(in crate::run::database) fn back_to_data(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
+        check_old_data(facts, goal)?;
+        let old_master = facts.master.known().or(row(facts)?.last()).cloned();
+        Ok(Self { old_master, ..Self::new(facts, goal.course.last())? })
+    }
+}
+
+impl StorePeers {
+    /// Stores a row that was linked without a master. The files of the services that it leaves out,
+    /// and of those that were not seen, are kept.
+    pub(in crate::run::database) fn after_link(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
+        let (row, lead) = (row(facts)?, lead(facts)?);
+        let is_readdressed = goal.kind == Kind::Readdress;
+        // The election has the row already, so the majority that acknowledges writes stays the same.
+        // New addresses change no majority either.
+        require(lead.cached == *row || is_readdressed, Hindrance::OtherPeers)?;
+        check_leap(facts, row)?;
+        require(has_quorum(row, |it| facts.is_current(it)), Hindrance::NoQuorum)?;
+        let mut kept = facts.kept(lead.content);
+        let is_seen =
+            |it: &String| facts.lacks_file(it) || row.contains(it) && facts.is_current(it);
+        kept.extend(lead.stored.iter().filter(|it| !is_readdressed && !is_seen(it)).cloned());
+        Ok(Self::new(&lead, row, kept))
+    }
+
+    /// Stores the old services in the copies of a database that started empty. With these peers, the
+    /// present services can't join an election after the link.
+    pub(in crate::run::database) fn back_to_data(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
+        let lead = lead(facts)?;
+        check_old_data(facts, goal)?;
+        Ok(Self::new(&lead, goal.course.last(), lead.content.kept.clone()))
+    }
+}
+
+/// Fails unless the silent services of the row may be given up. The operator knows only of those
+/// that were down at the start. A service that stopped later may only be restarting.
+pub(in crate::run::database) fn check_dead(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
+    let row = row(facts)?;
+    let is_dead = |it: &String| facts.is_dead(it) && !facts.is_awaited(it);
+    let is_lost = !has_quorum(row, |it| facts.is_up(it));
+    let is_sure = row.iter().all(|it| facts.is_up(it) || is_dead(it));
+    require(goal.may_abandon && is_lost && is_sure, Hindrance::NoQuorum)
+}
+
+/// Fails unless the old services of a database that started empty can serve its old data.
+pub(in crate::run::database) fn check_old_data(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
+    let old = goal.course.last();
+    require(goal.kind == Kind::Return, Hindrance::OtherPeers)?;
+    require(has_quorum(old, |it| facts.is_up(it)), Hindrance::NoQuorum)?;
+    require(old.iter().any(|it| facts.has_file(it)), Hindrance::NoOldCopy)?;
+    check_leap(facts, old)
+}
+
+/// The condition that all leaps share. No master vouches for the row, so the directory has to. And no
+/// late request may overwrite one of the peers, or bring back any other list.
+fn check_leap(facts: &Facts, next: &Peers) -> Check<()> {
+    confirmed_row(facts)?;
+    refuse_late(facts, |effect| match effect {
+        Effect::Peers(peers) => peers != next,
+        Effect::File(service) => next.contains(service),
+        Effect::Unknown => true,
+    })
+}

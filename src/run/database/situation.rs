@@ -1,0 +1,213 @@
+//! Names the situation of a database. The documentation of the parent module has their table.
+
+use super::facts::{Depth, Fact, Facts, Lead, Version, is_adjacent, only};
+use super::goal::{Goal, Kind};
+use crate::plan::{Method, Peers, has_quorum};
+use crate::run::report::Hindrance;
+
+/// Those with peers have the list to reach next, unless their comment says otherwise.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Situation {
+    Blocked(Hindrance),
+    Returning,
+    Dead,
+    WithoutQuorum(Peers),
+    Readdressed,
+    Untouched,
+    Unused(Option<Peers>),
+    Stranded,
+    Uncreated(String),
+    /// With the services to ask for the master.
+    Unexamined(Peers),
+    /// With the services that have to leave.
+    Mixed(Peers),
+    Leaderless,
+    Overtaken(String),
+    Twin(String),
+    Changing(Peers),
+    Replaced(Peers),
+    FellBack,
+    Usurped,
+    Relinked,
+    Outvoted,
+    Ready(Peers),
+    Arrived,
+}
+
+pub(super) fn situation(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Situation {
+    by_services(facts, goal, row)
+        .or_else(|| by_files(facts, goal, row))
+        .or_else(|| by_election(facts, goal, row))
+        .unwrap_or_else(|| match facts.lead() {
+            Some(lead) => by_lists(facts, goal, row, &lead),
+            None if facts.holders().is_disjoint(row) && !is_created(facts, goal, row) => {
+                Situation::Stranded
+            }
+            None => Situation::Leaderless,
+        })
+}
+
+/// The situations in which the services that are up allow no ordinary change.
+fn by_services(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
+    let Some(point) = goal.course.point(row) else {
+        return Some(Situation::Blocked(Hindrance::Foreign));
+    };
+    let is_up = |service: &str| facts.is_up(service);
+    if goal.is_advancing && goal.target != *row {
+        match (goal.kind, goal.course.method(row, point.done, is_up)) {
+            (Kind::Return, _) => return Some(Situation::Returning),
+            (Kind::StartEmpty, _) if row.iter().any(|it| is_up(it)) => {
+                return Some(Situation::Blocked(Hindrance::Returned));
+            }
+            (_, Err(reason)) => return Some(Situation::Blocked(reason.into())),
+            (_, Ok(Method::StartEmpty)) => return Some(Situation::Dead),
+            (_, Ok(Method::Restore(later))) => {
+                return Some(Situation::WithoutQuorum(goal.course.rows[later].clone()));
+            }
+            (_, Ok(Method::Link)) => return Some(Situation::Readdressed),
+            (_, Ok(Method::Move)) => {}
+        }
+    }
+    // An empty file counts for a majority, so a candidate has to hear from the newest copy.
+    if let Some(service) = row.iter().find(|it| goal.kind == Kind::Repair && !is_up(it)) {
+        return Some(Situation::Blocked(Hindrance::Down { service: service.clone() }));
+    }
+    let is_untouched = row == goal.original && facts.holders().is_subset(row);
+    match (has_quorum(row, is_up), is_untouched) {
+        (true, _) => None,
+        (false, true) => Some(Situation::Untouched),
+        (false, false) => Some(Situation::Blocked(Hindrance::NoQuorum)),
+    }
+}
+
+/// Whether a database without a file has to be created: only a file can name the kept copies.
+fn is_created(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> bool {
+    goal.target == *row && (goal.has_two_histories() || !facts.memory.kept.is_empty())
+}
+
+/// The situations in which no service of the row has a file.
+fn by_files(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
+    let mut holders = facts.holders();
+    if !holders.is_disjoint(row) {
+        return None;
+    }
+    let single = row.first().filter(|_| row.len() == 1).cloned();
+    if is_created(facts, goal, row) {
+        return single.map(Situation::Uncreated);
+    }
+    holders.retain(|_| goal.kind != Kind::Readdress);
+    if holders.is_empty() {
+        // If a client created a single replica during its move, no version would show its writes.
+        let single = single.filter(|_| goal.target != *row).map(Situation::Uncreated);
+        return single.or_else(|| Some(Situation::Unused(one_nearer(row, &goal.target))));
+    }
+    // The row may be old, and these may be the live copies.
+    let is_held =
+        |peers: &&Peers| goal.passes(peers) && has_quorum(peers, |it| holders.contains(it));
+    match goal.course.rows.iter().rfind(is_held) {
+        Some(_) if facts.depth == Depth::Master => None,
+        Some(peers) => Some(Situation::Unexamined(peers & &holders)),
+        None => Some(Situation::Stranded),
+    }
+}
+
+/// The situations before the election is started.
+fn by_election(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
+    let outsiders = &facts.members(|_| true) - row;
+    if goal.has_two_histories() && !outsiders.is_empty() {
+        return Some(Situation::Mixed(outsiders));
+    }
+    // Services without a file must not elect each other. Those with one invite their peers.
+    let holders = row & &facts.holders();
+    let is_outnumbered = !holders.is_empty() && has_quorum(row, |it| facts.lacks_file(it));
+    let asked = if is_outnumbered { holders } else { row.clone() };
+    (facts.depth < Depth::Master).then_some(Situation::Unexamined(asked))
+}
+
+/// The situations of a database with a master.
+fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Situation {
+    let Lead { stored, cached, .. } = lead;
+    let is_settled = stored == row && cached == row;
+    if goal.kind == Kind::Repair && !is_settled {
+        return Situation::Blocked(Hindrance::OtherPeers);
+    }
+    // The next write would overwrite it.
+    if let Some(service) = row.iter().find(|it| facts.has_version(it, Version::Ahead)) {
+        return Situation::Overtaken(service.clone());
+    }
+    let is_twin = |it: &&String| {
+        facts.has_file(it) && facts.has_version(it, Version::Same) && !facts.is_current(it)
+    };
+    if let Some(service) = cached.iter().find(is_twin) {
+        // A master that isn't among its own peers has a copy from before it was added.
+        let names_master = facts.stored(service).is_some_and(|it| it.contains(lead.master));
+        let is_newer = names_master && !stored.contains(lead.master);
+        return if is_newer {
+            Situation::Overtaken(service.clone())
+        } else {
+            Situation::Twin(service.clone())
+        };
+    }
+    let (all, common) = (&(row | stored) | cached, &(row & stored) & cached);
+    if !is_adjacent(&all, &common) {
+        return by_distant_lists(facts, goal, row, lead);
+    }
+    if !is_settled {
+        let next = if (&all - &common).is_subset(&goal.target) { all } else { common };
+        return Situation::Changing(if goal.passes(&next) { next } else { row.clone() });
+    }
+    if !facts.members(|peers| peers != row).is_empty() {
+        return Situation::Outvoted;
+    }
+    one_nearer(row, &goal.target).map_or(Situation::Arrived, Situation::Ready)
+}
+
+/// The situations in which the lists differ by more than one service.
+fn by_distant_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Situation {
+    let Lead { stored, cached, content, .. } = lead;
+    let all = &(row | stored) | cached;
+    // A restored database gets its row before its peers. Its old services must not join again.
+    let is_restored = cached == row && (stored - row).is_subset(goal.original);
+    let are_up =
+        |services: &Peers| services.iter().all(|it| facts.is_up(it) || facts.is_awaited(it));
+    if !is_restored {
+        let is_between =
+            [row, stored, cached].iter().all(|it| it.len() > 1 && is_adjacent(it, &all));
+        let extra = &all - row;
+        if is_between
+            && goal.passes(&all)
+            && extra.is_disjoint(&facts.kept(content))
+            && are_up(&extra)
+        {
+            return Situation::Replaced(all);
+        }
+        if is_adjacent(stored, cached) && goal.passes(cached) {
+            return Situation::FellBack;
+        }
+        if stored == row || goal.passes(stored) && are_up(&(stored - cached)) {
+            return Situation::Usurped;
+        }
+    }
+    Situation::Relinked
+}
+
+/// The peers with one service more of the target, or else with one service less. `None` if they
+/// are the target.
+fn one_nearer(peers: &Peers, target: &Peers) -> Option<Peers> {
+    let service = target.difference(peers).chain(peers.difference(target)).next()?;
+    Some(peers ^ &only(service))
+}
+
+/// Whether an earlier run may have been stopped in a change of the database. Each request that
+/// needs a permit is sent while one of these signs shows.
+pub(in crate::run) fn is_interrupted(facts: &Facts, goal: &Goal<'_>) -> bool {
+    let Some(row) = facts.row.known().filter(|_| goal.kind != Kind::Repair) else { return false };
+    let is_copied_to = |service: &String| !row.contains(service) && facts.has_file(service);
+    let receiver = facts.lead().and_then(|lead| lead.content.receiver.as_ref());
+    goal.course.point(row).is_some_and(|point| point.is_joined)
+        || facts.is_changing() == Fact::Known(true)
+        || receiver.is_some_and(|receiver| !row.contains(receiver))
+        || goal.course.has_copies && goal.course.services().iter().any(is_copied_to)
+        // Without a master, no run could leave a sign.
+        || matches!(situation(facts, goal, row), Situation::WithoutQuorum(_))
+}

@@ -1,0 +1,73 @@
+//! The result of a decision: some actions, and what follows them.
+
+use super::permit::{Check, CopyFile, Link, RemoveFile, StorePeers};
+use crate::plan::Peers;
+use crate::run::report::{Hindrance, Retention};
+
+/// A step, or the reason why there is none.
+pub(super) type Decision = Check<Step>;
+
+#[derive(Debug)]
+pub(in crate::run) struct Step {
+    /// Each is taken only if those before it have succeeded.
+    pub(in crate::run) actions: Vec<Action>,
+    pub(in crate::run) then: Then,
+}
+
+#[derive(Debug)]
+pub(in crate::run) enum Action {
+    StorePeers(StorePeers),
+    Link(Link),
+    Copy(CopyFile),
+    Remove(RemoveFile),
+    /// Names the receiver of a copy in the database. A later run can't see a copy on its way.
+    Announce(String),
+    /// Raises the version of the master, so that every other copy is behind.
+    Raise(String),
+    /// Remembers that the files of these services are kept, until the database can name them.
+    Keep(Peers),
+    Leave(Peers),
+    /// Makes a service join the election.
+    Join(String),
+    /// Makes a single replica create its file.
+    Create(String),
+}
+
+#[derive(Debug)]
+pub(in crate::run) enum Then {
+    LookAgain,
+    /// Adds more facts to the same look.
+    Inspect(Inspection),
+    /// The goal is reached. These old copies stay.
+    End(Vec<(String, Retention)>),
+    Hindered(Hindrance),
+}
+
+#[derive(Debug)]
+pub(in crate::run) enum Inspection {
+    /// Asks the directory for the row of this database alone.
+    Row,
+    /// Asks who is in the election, and reads the copies of these services.
+    Elections(Peers),
+    /// Makes these services join the election, and reads the copies.
+    Master(Peers),
+}
+
+impl Step {
+    pub(super) const fn of(actions: Vec<Action>) -> Self {
+        Self { actions, then: Then::LookAgain }
+    }
+
+    pub(super) const fn inspect(inspection: Inspection) -> Self {
+        Self { actions: Vec::new(), then: Then::Inspect(inspection) }
+    }
+
+    /// Actions that may remove a hindrance.
+    pub(super) const fn against(hindrance: Hindrance, actions: Vec<Action>) -> Self {
+        Self { actions, then: Then::Hindered(hindrance) }
+    }
+
+    pub(super) const fn end(actions: Vec<Action>, old_copies: Vec<(String, Retention)>) -> Self {
+        Self { actions, then: Then::End(old_copies) }
+    }
+}

@@ -1,0 +1,86 @@
+//! The input of a decision, and the parts of steps that several situations share.
+
+use super::facts::{Copied, Facts, Lead, Replica, only};
+use super::goal::Goal;
+use super::permit::{Check, CopyFile};
+use super::step::{Action, Step};
+use crate::plan::{Peers, has_quorum};
+use crate::run::report::Hindrance;
+
+#[derive(Clone, Copy)]
+pub(super) struct View<'a> {
+    pub(super) facts: &'a Facts,
+    pub(super) goal: &'a Goal<'a>,
+    pub(super) row: &'a Peers,
+}
+
+impl View<'_> {
+    /// Fails while the run waits for one of these services, unless the plan replaces it as dead.
+    pub(super) fn wait_for(&self, services: &Peers) -> Check<()> {
+        let Self { facts, goal, .. } = *self;
+        let is_replaced = |it: &String| facts.is_dead(it) && !goal.course.last().contains(it);
+        let is_awaited =
+            |it: &&String| goal.is_advancing && facts.is_awaited(it) && !is_replaced(it);
+        let service = services.iter().find(is_awaited).cloned();
+        service.map_or(Ok(()), |service| Err(Hindrance::Down { service }.into()))
+    }
+
+    /// The step that brings slaves up to date, if any is behind: those among `needed`, or any if the
+    /// master has no majority without them. A slave fetches the database when it joins the election.
+    pub(super) fn catch_up(&self, lead: &Lead<'_>, needed: Option<&Peers>) -> Option<Step> {
+        let facts = self.facts;
+        let voters =
+            Some(&lead.cached).filter(|peers| !has_quorum(peers, |it| facts.is_current(it)));
+        let behind = needed.into_iter().chain(voters).flatten();
+        let behind: Peers =
+            behind.filter(|it| facts.is_up(it) && !facts.is_current(it)).cloned().collect();
+        let service = behind.first()?.clone();
+        Some(Step::against(
+            Hindrance::Behind { service },
+            vec![Action::Leave(&behind - &only(lead.master))],
+        ))
+    }
+
+    /// The action that gives a receiver the database.
+    pub(super) fn copy_to(&self, receiver: &String) -> Check<Action> {
+        let permit = CopyFile::check(self.facts, self.goal, receiver)?;
+        match self.facts.memory.copies.get(receiver) {
+            // A second one would take as long.
+            Some(Copied::Slow { .. }) => {
+                Err(Hindrance::SlowCopy { service: receiver.clone() }.into())
+            }
+            _ => Ok(Action::Copy(permit)),
+        }
+    }
+
+    /// Ends the elections with other peers, so that the next one has the peers `next`.
+    pub(super) fn elect(&self, lead: &Lead<'_>, next: &Peers) -> Vec<Action> {
+        let mut stale = self.facts.members(|peers| peers != next);
+        // A peer that was down can have returned, with peers that are older still.
+        stale.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
+        // If the master leaves last, the next master already has the new peers. But a single
+        // replica takes writes as soon as it has left, so no other may be master then.
+        let last = stale.take(next.first().filter(|_| next.len() == 1).unwrap_or(lead.master));
+        vec![Action::Leave(stale), Action::Leave(last.into_iter().collect())]
+    }
+
+    /// Makes a service the first candidate.
+    pub(super) fn favour(&self, service: &str) -> Vec<Action> {
+        let others = &self.facts.services(Replica::is_up) - &only(service);
+        vec![Action::Leave(others), Action::Join(service.to_owned())]
+    }
+
+    /// Favours a service that is new in a row. If the stored peers have no quorum, only such a
+    /// service can be elected: it isn't among them, and so uses the row.
+    pub(super) fn favour_receiver(&self, row: &Peers) -> Vec<Action> {
+        let up = self.facts.services(Replica::is_up);
+        let receivers = &(row & &up) - &self.goal.course.rows[0];
+        // A candidate gives way to a newer copy, so each attempt takes another one. At last all
+        // leave, since a slave can keep following a former master.
+        let turn = self.facts.memory.attempts % (2 * receivers.len() + 1);
+        match receivers.iter().chain(&receivers).nth(turn) {
+            Some(receiver) => self.favour(receiver),
+            None => vec![Action::Leave(up)],
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! Sends the requests of an action, and remembers what no look shows.
+
+use crate::proxy::status::{self, is_silence};
+use crate::proxy::{Answer, Request};
+use crate::run::database::permit::{CopyFile, Link, Permitted, RemoveFile, StorePeers};
+use crate::run::database::{Action, Copied, Effect, Fact, Late, Memory, only};
+use crate::run::replicas::Replicas;
+use crate::run::report::Hindrance;
+use crate::run::state::WaitingLink;
+
+pub(super) async fn act(
+    replicas: &Replicas,
+    memory: &mut Memory,
+    action: Action,
+) -> Result<(), Hindrance> {
+    let Replicas { handle, base } = replicas;
+    match action {
+        Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
+        Action::Link(permit) => {
+            let row = permit.new_row().clone();
+            link(replicas, permit).await?;
+            memory.confirmed = Some(row);
+        }
+        Action::Copy(permit) => copy(replicas, memory, permit).await?,
+        Action::Remove(permit) => remove(replicas, permit).await?,
+        Action::Announce(receiver) => {
+            let request = Request::Announce { base: *base, receiver };
+            expect_done(&request, handle.send(request.clone()).await)?;
+        }
+        Action::Raise(master) => memory.is_raised = Fact::Known(raise(replicas, master).await?),
+        Action::Keep(services) => memory.kept.extend(services),
+        Action::Leave(services) => replicas.leave(&services).await,
+        Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
+        // Any client that reads does this.
+        Action::Create(service) => _ = handle.send(Request::Load { base: *base, service }).await,
+    }
+    Ok(())
+}
+
+fn expect_done(request: &Request, answer: Answer) -> Result<(), Hindrance> {
+    if answer == Answer::Done { Ok(()) } else { Err(Hindrance::failed(request, answer)) }
+}
+
+/// Sends a request that has a permit. Without a clear answer, its effect may still come.
+async fn send(
+    replicas: &Replicas,
+    request: Permitted,
+    effect: Option<Effect>,
+) -> (Request, Answer) {
+    let (request, proxy, answer) = replicas.handle.send_permitted(request).await;
+    if let Some(effect) = effect.filter(|_| !answer.is_final()) {
+        let late = Late { request: request.action(), effect };
+        replicas.handle.lock(|exchange, state| {
+            state.add_late(replicas.base, late, (proxy, &answer), exchange.now);
+        });
+    }
+    (request, answer)
+}
+
+async fn store_peers(
+    replicas: &Replicas,
+    memory: &mut Memory,
+    permit: StorePeers,
+) -> Result<(), Hindrance> {
+    forget_raise(memory);
+    let effect = permit.new_peers().map(Effect::Peers);
+    let (request, answer) = send(replicas, permit.request(replicas.base), effect).await;
+    expect_done(&request, answer).inspect(|()| memory.kept.clear())
+}
+
+fn forget_raise(memory: &mut Memory) {
+    if memory.is_raised == Fact::Known(true) {
+        memory.is_raised = Fact::Unknown;
+    }
+}
+
+/// Waits for the next link, which the main task sends for all bases that wait.
+async fn link(replicas: &Replicas, permit: Link) -> Result<(), Hindrance> {
+    let Replicas { handle, base } = replicas;
+    handle.lock(|exchange, state| {
+        if state.links.is_empty() {
+            state.first_link = exchange.now;
+        }
+        state.links.push(WaitingLink { task: handle.task, base: *base, permit });
+        state.last_event = exchange.now;
+    });
+    handle.until(|_, state| state.linked.remove(&handle.task)).await
+}
+
+async fn copy(replicas: &Replicas, memory: &mut Memory, permit: CopyFile) -> Result<(), Hindrance> {
+    let (receiver, overwrites) = (permit.receiver().clone(), permit.overwrites());
+    forget_raise(memory);
+    let effect = Some(Effect::File(receiver.clone()));
+    let (request, answer) = send(replicas, permit.request(replicas.base), effect).await;
+    match &answer {
+        Answer::Done => _ = memory.copies.insert(receiver, Copied::Done),
+        Answer::Error { status, message } if is_timeout(*status, message) => {
+            replicas.handle.with(|state| state.report.slow_copies += 1);
+            memory.copies.insert(receiver, Copied::Slow { overwrites });
+            return Err(Hindrance::Unanswered { request: request.action().to_owned() });
+        }
+        _ => {}
+    }
+    expect_done(&request, answer)
+}
+
+/// Whether a copy began and ran out of time. The receiver has the same deadline as the proxy. If it
+/// notices first, only its message tells this from other errors of the source.
+fn is_timeout(status: u16, message: &str) -> bool {
+    status == status::READ_TIMEOUT
+        || ["Timeout (", "Deadline reached"].iter().any(|words| message.contains(words))
+}
+
+async fn remove(replicas: &Replicas, permit: RemoveFile) -> Result<(), Hindrance> {
+    let service = permit.service().clone();
+    let effect = Some(Effect::File(service.clone()));
+    let (request, answer) = send(replicas, permit.request(replicas.base), effect).await;
+    let Answer::Peers(peers) = &answer else { return Err(Hindrance::failed(&request, answer)) };
+    match peers.get(&service) {
+        Some(peer) if [status::OK, status::NO_BASE].contains(&peer.status) => Ok(()),
+        Some(peer) if !is_silence(peer.status) => {
+            let answer = format!("{service} answered {}, {}", peer.status, peer.message);
+            Err(Hindrance::failed(&request, answer))
+        }
+        _ => Err(Hindrance::failed(&request, format!("{service} did not answer"))),
+    }
+}
+
+/// Returns whether the version of the master has risen.
+async fn raise(replicas: &Replicas, master: String) -> Result<bool, Hindrance> {
+    let before = replicas.properties(&master).await?;
+    let request = Request::Vacuum { base: replicas.base, service: master.clone() };
+    match replicas.handle.send(request.clone()).await {
+        Answer::Done | Answer::Peers(_) => {}
+        answer if answer.error() == Some(status::NO_ROUTE) => return Ok(false),
+        answer => return Err(Hindrance::failed(&request, answer)),
+    }
+    if before.has_all_of(&replicas.properties(&master).await?) {
+        return Err(Hindrance::failed(&request, format!("the version on {master} did not rise")));
+    }
+    Ok(true)
+}

@@ -1,0 +1,159 @@
+//! Gathers the facts about a base. A question that fails leaves its fact unknown.
+
+use std::collections::BTreeMap;
+
+use crate::plan::Peers;
+use crate::proxy::Request;
+use crate::run::database::{
+    Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only,
+};
+use crate::run::replicas::{Properties, Replicas};
+use crate::run::report::Hindrance;
+
+/// Asks services for their files. This changes nothing.
+pub(super) async fn look(
+    replicas: &Replicas,
+    services: &Peers,
+    memory: Memory,
+) -> Result<Facts, Hindrance> {
+    let Replicas { handle, base } = replicas;
+    let present = presences(replicas, services).await?;
+    let (row, late) = handle.with(|state| (state.known_row(*base), state.late.of(*base)));
+    Ok(Facts { row, replicas: present, depth: Depth::Files, master: Fact::Unknown, late, memory })
+}
+
+async fn presences(
+    replicas: &Replicas,
+    services: &Peers,
+) -> Result<BTreeMap<String, Replica>, Hindrance> {
+    let files = replicas.files(services).await?;
+    let presence =
+        |service: &String| match (files.up.contains(service), files.held.contains(service)) {
+            (_, true) => Presence::WithFile,
+            (true, false) => Presence::WithoutFile,
+            (false, false) => silence(replicas, service),
+        };
+    Ok(services.iter().map(|service| (service.clone(), Replica::new(presence(service)))).collect())
+}
+
+fn silence(replicas: &Replicas, service: &str) -> Presence {
+    replicas.handle.lock(|exchange, state| Presence::Silent {
+        is_awaited: state.is_awaited(service, exchange.now),
+        is_dead: state.dead.contains(service),
+    })
+}
+
+/// Adds the answers of an inspection to the facts.
+pub(super) async fn inspect(
+    replicas: &Replicas,
+    facts: &mut Facts,
+    inspection: Inspection,
+) -> Result<(), Hindrance> {
+    match inspection {
+        Inspection::Row => {
+            let row = replicas.row().await?;
+            if facts.row.known() != Some(&row) {
+                replicas.handle.send(Request::Flush).await;
+                let message = "meta0 lists other services for the base than it tells the proxy";
+                return Err(Hindrance::Failed { message: message.to_owned() });
+            }
+            facts.memory.confirmed = Some(row);
+            Ok(())
+        }
+        Inspection::Elections(read) => {
+            facts.depth = Depth::Elections;
+            for service in read {
+                let content = replicas.properties(&service).await.ok();
+                set_content(facts, &service, content, Fact::Unknown);
+            }
+            add_elections(replicas, facts, &facts.services(|_| true)).await
+        }
+        Inspection::Master(services) => {
+            facts.depth = Depth::Master;
+            let mut masters = replicas.masters(&services).await?;
+            add_elections(replicas, facts, &facts.services(|_| true)).await?;
+            if masters.len() > 1 {
+                // A single replica needs no election. Any other master writes to it too.
+                masters.retain(|master| facts.is_idle(master) && services.contains(master));
+            }
+            let Some(master) = masters.pop_first().filter(|_| masters.is_empty()) else {
+                return Ok(());
+            };
+            add_services(replicas, facts, only(&master)).await?;
+            if !facts.is_up(&master) {
+                return Ok(());
+            }
+            add_copies(replicas, facts, master).await
+        }
+    }
+}
+
+async fn add_elections(
+    replicas: &Replicas,
+    facts: &mut Facts,
+    services: &Peers,
+) -> Result<(), Hindrance> {
+    let mut elections = replicas.elections(services).await?;
+    for (service, replica) in facts.replicas.iter_mut().filter(|(it, _)| services.contains(*it)) {
+        *replica = match (elections.remove(service), replica.is_up()) {
+            (Some(election), true) => {
+                Replica { election: Fact::Known(election), ..replica.clone() }
+            }
+            // It has just returned, so its file is unknown. The next look shows it.
+            (Some(_), false) => Replica::new(Presence::Silent { is_awaited: true, is_dead: false }),
+            (None, _) => Replica::new(silence(replicas, service)),
+        };
+    }
+    Ok(())
+}
+
+/// Adds the services that the base names, and that the job did not expect.
+async fn add_services(
+    replicas: &Replicas,
+    facts: &mut Facts,
+    mut services: Peers,
+) -> Result<(), Hindrance> {
+    services.retain(|service| !facts.replicas.contains_key(service));
+    facts.replicas.extend(presences(replicas, &services).await?);
+    add_elections(replicas, facts, &services).await
+}
+
+/// Reads the copies of the master, of its cached peers and of the row. Any other service would join
+/// the election for this, and so lose a kept copy.
+async fn add_copies(
+    replicas: &Replicas,
+    facts: &mut Facts,
+    master: String,
+) -> Result<(), Hindrance> {
+    let first = replicas.properties(&master).await?;
+    let cached = facts.cached(&master).cloned().unwrap_or_default();
+    let named = first.peers.iter().chain([&first.kept, &cached]).flatten().cloned().collect();
+    add_services(replicas, facts, named).await?;
+    let mut slaves = facts.row.known().map_or_else(Peers::new, |row| row | &cached);
+    slaves.retain(|service| *service != master && facts.has_file(service));
+    let mut read = Vec::new();
+    for slave in slaves {
+        read.extend(replicas.properties(&slave).await.ok().map(|own| (slave, own)));
+    }
+    // Clients may have written since the master was read.
+    let is_in_doubt = read.iter().any(|(_, own)| !first.has_all_of(own));
+    let last = if is_in_doubt { replicas.properties(&master).await? } else { first.clone() };
+    for (slave, own) in read {
+        let version = match (own.has_all_of(&first), last.has_all_of(&own)) {
+            (true, true) => Version::Same,
+            (true, false) if own.has_all_of(&last) => Version::Ahead,
+            _ => Version::Behind,
+        };
+        set_content(facts, &slave, Some(own), Fact::Known(version));
+    }
+    set_content(facts, &master, Some(first), Fact::Known(Version::Same));
+    facts.master = Fact::Known(master);
+    Ok(())
+}
+
+fn set_content(facts: &mut Facts, service: &str, read: Option<Properties>, version: Fact<Version>) {
+    if let Some((replica, read)) = facts.replicas.get_mut(service).zip(read) {
+        let Properties { peers, kept, receiver, .. } = read;
+        replica.content = Fact::Known(Content { peers, kept, receiver, version });
+    }
+}

@@ -1,0 +1,147 @@
+//! Reads the mapping from meta0 services that are up to date.
+//!
+//! The master of meta0 commits a link by itself, and then sends its file to the others. One that
+//! misses this keeps serving the old mapping, and any of them may answer a request for it. So a
+//! mapping counts only if all meta0 services that answer have the same version, and are a majority.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::report::Hindrance;
+use super::state::{Handle, pause};
+use crate::cluster::Digits;
+use crate::mapping::PrefixMapping;
+use crate::plan::Peers;
+use crate::proxy::status::is_silence;
+use crate::proxy::{AdminRequest, Answer, Database, Reference, Request, version_in};
+use crate::util::first_few;
+
+/// The age from which the mapping is read again before it is used.
+const MAX_AGE: Duration = Duration::from_secs(30);
+
+/// The number of attempts to read the mapping that even a run without patience makes.
+const ATTEMPTS: u32 = 3;
+
+/// The version of the table that has the mapping.
+pub(super) const VERSION_KEY: &str = "version:main.meta1";
+
+/// The meta0 services, by what they have answered.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Comparison {
+    /// Those that answer, and were not seen with the newest version.
+    pub(super) stale: Peers,
+    silent: Peers,
+}
+
+fn database(services: impl IntoIterator<Item: Into<String>>) -> Database {
+    Database::new("meta0", Reference::Cid("0".repeat(64))).on(services)
+}
+
+/// Compares the versions of all meta0 services. Fails unless a majority of them shows one.
+pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
+    // Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
+    let services = match handle.send(Request::Meta0Services).await {
+        Answer::Addresses(services) => Peers::from_iter(services),
+        answer => return Err(Hindrance::failed(&Request::Meta0Services, answer)),
+    };
+    // A service that hangs holds this request for 5 s, and that for its version for 30 s.
+    let info = |service: &String| (None, Request::Info { service: service.clone() });
+    let answers = handle.send_all(services.iter().map(info).collect()).await;
+    let silent = services.iter().zip(answers).filter(|(_, it)| it.error().is_some_and(is_silence));
+    let silent: Peers = silent.map(|(service, _)| service.clone()).collect();
+    let up = &services - &silent;
+    let read = |service| (None, AdminRequest::GetProperties(database([service])).into());
+    let answers = handle.send_all(up.iter().map(read).collect()).await;
+    let version = |(service, answer)| match answer {
+        Answer::DatabaseProperties { system, .. } => {
+            Some((service, version_in(system.get(VERSION_KEY)?)?))
+        }
+        _ => None,
+    };
+    let versions: BTreeMap<_, _> = up.iter().zip(answers).filter_map(version).collect();
+    if versions.len() <= services.len() / 2 {
+        let (seen, all) = (versions.len(), services.len());
+        let message = format!("only {seen} of {all} meta0 services show their version");
+        return Err(Hindrance::Failed { message });
+    }
+    let newest = versions.values().max();
+    let stale = up.iter().filter(|service| versions.get(service) != newest).cloned().collect();
+    Ok(Comparison { stale, silent })
+}
+
+/// Makes meta0 services join their election again. They then fetch the file of the master.
+async fn update(handle: &Handle, stale: &Peers) {
+    handle.send(AdminRequest::ElectionLeave(database(stale)).into()).await;
+    handle.send(AdminRequest::ElectionStatus(database(stale)).into()).await;
+}
+
+/// Reads the mapping once. With `may_update`, updates the meta0 services that are stale.
+async fn read(
+    handle: &Handle,
+    digits: Digits,
+    may_update: bool,
+) -> Result<PrefixMapping, Hindrance> {
+    let before = compare(handle).await?;
+    if !before.stale.is_empty() {
+        if may_update {
+            update(handle, &before.stale).await;
+            handle.with(|state| state.needs_flush = true);
+        }
+        let message = format!("meta0 stays out of date on {}", first_few(before.stale.iter(), 4));
+        return Err(Hindrance::Failed { message });
+    }
+    let request = Request::List { digits };
+    let mapping = match handle.send(request.clone()).await {
+        Answer::Mapping(mapping) if mapping.digits() == digits => mapping,
+        answer => return Err(Hindrance::failed(&request, answer)),
+    };
+    if before.is_still_true(handle).await {
+        return Ok(mapping);
+    }
+    Err(Hindrance::failed(&request, "the meta0 services keep stopping and starting"))
+}
+
+impl Comparison {
+    /// Whether no silent service has returned, which may have answered with an old mapping.
+    pub(super) async fn is_still_true(&self, handle: &Handle) -> bool {
+        self.silent.is_empty() || compare(handle).await.is_ok_and(|now| now == *self)
+    }
+}
+
+/// Reads the mapping. The run gives up if that fails for too long.
+pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
+    let (digits, patience) = handle.with(|state| (state.mapping.digits(), state.options.patience));
+    let (end, mut failures) = (handle.now().saturating_add(patience), 0);
+    loop {
+        let asked = handle.now();
+        // During a link, the versions differ for a moment.
+        let may_update = failures > 0 && handle.with(|state| state.is_confirmed);
+        let failure = match read(handle, digits, may_update).await {
+            Ok(mapping) => return Ok(handle.with(|state| state.set_mapping(mapping, asked))),
+            Err(failure) => failure,
+        };
+        failures += 1;
+        if failures >= ATTEMPTS
+            && !handle.lock(|exchange, state| state.is_before(end, exchange.now))
+        {
+            handle.lock(|exchange, state| {
+                state.is_mapping_known = false;
+                state.give_up(failure.to_string(), exchange.now);
+            });
+            return Err(failure);
+        }
+        handle.sleep(pause(failures - 1)).await;
+    }
+}
+
+/// Reads the mapping if somebody else, or a late request, may have changed it.
+pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
+    if let Some(proxy) = handle.with(|state| state.late.silent_proxy()) {
+        handle.send_to(proxy, Request::Config).await;
+    }
+    let is_old = handle.lock(|exchange, state| {
+        let is_old = exchange.now.saturating_sub(state.listed) >= MAX_AGE;
+        state.is_mapping_known && is_old || state.is_list_due(exchange.now)
+    });
+    if is_old { list(handle).await } else { Ok(()) }
+}
