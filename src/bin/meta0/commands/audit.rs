@@ -11,6 +11,7 @@ use crate::failure::Failure;
 use crate::live::{
     Driver, Event, Namespace, ProgressBar, TIMEOUT, confirm, leftover_notes, stuck_notes,
 };
+use crate::notes::meta0::{stale_meta0_note, unseen_meta0_note};
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
@@ -22,7 +23,7 @@ Without --repair, nothing is changed. Don't repair while a plan runs.
 
 Exit status:
   0  all files are where the mapping says, or were repaired
-  1  files are missing or stray, or some services did not answer
+  1  files are missing or stray, a meta0 service is out of date, or some services did not answer
   2  the namespace can't be read";
 
 /// The maximum number of services that get a line of their own.
@@ -74,6 +75,8 @@ fn hide_rules(option: clap::Arg) -> clap::Arg {
 struct Json<'a> {
     namespace: &'a str,
     down: &'a [String],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    stale_meta0: &'a [String],
     #[serde(flatten)]
     audit: &'a Audit,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -88,14 +91,22 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     let services = services.services().iter().map(Service::address);
     let run = Run::audit(args.rules.digits(), services, &options);
     let mut driver = Driver::new(run, &namespace.proxies, args.jobs, TIMEOUT);
-    let Preview { audit, down, changes, .. } = survey(&mut driver, &namespace)?;
+    let preview = survey(&mut driver, &namespace)?;
+    let meta0 = stale_meta0_note(&preview.stale_meta0).or_else(|| unseen_meta0_note(&preview));
+    let Preview { audit, down, changes, stale_meta0, .. } = preview;
     let audit = audit.unwrap_or_default();
-    let findings = findings(&audit, &down);
+    let findings: Vec<_> = meta0.into_iter().chain(findings(&audit, &down)).collect();
     let problems: String = findings.iter().map(|note| note.labelled("problem")).collect();
     let summary = summary(&audit, &namespace.name);
     let format = args.report.format;
-    let json = Json { namespace: &namespace.name, down: &down, audit: &audit, repair: None };
-    if !args.repair || changes == 0 {
+    let json = Json {
+        namespace: &namespace.name,
+        down: &down,
+        stale_meta0: &stale_meta0,
+        audit: &audit,
+        repair: None,
+    };
+    if !args.repair || changes == 0 && stale_meta0.is_empty() {
         let verdict = Verdict::ok_if(findings.is_empty());
         let next = (changes > audit.stranded.len())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
@@ -117,7 +128,9 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     let notes: Vec<_> =
         failure.chain(stuck_notes(&report)).chain(leftover_notes(&report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
-    let text = format!("{verdict}: {done} of {all} repaired\n{}", to_text(&notes));
+    let is_updated = !stale_meta0.is_empty() && report.failure.is_none() && !report.stopped;
+    let updated = if is_updated { "; meta0 is up to date" } else { "" };
+    let text = format!("{verdict}: {done} of {all} repaired{updated}\n{}", to_text(&notes));
     let json = Json { repair: Some(&report), ..json };
     Report::new("audit", verdict, text).notes(notes).print(&json, format, false)
 }

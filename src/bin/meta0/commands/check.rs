@@ -6,11 +6,14 @@ use std::fmt::{Display, Write as _};
 use anstream::adapter::strip_str;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use meta0::{Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, ServiceLoad, Topology};
+use meta0::{
+    Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, Preview, ServiceLoad, Topology,
+};
 use serde::Serialize;
 
 use crate::args::{Format, InputArgs, PageArgs, Unknown, hide, order};
 use crate::failure::Failure;
+use crate::notes::meta0::unseen_meta0_note;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::notes::to_text;
 use crate::output::{Staged, is_quiet, print_text, reject_overwrites};
@@ -36,9 +39,10 @@ Example: a line for cron, which prints nothing while all replicas are up and val
   meta0 check --services services.json --mapping mapping.json --min-dist 2 \\
     --cron --fail-on rules
 
-The exit status is 1 if a base is invalid or a load is outside its band. --fail-on chooses other
-conditions. With --format nagios, it is 2 if a base has no quorum, and 3 after any error. With
---format prometheus, it is 0 whenever the metrics are printed.";
+The exit status is 1 if a base is invalid, a load is outside its band, or a meta0 service of a
+running namespace is out of date. --fail-on chooses other conditions. With --format nagios, it is
+2 if a base has no quorum, and 3 after any error. With --format prometheus, it is 0 whenever the
+metrics are printed.";
 
 /// Check whether a mapping is valid and balanced.
 ///
@@ -95,10 +99,10 @@ enum CheckFormat {
 
 impl CheckArgs {
     /// Whether there is a problem that gives status 1.
-    fn is_failed(&self, state: &CheckReport) -> bool {
+    fn is_failed(&self, state: &CheckReport, is_stale: bool) -> bool {
         let all = Finding::value_variants();
         let counted = if self.fail_on.is_empty() { all } else { &self.fail_on };
-        counted.iter().any(|finding| finding.is_in(state))
+        counted.iter().any(|finding| finding.is_in(state, is_stale))
     }
 
     /// The kinds to list, in the order of a report.
@@ -129,10 +133,13 @@ enum Finding {
     Rules,
     /// Loads outside their bands
     Loads,
+    /// A meta0 service that is out of date
+    #[value(name = "stale_meta0", alias = "stale-meta0")]
+    StaleMeta0,
 }
 
 impl Finding {
-    fn is_in(self, state: &CheckReport) -> bool {
+    fn is_in(self, state: &CheckReport, is_stale: bool) -> bool {
         let has = |kind| state.count(kind) > 0;
         match self {
             Self::Dead => has(BreachKind::Dead) || has(BreachKind::Missing),
@@ -142,6 +149,7 @@ impl Finding {
                 .into_iter()
                 .flatten()
                 .any(|replicas| replicas > 0),
+            Self::StaleMeta0 => is_stale,
         }
     }
 }
@@ -155,7 +163,15 @@ pub(crate) fn run(args: CheckArgs) -> Result<Verdict, Failure> {
 
 fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let format = if args.format == CheckFormat::Json { Format::Json } else { Format::Text };
+    let has_file = args.input.mapping().is_ok();
     args.input.open()?;
+    let is_live = !has_file && args.input.rules.live.is_given();
+    let meta0 = if is_live {
+        args.input.rules.live.find("check")?.compare_meta0()
+    } else {
+        Preview::default()
+    };
+    let is_stale = !meta0.stale_meta0.is_empty();
     // These rules have no effect on a check, so the report leaves them out.
     (args.input.rules.hold, args.input.rules.hold_base) = (Vec::new(), Vec::new());
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
@@ -165,8 +181,8 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let rules = rule_args.to_rules()?;
     let options = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
     let state = mapping.check(topology, &options);
-    let verdict = match state.is_clean() {
-        false if !args.is_failed(&state) => Verdict::OK_BUT,
+    let verdict = match state.is_clean() && !is_stale {
+        false if !args.is_failed(&state, is_stale) => Verdict::OK_BUT,
         is_clean => Verdict::ok_if(is_clean),
     };
     let subject = Snapshot::new("now", &state, (&mapping, topology));
@@ -179,7 +195,12 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
         spreads: Some(&spreads),
         reduced: ReducedBases::new((&mapping, topology), rules.replicas(), &state),
         warnings: &inspection.warnings,
-        notes: service_notes(&cluster, rules).into_iter().chain(unknown).collect(),
+        notes: service_notes(&cluster, rules)
+            .into_iter()
+            .chain(unknown)
+            .chain(unseen_meta0_note(&meta0))
+            .collect(),
+        stale_meta0: &meta0.stale_meta0,
         ..Assessment::new("check", verdict, subject, rule_args, rules)
     };
     let (mut report, mut files) = (assessment.report(args.all), Staged::default());

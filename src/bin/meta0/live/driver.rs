@@ -161,8 +161,12 @@ impl Drop for ProgressBar {
 
 /// The progress in words. If `elapsed` is given, the remaining time is estimated too.
 fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String {
-    let RunProgress { changes, done, parts, parts_done, .. } = progress;
+    let RunProgress { changes, done, parts, parts_done, waiting, .. } = progress;
     let done = format!("{} of {} done", grouped(done.min(changes)), plural(changes, unit));
+    if waiting > 0 {
+        let wait = agree(waiting, "base waits", "bases wait");
+        return format!("{done}; {wait} up to 65 s for requests that may still arrive");
+    }
     let left = elapsed.and_then(|elapsed| {
         let parts_left = parts.saturating_sub(parts_done) as u128;
         (elapsed.as_millis() * parts_left).checked_div(parts_done as u128)?.try_into().ok()
@@ -212,7 +216,10 @@ fn advice(reason: &Hindrance) -> &'static str {
             "repeat the command when the services are up, or make a new plan without them"
         }
         Hindrance::SlowCopy { .. } => SLOW_COPY,
-        Hindrance::Kept { .. } => "save that copy if you need it. Then --remove-kept overwrites it",
+        Hindrance::Kept { .. } => {
+            "plan these bases onto other services. Or save the old files, since they may be the only \
+             ones with some writes: --remove-kept then destroys them"
+        }
         Hindrance::Dead => "start one of the services, or make a new plan with --dead recreate",
         Hindrance::Returned => {
             "`meta0 plan rest` with the present services makes a plan that copies the data"
@@ -220,6 +227,16 @@ fn advice(reason: &Hindrance) -> &'static str {
         Hindrance::OldAddress { .. } => "give the service its new address first",
         Hindrance::NoOldCopy | Hindrance::LastReplica | Hindrance::Foreign => {
             "a new plan from the present mapping can move these bases"
+        }
+        Hindrance::Unanswered { .. } => {
+            "restart the proxy or the service that hangs, which drops the request. Then repeat the command"
+        }
+        Hindrance::Stranded => {
+            "save these files: they may be the only data. If the mapping is out of date, restart the \
+             meta0 services and repeat the command"
+        }
+        Hindrance::SingleReplica => {
+            "stop all clients, and repeat the command with --clients-stopped"
         }
         Hindrance::OtherPeers => "finish the plan that changes these bases, or take it back",
         _ => "see the logs of their services, and repeat the command",
@@ -238,7 +255,7 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
         let (why, hint) = match reason {
             Retention::Kept => (
                 "Such a copy may have data that its base lacks",
-                "--remove-kept removes such copies",
+                "save these files if you need their data: --remove-kept then destroys them",
             ),
             Retention::PeerDown => (
                 "A service that keeps the base is down",

@@ -11,7 +11,9 @@ use std::{env, fmt, fs, thread};
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use configparser::ini::Ini;
-use meta0::{Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Request, RunOptions};
+use meta0::{
+    Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Preview, Request, Run, RunOptions,
+};
 
 pub(crate) use self::driver::{
     Driver, Event, ProgressBar, confirm, leftover_notes, rounded, stuck_notes,
@@ -169,6 +171,15 @@ impl Namespace {
         let input = self.input("mapping", &Request::List { digits: Digits::MAX })?;
         let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
         Ok(Some(input).filter(|it| !matches!(it, Input::Text { text, .. } if is_empty(text))))
+    }
+
+    /// The state of the meta0 services.
+    pub(crate) fn compare_meta0(&self) -> Preview {
+        let run = Run::compare_meta0(&self.options());
+        match Driver::new(run, &self.proxies, 8, TIMEOUT).until_event(|_| {}) {
+            Event::Preview(preview) => preview,
+            Event::End(_) => Preview::default(),
+        }
     }
 
     /// The failure for a namespace that lacks the mapping that a command needs.

@@ -1,7 +1,9 @@
 //! Notes: lines of a report or an error, each with an optional hint. `services.rs` and
-//! `locations.rs` make those about a list of services, and `plan.rs` those about a plan.
+//! `locations.rs` make those about a list of services, `plan.rs` those about a plan, and
+//! `meta0.rs` those about the meta0 services.
 
 pub(crate) mod locations;
+pub(crate) mod meta0;
 pub(crate) mod plan;
 pub(crate) mod services;
 

@@ -5,6 +5,7 @@ use meta0::{Base, BreachKind, CheckReport, Digits, Plan, Rules, ServiceLoad, Spr
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
+use crate::notes::meta0::stale_meta0_note;
 use crate::notes::{LAST_COPIES, Note, REMOVALS, to_text};
 use crate::report::cluster::{ClusterView, Details, Snapshot};
 use crate::report::outage::Outage;
@@ -16,7 +17,7 @@ use crate::report::verdict::Verdict;
 use crate::report::{Checks, Fact, Medium, PlanCounts, Report};
 use crate::safety::{Crowding, Losses, Spreads};
 use crate::terminal::STRONG;
-use crate::words::{agree, first_bases, first_names, grouped, if_any, plural};
+use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
 /// What a command knows about a mapping, and about the plan that leads to it.
 #[derive(Debug)]
@@ -43,6 +44,8 @@ pub(crate) struct Assessment<'a> {
     /// What looks like a mistake in the input.
     pub(crate) warnings: &'a [Note],
     pub(crate) notes: Vec<Note>,
+    /// The meta0 services that are out of date.
+    pub(crate) stale_meta0: &'a [String],
 }
 
 impl<'a> Assessment<'a> {
@@ -70,6 +73,7 @@ impl<'a> Assessment<'a> {
             repair: None,
             warnings: &[],
             notes: Vec::new(),
+            stale_meta0: &[],
         }
     }
 
@@ -113,6 +117,7 @@ impl<'a> Assessment<'a> {
             plan: self.plan.map(PlanCounts::new),
             losses: self.losses,
             crowding: self.crowding,
+            stale_meta0: self.stale_meta0,
         }
     }
 
@@ -124,7 +129,7 @@ impl<'a> Assessment<'a> {
     fn head(&self) -> Vec<String> {
         let Self { verdict, plan, .. } = *self;
         let state = self.checks().state;
-        let mut lines = if state.is_clean() {
+        let mut lines = if state.is_clean() && self.stale_meta0.is_empty() {
             vec!["every base is valid, every load is in its band".to_owned()]
         } else {
             self.problems()
@@ -169,6 +174,7 @@ impl<'a> Assessment<'a> {
     /// Commands and options that would help.
     pub(crate) fn hints(&self) -> Vec<String> {
         let mut hints = Vec::from_iter(self.removals().and_then(|note| note.hint.clone()));
+        hints.extend(stale_meta0_note(self.stale_meta0).and_then(|note| note.hint));
         hints.extend(self.outage().map(|outage| outage.hint(self.checks().state, self.warnings)));
         hints.extend(self.losses.into_iter().flat_map(Losses::hints));
         hints.extend(self.crowding.map(|crowding| crowding.hint().to_owned()));
@@ -190,6 +196,7 @@ impl<'a> Assessment<'a> {
         let groups = [running, self.invalid(state), loads.into_iter().collect()];
         let lines = groups.iter().filter(|group| !group.is_empty()).map(|group| group.join(", "));
         let mut lines: Vec<_> = lines.collect();
+        lines.splice(0..0, stale_meta0_note(self.stale_meta0).map(|note| escaped(&note.text)));
         if lines.is_empty() {
             lines.push(plural(state.breaches(), "problem"));
         }
@@ -338,4 +345,6 @@ struct Json<'a> {
     losses: Option<&'a Losses>,
     #[serde(skip_serializing_if = "Option::is_none")]
     crowding: Option<&'a Crowding>,
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    stale_meta0: &'a [String],
 }

@@ -16,6 +16,7 @@ use crate::input::Input;
 use crate::live::{
     Driver, Event, Namespace, NamespaceArgs, confirm, leftover_notes, rounded, stuck_notes,
 };
+use crate::notes::meta0::{stale_meta0_note, unseen_meta0_note};
 use crate::notes::{LAST_COPIES, Note, to_text};
 use crate::output::{interrupt, is_quiet, print_text, print_with};
 use crate::planning::Journal;
@@ -95,6 +96,10 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Safety")]
     allow_changed: bool,
 
+    /// Confirm that no client writes. OpenIO 4 needs this to move a base with a single replica
+    #[arg(long, help_heading = "Safety")]
+    clients_stopped: bool,
+
     /// Maximum number of requests at the same time
     #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Pace")]
     #[arg(value_parser = value_parser!(u16).range(1..=9999))]
@@ -153,13 +158,21 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
             return result.map_err(|error| subject.refusal(&error)).map(|_| Verdict::DONE);
         }
     };
+    if let Some(Note { text, hint, .. }) = unseen_meta0_note(&preview) {
+        return Err(
+            Failure::new(format!("{text}. Nothing was changed")).hint(hint.unwrap_or_default())
+        );
+    }
     if args.dry_run {
         return subject.print_dry_run(&preview, driver.run.steps());
     }
     let mut journal = Journal::open(&args.plan)?;
     confirm(args.yes, |asks| subject.print_preview(&preview, asks))?;
     journal.begin()?;
-    let report = driver.carry_out(args.limit).map_err(|error| subject.refusal(&error))?;
+    let report = driver.carry_out(args.limit).map_err(|error| {
+        _ = journal.end(false);
+        subject.refusal(&error)
+    })?;
     let is_half_changed = report.stuck.iter().any(|stuck| stuck.half_changed);
     if !is_half_changed && report.failure.is_none() {
         // An error is harmless: the journal then still marks the plan as interrupted.
@@ -181,7 +194,8 @@ impl RunArgs {
             .back(self.back)
             .settle(self.settle)
             .remove_kept(self.remove_kept)
-            .allow_changed(self.allow_changed);
+            .allow_changed(self.allow_changed)
+            .clients_stopped(self.clients_stopped);
         self.wave.into_iter().fold(options, |options, wave| options.wave(wave - 1))
     }
 }
@@ -291,6 +305,8 @@ impl Reporter<'_> {
             RunError::OtherMapping { foreign } if foreign.is_empty() => failure(error)
                 .hint(format!("--allow-changed goes on with this plan. Otherwise, {anew}")),
             RunError::OtherMapping { .. } => failure(error).hint(anew),
+            RunError::StaleMeta0 { services } => failure(error)
+                .hint(stale_meta0_note(services).and_then(|it| it.hint).unwrap_or_default()),
             RunError::WaveOrder { wave } => {
                 let text = format!("wave {} has to come first", grouped(wave + 1));
                 failure(&text).hint(format!("use --wave {}", wave + 1))
@@ -337,10 +353,20 @@ impl Reporter<'_> {
         let risk = ". Clients will not see what was written since the empty start. Stop them first, or \
                     save the old files: a request during the link can overwrite these";
         add(LAST_COPIES, some_bases(&preview.returning, one, several), risk);
+        let bases =
+            some_bases(&preview.single, "base has a single replica", "bases have a single replica");
+        let risk = if self.args.clients_stopped {
+            ". On OpenIO 4, a write of a client during its move can be lost"
+        } else {
+            ". On OpenIO 4, it is moved only with --clients-stopped: a write during its move can be lost"
+        };
+        add(LAST_COPIES, bases, risk);
         let bases = some_bases(&preview.blocked, "base can't change", "bases can't change");
         add("blocked", bases, " with the services that are up");
         let bases = some_bases(&preview.foreign, "base is left out", "bases are left out");
         add("foreign", bases, ", since somebody else made changes there");
+        let stale = stale_meta0_note(&preview.stale_meta0);
+        notes.extend(stale.map(|it| Note::new(it.about, it.text + ". The run first updates them")));
         if self.namespace.is_from_conf {
             let text = "only the proxy of sds.conf is flushed: clients of others can get errors";
             notes.push(Note::with_hint("proxies", text, "name every proxy with --proxy"));
