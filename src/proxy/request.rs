@@ -203,9 +203,12 @@ impl Request {
     }
 
     /// Whether it can overwrite or delete a file, or give a base other services.
-    pub(crate) const fn can_destroy(&self) -> bool {
-        use AdminRequest::{ElectionLeave, ElectionStatus, GetProperties};
+    pub(crate) fn can_destroy(&self) -> bool {
+        use AdminRequest::{ElectionLeave, ElectionStatus, GetProperties, SetProperties};
         match self {
+            Self::Admin(SetProperties { system, .. }) => {
+                system.keys().any(|it| PEERS_KEY.ends_with(it))
+            }
             Self::Admin(request) => {
                 !matches!(request, ElectionLeave(_) | ElectionStatus(_) | GetProperties(_))
             }

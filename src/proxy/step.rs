@@ -51,8 +51,8 @@ pub enum StepKind {
     Announce,
     /// Raise the version of a single replica, so that its copy is behind.
     Vacuum,
-    /// List the meta0 services. A run then compares their versions, which needs requests that no step
-    /// shows.
+    /// List the meta0 services. A run then compares their versions, or makes them name kept copies.
+    /// No step shows these requests, since they need the answer.
     #[serde(rename = "list meta0")]
     ListMeta0,
 }

@@ -70,7 +70,7 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
         _ = meta0::list(handle).await;
     }
     if handle.with(|state| state.stop.is_none()) {
-        // A job can ask a proxy to confirm a row.
+        // Each job asks a proxy to confirm its row.
         link::flush(handle).await;
     }
     for_each(handle, strays.keys().copied().collect(), |replicas| {

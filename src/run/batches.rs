@@ -36,7 +36,7 @@ const MAX_FAILURES: usize = 200;
 /// Carries out an agenda on a namespace that has passed the checks.
 pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
     let changes = handle.with(|state| agenda.changes(&state.mapping).len());
-    handle.with(|state| state.progress.changes = changes);
+    handle.with(|state| (state.progress.changes, state.may_link) = (changes, true));
     if prepare(handle, agenda).await.is_ok() {
         let mut only = None;
         for _ in 0..=RETURNS {
@@ -50,12 +50,18 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
     if handle.with(|state| state.needs_flush || !state.report.unflushed.is_empty()) {
         link::flush(handle).await;
     }
+    let obsolete = handle.with(|state| state.pending.obsolete());
+    if !obsolete.is_empty() {
+        // If they stay, a later run keeps too much, and deletes them.
+        _ = meta0::store(handle, obsolete).await;
+    }
     report(handle, agenda, changes)
 }
 
 /// Ends what an earlier run may have left of a link, and links the missing bases.
 async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     if agenda.is_resumed {
+        handle.with(|state| state.late.has_predecessor = true);
         // The last link of the earlier run would overlap with ours.
         if handle.with(|state| state.listed < link::LINK_TIME) {
             handle.sleep(link::LINK_TIME.saturating_sub(handle.now())).await;
@@ -63,7 +69,7 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
         }
         link::announce(handle, &handle.with(|state| agenda.last_links(&state.mapping))).await;
     } else if handle.with(|state| state.stop.is_none()) {
-        // A job can ask a proxy to confirm a row.
+        // Each job asks a proxy to confirm its row.
         link::flush(handle).await;
     }
     let missing = handle.with(|state| agenda.missing(state));
@@ -91,6 +97,9 @@ async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
     });
     let mut queue = Queue { items, begun: BTreeSet::new() };
     loop {
+        if handle.with(|state| state.is_renewal_due()) {
+            link::renew(handle).await;
+        }
         let links = handle.with(|state| std::mem::take(&mut state.links));
         if links.is_empty() {
             _ = meta0::refresh(handle).await;
@@ -133,7 +142,7 @@ async fn wait_for_jobs(handle: &Handle) {
                 alarm = now.saturating_add(LULL / 4);
                 exchange.set_alarm(alarm, MAIN);
             }
-            let is_ready = state.links.len() == state.active.len();
+            let is_ready = state.links.len() == state.active.len() || state.is_renewal_due();
             (is_ready || is_lull || is_overdue || state.links.is_empty() && state.is_list_due(now))
                 .then_some(())
         })

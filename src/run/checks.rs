@@ -59,6 +59,7 @@ async fn check_proxies(handle: &Handle) -> Result<Preview, RunError> {
     for proxy in 0..proxies {
         check_digits(handle, proxy, digits).await?;
     }
+    handle.lock(|exchange, state| state.late.start = exchange.now);
     let (asked, (comparison, checked)) = (handle.now(), check_meta0(handle).await);
     let mapping = read_mapping(handle, digits).await?;
     let is_known = match comparison {

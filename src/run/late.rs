@@ -10,6 +10,9 @@ use crate::cluster::Base;
 /// after 60 s, and a link then takes a few more. No option changes this time.
 pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
 
+/// The time after which a proxy gives up waiting for a meta0, and sends a link to the next one too.
+pub(super) const RESEND_TIME: Duration = Duration::from_secs(10);
+
 #[derive(Default)]
 pub(super) struct LateRequests {
     by_base: BTreeMap<Base, Vec<Entry>>,
@@ -17,6 +20,10 @@ pub(super) struct LateRequests {
     returns: BTreeMap<String, Option<Duration>>,
     /// The time at which the mapping was last read.
     listed: Duration,
+    /// The time at which all proxies had answered, so that none holds a request of an earlier run.
+    pub(super) start: Duration,
+    /// Whether the run continues an earlier one, whose last link may still arrive.
+    pub(super) has_predecessor: bool,
 }
 
 struct Entry {
@@ -24,16 +31,40 @@ struct Entry {
     /// The proxy that got it, until this proxy answers again.
     proxy: Option<usize>,
     since: Duration,
+    lasts: Duration,
 }
 
 impl LateRequests {
-    /// Records a request that has failed at this time. One of an earlier run has no proxy, and the
-    /// time 0.
+    /// Records a request that an earlier run may have sent.
+    pub(super) fn add_earlier(&mut self, base: Base, late: Late) {
+        self.add(base, late, None, self.start);
+    }
+
+    /// Records a request that has failed at this time.
     pub(super) fn add(&mut self, base: Base, late: Late, proxy: Option<usize>, since: Duration) {
+        self.insert(base, Entry { late, proxy, since, lasts: LATE_TIME });
+    }
+
+    /// Whether a link of any base may still arrive.
+    pub(super) fn has_link(&self, now: Duration) -> bool {
+        let is_link =
+            |it: &Entry| it.lasts == LATE_TIME && !matches!(it.late.effect, Effect::File(_));
+        self.has_predecessor && now < self.start.saturating_add(LATE_TIME)
+            || self.by_base.values().flatten().any(|it| is_link(it) && self.is_open(it))
+    }
+
+    /// Records that a late link may have read the old row of a base. It writes all rows back.
+    pub(super) fn add_overlap(&mut self, base: Base, late: Late, since: Duration) {
+        self.insert(base, Entry { late, proxy: None, since, lasts: RESEND_TIME });
+    }
+
+    fn insert(&mut self, base: Base, new: Entry) {
         let entries = self.by_base.entry(base).or_default();
-        match entries.iter_mut().find(|it| it.late == late && it.proxy == proxy) {
-            Some(entry) => entry.since = entry.since.max(since),
-            None => entries.push(Entry { late, proxy, since }),
+        let is_same =
+            |it: &&mut Entry| (&it.late, it.proxy, it.lasts) == (&new.late, new.proxy, new.lasts);
+        match entries.iter_mut().find(is_same) {
+            Some(entry) => entry.since = entry.since.max(new.since),
+            None => entries.push(new),
         }
     }
 
@@ -60,7 +91,7 @@ impl LateRequests {
             Effect::Peers(_) | Effect::Unknown => Some(Duration::ZERO),
         };
         let since = entry.since.max(returned.filter(|_| entry.proxy.is_none())?);
-        Some(since.saturating_add(LATE_TIME))
+        Some(since.saturating_add(entry.lasts))
     }
 
     /// A request counts until the mapping has been read after its end.

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use super::database::permit::Link;
 use super::database::{Effect, Late};
-use super::meta0::{list, refresh};
+use super::late::RESEND_TIME;
+use super::meta0::{list, refresh, store};
 use super::report::Hindrance;
 use super::state::{Handle, pause};
 use crate::cluster::Base;
@@ -15,9 +16,6 @@ use crate::proxy::{Answer, Request};
 /// The time after which a link without an answer has usually ended. Links that overlap lose
 /// updates, which the run then has to make again.
 pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
-
-/// The time after which a proxy sends a link to the next meta0 too, whatever it answers in the end.
-const RESEND_TIME: Duration = Duration::from_secs(10);
 
 /// The number of times that a flush is sent, and that the mapping is read to see a link.
 const ATTEMPTS: u32 = 3;
@@ -41,10 +39,44 @@ pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Resul
     if let Some(message) = handle.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
     }
-    let result = force(handle, &mut links).await;
+    let result = match record_kept(handle, &links).await {
+        Ok(()) => force(handle, &mut links).await,
+        failure => failure,
+    };
     result.inspect_err(|it| {
         handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now));
     })
+}
+
+/// Makes meta0 name the copies that are kept from these links on.
+async fn record_kept(handle: &Handle, links: &[(Base, Link)]) -> Result<(), Hindrance> {
+    let leaps = links.iter().filter(|(_, link)| !link.kept().is_empty());
+    let properties: BTreeMap<_, _> = handle
+        .with(|state| leaps.map(|(base, link)| state.pending.add(*base, link.kept())).collect());
+    let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
+    let mut failures = 0;
+    while !properties.is_empty()
+        && let Err(failure) = store(handle, properties.clone()).await
+    {
+        failures += 1;
+        if failures >= ATTEMPTS
+            && !handle.lock(|exchange, state| state.is_before(end, exchange.now))
+        {
+            return Err(failure);
+        }
+        handle.sleep(pause(failures)).await;
+    }
+    Ok(())
+}
+
+/// Sends a link without rows, and reads the mapping. Each meta0 drops its cached list for a link.
+pub(super) async fn renew(handle: &Handle) {
+    if send(handle, &[]).await.is_ok_and(|(_, answer)| answer != Answer::Done) {
+        handle.sleep(LINK_TIME).await;
+    }
+    _ = list(handle).await;
+    flush(handle).await;
+    handle.with(|state| state.is_list_doubted = false);
 }
 
 /// Sends a link until the mapping shows it, and announces it.
@@ -90,19 +122,21 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
 async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answer), Hindrance> {
     let request = Link::request(handle.with(|state| state.mapping.digits()), links);
     let request = request.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
-    let start = handle.now();
+    let (start, may_overlap) = handle.lock(|it, state| (it.now, state.late.has_link(it.now)));
     let (request, proxy, answer) = handle.send_permitted(request).await;
-    if !answer.is_final() || handle.now() >= start.saturating_add(RESEND_TIME) {
-        handle.lock(|exchange, state| {
-            for (base, link) in links {
-                let late = Late {
-                    request: request.action(),
-                    effect: Effect::Peers(link.new_row().clone()),
-                };
-                state.add_late(*base, late, (proxy, &answer), exchange.now);
+    handle.lock(|exchange, state| {
+        let late =
+            |row: &Peers| Late { request: request.action(), effect: Effect::Peers(row.clone()) };
+        let is_open = !answer.is_final() || exchange.now >= start.saturating_add(RESEND_TIME);
+        for (base, link) in links {
+            if is_open {
+                state.add_late(*base, late(link.new_row()), (proxy, &answer), exchange.now);
             }
-        });
-    }
+            if may_overlap && !link.old_row().is_empty() {
+                state.late.add_overlap(*base, late(link.old_row()), exchange.now);
+            }
+        }
+    });
     Ok((request, answer))
 }
 

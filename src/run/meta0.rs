@@ -37,13 +37,46 @@ fn database(services: impl IntoIterator<Item: Into<String>>) -> Database {
     Database::new("meta0", Reference::Cid("0".repeat(64))).on(services)
 }
 
+/// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
+async fn services(handle: &Handle) -> Result<Peers, Hindrance> {
+    match handle.send(Request::Meta0Services).await {
+        Answer::Addresses(services) => Ok(Peers::from_iter(services)),
+        answer => Err(Hindrance::failed(&Request::Meta0Services, answer)),
+    }
+}
+
+/// Makes the master of meta0 store system properties.
+pub(super) async fn store(
+    handle: &Handle,
+    system: BTreeMap<String, String>,
+) -> Result<(), Hindrance> {
+    let mut services = services(handle).await?;
+    handle.with(|state| services.retain(|service| state.silent_meta0.as_ref() != Some(service)));
+    let request = AdminRequest::ElectionStatus(database(&services)).into();
+    let master = match handle.send(Request::clone(&request)).await {
+        Answer::Roles { masters, .. } if masters.len() == 1 => database(masters),
+        Answer::Roles { .. } => return Err(Hindrance::failed(&request, "meta0 has no master")),
+        answer => return Err(Hindrance::failed(&request, answer)),
+    };
+    let (database, user) = (master.clone(), BTreeMap::new());
+    let request =
+        AdminRequest::SetProperties { database, user, system: system.clone(), flush: false };
+    let request = Request::from(request);
+    let answer = handle.send(request.clone()).await;
+    // The proxy drops some errors of a service that it was told to ask.
+    match handle.send(AdminRequest::GetProperties(master).into()).await {
+        Answer::DatabaseProperties { system: stored, .. }
+            if system.iter().all(|(key, value)| stored.get(key).map_or("", |it| it) == value) =>
+        {
+            Ok(())
+        }
+        _ => Err(Hindrance::failed(&request, answer)),
+    }
+}
+
 /// Compares the versions of all meta0 services. Fails unless a majority of them shows one.
 pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
-    // Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
-    let services = match handle.send(Request::Meta0Services).await {
-        Answer::Addresses(services) => Peers::from_iter(services),
-        answer => return Err(Hindrance::failed(&Request::Meta0Services, answer)),
-    };
+    let services = services(handle).await?;
     // A service that hangs holds this request for 5 s, and that for its version for 30 s.
     let info = |service: &String| (None, Request::Info { service: service.clone() });
     let answers = handle.send_all(services.iter().map(info).collect()).await;
@@ -54,6 +87,8 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let answers = handle.send_all(up.iter().map(read).collect()).await;
     let version = |(service, answer)| match answer {
         Answer::DatabaseProperties { system, .. } => {
+            // A majority has each property, and a majority is read.
+            handle.with(|state| state.pending.read(&system, state.mapping.digits()));
             Some((service, version_in(system.get(VERSION_KEY)?)?))
         }
         _ => None,
@@ -66,6 +101,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     }
     let newest = versions.values().max();
     let stale = up.iter().filter(|service| versions.get(service) != newest).cloned().collect();
+    handle.with(|state| state.silent_meta0 = silent.first().cloned());
     Ok(Comparison { stale, silent })
 }
 

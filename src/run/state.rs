@@ -7,6 +7,7 @@ use super::database::permit::Link;
 use super::database::{Fact, Late};
 use super::late::LateRequests;
 use super::options::RunOptions;
+use super::pending::PendingKept;
 use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport};
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
@@ -38,9 +39,16 @@ pub(super) struct State {
     pub(super) listed: Duration,
     /// Whether the meta0 services were up to date then, and have not failed since.
     pub(super) is_mapping_known: bool,
+    /// A meta0 service that did not answer the latest comparison.
+    pub(super) silent_meta0: Option<String>,
     /// Whether a stale meta0 may have given the proxies old rows.
     pub(super) needs_flush: bool,
+    /// Whether a proxy has contradicted the mapping.
+    pub(super) is_list_doubted: bool,
+    /// Whether the run carries out a plan.
+    pub(super) may_link: bool,
     pub(super) late: LateRequests,
+    pub(super) pending: PendingKept,
     /// Whether the services can raise the version of a single replica.
     pub(super) has_vacuum: bool,
     /// Whether a load reaches the service that it names.
@@ -101,8 +109,12 @@ impl State {
             mapping: PrefixMapping::new(digits),
             listed: Duration::ZERO,
             is_mapping_known: false,
+            silent_meta0: None,
             needs_flush: false,
+            is_list_doubted: false,
+            may_link: false,
             late: LateRequests::default(),
+            pending: PendingKept::default(),
             has_vacuum: true,
             has_direct_loads: true,
             silent: BTreeMap::new(),
@@ -143,6 +155,11 @@ impl State {
     /// Whether jobs wait for the mapping to be read, since a late request has ended.
     pub(super) fn is_list_due(&self, now: Duration) -> bool {
         self.is_mapping_known && self.progress.waiting > 0 && self.late.is_list_due(now)
+    }
+
+    /// Whether the main task has to renew the list of meta0. An audit sends no link for this.
+    pub(super) const fn is_renewal_due(&self) -> bool {
+        self.is_list_doubted && self.may_link && self.report.failure.is_none()
     }
 
     /// Records a request that may still take effect, with the answer of its proxy.

@@ -10,7 +10,9 @@ use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError, has_quorum};
 use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
-use crate::proxy::{Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, Request, Step, percent_encode};
+use crate::proxy::{
+    AdminRequest, Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, Request, Step, percent_encode,
+};
 
 impl Plan {
     /// Returns the requests that a [`Run`] with default options sends after its checks, if all goes
@@ -139,6 +141,8 @@ pub(super) struct Rehearsal {
     /// Percent-encoded.
     namespace: String,
     mapping: PrefixMapping,
+    /// The properties of meta0.
+    meta0: BTreeMap<String, String>,
     down: Peers,
     /// The plan, whose services have no files to begin with, unless they only get new addresses.
     agenda: Agenda,
@@ -183,6 +187,7 @@ impl Rehearsal {
             now: Duration::ZERO,
             namespace,
             mapping,
+            meta0: [(VERSION_KEY.to_owned(), "1".to_owned())].into(),
             down,
             agenda,
             bases: BTreeMap::new(),
@@ -195,10 +200,18 @@ impl Rehearsal {
         match (request, request.base()) {
             (Request::List { .. }, _) => Answer::Mapping(self.mapping.clone()),
             (Request::Meta0Services, _) => Answer::Addresses(vec!["meta0".to_owned()]),
-            (Request::Admin(_), _) => Answer::DatabaseProperties {
-                user: BTreeMap::new(),
-                system: [(VERSION_KEY.to_owned(), "1".to_owned())].into(),
+            (Request::Admin(AdminRequest::ElectionStatus(_)), _) => Answer::Roles {
+                masters: vec!["meta0".to_owned()],
+                slaves: Vec::new(),
+                peers: BTreeMap::new(),
             },
+            (Request::Admin(AdminRequest::SetProperties { system, .. }), _) => {
+                self.meta0.extend(system.clone());
+                Answer::Done
+            }
+            (Request::Admin(_), _) => {
+                Answer::DatabaseProperties { user: BTreeMap::new(), system: self.meta0.clone() }
+            }
             (Request::Link { rows }, _) => {
                 let is_linked =
                     self.mapping.try_extend(rows.iter().filter(|(_, row)| row.len() > 0));

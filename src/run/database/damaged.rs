@@ -26,8 +26,7 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
             if is_member { Action::Leave(only(receiver)) } else { view.copy_to(receiver)? };
         return Ok(Step::of(vec![action]));
     }
-    let dead = row.iter().filter(|service| !facts.is_up(service)).cloned().collect();
-    let mut actions = vec![Action::Link(Link::restore(facts, goal, next)?), Action::Keep(dead)];
+    let mut actions = vec![Action::Link(Link::restore(facts, goal, next)?)];
     if !survivors.is_empty() {
         actions.extend(view.favour_receiver(next));
     }

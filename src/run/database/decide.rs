@@ -3,7 +3,7 @@
 use super::damaged::{readdress, restore, return_to_data, start_empty};
 use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent};
 use super::goal::{Goal, Kind};
-use super::permit::{self, Check, Link, Refusal, RemoveFile, StorePeers};
+use super::permit::{self, Check, Link, RemoveFile, StorePeers};
 use super::situation::{Situation, situation};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
@@ -13,17 +13,14 @@ use crate::run::report::{Hindrance, Retention};
 /// Returns the next step for a database.
 pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
     let step = permit::row(facts).and_then(|row| respond(&View { facts, goal, row }));
-    step.unwrap_or_else(|refusal| match refusal {
-        Refusal::Hindered(hindrance) => Step::against(hindrance, Vec::new()),
-        Refusal::Unconfirmed => Step::inspect(Inspection::Row),
-    })
+    step.unwrap_or_else(|hindrance| Step::against(hindrance, Vec::new()))
 }
 
 fn respond(view: &View<'_>) -> Decision {
     let View { facts, goal, row } = *view;
     let lead = || facts.lead().ok_or(Hindrance::NoMaster);
     match situation(facts, goal, row) {
-        Situation::Blocked(hindrance) => Err(hindrance.into()),
+        Situation::Blocked(hindrance) => Err(hindrance),
         Situation::Returning => return_to_data(view),
         Situation::Dead => start_empty(view),
         Situation::WithoutQuorum(next) => restore(view, &next),
@@ -34,7 +31,7 @@ fn respond(view: &View<'_>) -> Decision {
             Ok(Step::of(vec![Action::Link(Link::unused(facts, &next)?)]))
         }
         Situation::Unused(None) => end_unused(view),
-        Situation::Stranded => Err(Hindrance::Stranded.into()),
+        Situation::Stranded => Err(Hindrance::Stranded),
         Situation::Uncreated(single) => Ok(Step::of(vec![Action::Create(single)])),
         Situation::Unexamined(services) => Ok(examine(view, services)),
         Situation::Mixed(old) => Ok(Step::against(Hindrance::NoMaster, vec![Action::Leave(old)])),
@@ -47,7 +44,7 @@ fn respond(view: &View<'_>) -> Decision {
             change(view, &lead()?, &next)
         }
         Situation::FellBack => follow_master(view, &lead()?),
-        Situation::Usurped => depose(view, &lead()?),
+        Situation::Usurped(next) => depose(view, &lead()?, &next),
         Situation::Relinked => store_row(view, &lead()?),
         Situation::Outvoted => Ok(Step::of(view.elect(&lead()?, row))),
         Situation::Arrived => finish(view, &lead()?),
@@ -141,19 +138,24 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
 /// The step that has to come before the peers change to `next`, if there is one.
 fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>> {
     let View { facts, goal, row } = *view;
-    let is_distant = |peers: &Peers| !is_adjacent(peers, next);
-    let mut distant = facts.members(is_distant);
-    distant.extend(row.iter().filter(|it| facts.stored(it).is_some_and(is_distant)).cloned());
+    // An old list can also name the receiver, which then is a voter during its copy.
+    let receivers = &(&(next - row) - &lead.stored) - &lead.cached;
+    let is_distant = |peers: &Peers| !is_adjacent(peers, next) || !peers.is_disjoint(&receivers);
+    // A copy with such peers is behind, and gets the right ones when it joins.
+    let mut outdated = facts.services(|_| true);
+    outdated.retain(|service| facts.stored(service).is_some_and(is_distant));
+    let distant = &facts.members(is_distant) | &outdated;
     if !distant.is_empty() {
-        return Ok(Some(Step::of(vec![Action::Leave(distant)])));
+        let joins = outdated.into_iter().map(Action::Join);
+        return Ok(Some(Step::of([Action::Leave(distant)].into_iter().chain(joins).collect())));
     }
     view.wait_for(&(row | next))?;
     if let Some(service) = next.difference(row).find(|service| !facts.is_up(service)) {
-        return Err(Hindrance::Down { service: service.clone() }.into());
+        return Err(Hindrance::Down { service: service.clone() });
     }
     let is_single = lead.cached.len() == 1 && next.len() > 1;
     if is_single && facts.memory.is_raised == Fact::Known(false) && !goal.clients_stopped {
-        return Err(Hindrance::SingleReplica.into());
+        return Err(Hindrance::SingleReplica);
     }
     let drops = [row, &lead.stored, &lead.cached].iter().any(|peers| !peers.is_subset(next));
     Ok(view.catch_up(lead, drops.then_some(next)))
@@ -166,7 +168,7 @@ fn follow_master(view: &View<'_>, lead: &Lead<'_>) -> Decision {
         return Ok(step);
     }
     let mut actions = Vec::new();
-    if has_quorum(row, |service| !facts.is_current(service)) {
+    if has_quorum(row, |service| !facts.lacks_file(service) && !lead.cached.contains(service)) {
         // The row may have had a master of its own.
         let silent = row.difference(&lead.cached).filter(|service| !facts.is_up(service));
         actions.push(Action::Keep(silent.cloned().collect()));
@@ -176,24 +178,27 @@ fn follow_master(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     Ok(Step::of(actions))
 }
 
-/// Ends an election whose peers are far from the stored ones. This follows when a peer returns
-/// that has missed a whole move, or when a dropped service reads an old row.
-fn depose(view: &View<'_>, lead: &Lead<'_>) -> Decision {
+/// Ends an election whose peers are far from `next`. This follows when a peer returns that has missed
+/// a whole move, or when a dropped service reads an old row.
+fn depose(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
+    let View { facts, goal, .. } = *view;
     let Lead { stored, cached, .. } = lead;
-    view.wait_for(stored)?;
-    let mut actions = Vec::new();
-    if !has_quorum(stored, |service| cached.contains(service)) {
-        // Services that the master doesn't write to are always behind, so it may have the only copy.
-        if view.goal.kind != Kind::Readdress {
-            actions.push(Action::Keep(cached - stored));
-        }
-    } else if !has_quorum(stored, |service| view.facts.is_current(service)) {
-        return view.catch_up(lead, Some(&(stored & cached))).ok_or(Hindrance::NoQuorum.into());
+    view.wait_for(next)?;
+    if let Some(step) = view.catch_up(lead, Some(&(next & cached))) {
+        return Ok(step);
     }
-    actions.extend(view.elect(lead, stored));
-    let first = stored.iter().find(|service| view.facts.is_current(service));
-    actions.extend(first.cloned().map(Action::Join));
-    Ok(Step::of(actions))
+    let mut actions = Vec::new();
+    if !has_quorum(next, |service| facts.is_current(service)) && goal.kind != Kind::Readdress {
+        // The services that the master doesn't write to are behind, so it may have the only copy.
+        actions.push(Action::Keep(cached - next));
+    }
+    if next == stored {
+        actions.extend(view.elect(lead, next));
+        actions.extend(next.iter().find(|it| facts.is_current(it)).cloned().map(Action::Join));
+    } else {
+        actions.extend(view.favour_receiver(next));
+    }
+    Ok(Step::against(Hindrance::NoMaster, actions))
 }
 
 fn store_row(view: &View<'_>, lead: &Lead<'_>) -> Decision {

@@ -23,8 +23,10 @@ impl<T> Fact<T> {
 
 #[derive(Debug, Clone)]
 pub(in crate::run) struct Facts {
-    /// Known only from a directory that is up to date.
+    /// Known only from a directory that is up to date, and has confirmed it for this database.
     pub(in crate::run) row: Fact<Peers>,
+    /// A service of the directory that doesn't answer. It may return with an old row.
+    pub(in crate::run) silent_directory: Option<String>,
     /// The services that were asked. Nothing is known of the others.
     pub(in crate::run) replicas: BTreeMap<String, Replica>,
     pub(in crate::run) depth: Depth,
@@ -115,8 +117,7 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) copies: BTreeMap<String, Copied>,
     /// Services with kept copies that the database doesn't name yet.
     pub(in crate::run) kept: Peers,
-    /// The row that it has linked, or that the directory has confirmed for this very database. A
-    /// list of all rows can be old without a sign.
+    /// The row that it has linked, or that the directory has confirmed.
     pub(in crate::run) confirmed: Option<Peers>,
     /// Whether the version of the master has risen since the latest copy and the latest change of
     /// its peers. False if it can't rise.

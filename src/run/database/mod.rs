@@ -47,7 +47,7 @@
 //! | `Changing` | the lists differ by one service | store peers, link, elect |
 //! | `Replaced` | one service took the place of another in one step | change to the list with both |
 //! | `FellBack` | the row is older than the peers of the master | link these peers |
-//! | `Usurped` | the master was elected with peers far from its stored ones | elect again |
+//! | `Usurped` | the master was elected with peers far from the right ones | elect again |
 //! | `Relinked` | the row was linked without a master | store it, and keep the old copies |
 //! | `Outvoted` | a member of the election has other peers than the master | it leaves |
 //! | `Ready` | all lists agree, and are not the target | copy, store peers, link, elect |

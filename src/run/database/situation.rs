@@ -27,7 +27,7 @@ pub(super) enum Situation {
     Changing(Peers),
     Replaced(Peers),
     FellBack,
-    Usurped,
+    Usurped(Peers),
     Relinked,
     Outvoted,
     Ready(Peers),
@@ -154,7 +154,9 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
     }
     if !is_settled {
         let next = if (&all - &common).is_subset(&goal.target) { all } else { common };
-        return Situation::Changing(if goal.passes(&next) { next } else { row.clone() });
+        // If only the election is left, it comes first: a dropped service refuses the master's writes.
+        let is_open = stored != row && goal.passes(&next);
+        return Situation::Changing(if is_open { next } else { row.clone() });
     }
     if !facts.members(|peers| peers != row).is_empty() {
         return Situation::Outvoted;
@@ -184,11 +186,19 @@ fn by_distant_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>
         if is_adjacent(stored, cached) && goal.passes(cached) {
             return Situation::FellBack;
         }
-        if stored == row || goal.passes(stored) && are_up(&(stored - cached)) {
-            return Situation::Usurped;
+        let is_held = has_quorum(stored, |it| !facts.lacks_file(it));
+        if stored == row || goal.passes(stored) && is_held && are_up(&(stored - cached)) {
+            return Situation::Usurped(stored.clone());
         }
     }
-    Situation::Relinked
+    // Old peers of a restored database can return, and elect a master before the row is stored.
+    if (cached - row).iter().all(|it| !facts.is_up(it)) && has_quorum(row, |it| cached.contains(it))
+        || goal.kind == Kind::Readdress
+    {
+        Situation::Relinked
+    } else {
+        Situation::Usurped(row.clone())
+    }
 }
 
 /// The peers with one service more of the target, or else with one service less. `None` if they

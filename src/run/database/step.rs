@@ -45,8 +45,6 @@ pub(in crate::run) enum Then {
 
 #[derive(Debug)]
 pub(in crate::run) enum Inspection {
-    /// Asks the directory for the row of this database alone.
-    Row,
     /// Asks who is in the election, and reads the copies of these services.
     Elections(Peers),
     /// Makes these services join the election, and reads the copies.

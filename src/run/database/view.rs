@@ -22,7 +22,7 @@ impl View<'_> {
         let is_awaited =
             |it: &&String| goal.is_advancing && facts.is_awaited(it) && !is_replaced(it);
         let service = services.iter().find(is_awaited).cloned();
-        service.map_or(Ok(()), |service| Err(Hindrance::Down { service }.into()))
+        service.map_or(Ok(()), |service| Err(Hindrance::Down { service }))
     }
 
     /// The step that brings slaves up to date, if any is behind: those among `needed`, or any if the
@@ -31,7 +31,12 @@ impl View<'_> {
         let facts = self.facts;
         let voters =
             Some(&lead.cached).filter(|peers| !has_quorum(peers, |it| facts.is_current(it)));
-        let behind = needed.into_iter().chain(voters).flatten();
+        // A service that was dropped can't fetch.
+        let voters = voters
+            .into_iter()
+            .flatten()
+            .filter(|it| self.row.contains(*it) || lead.stored.contains(*it));
+        let behind = needed.into_iter().flatten().chain(voters);
         let behind: Peers =
             behind.filter(|it| facts.is_up(it) && !facts.is_current(it)).cloned().collect();
         let service = behind.first()?.clone();
@@ -46,9 +51,7 @@ impl View<'_> {
         let permit = CopyFile::check(self.facts, self.goal, receiver)?;
         match self.facts.memory.copies.get(receiver) {
             // A second one would take as long.
-            Some(Copied::Slow { .. }) => {
-                Err(Hindrance::SlowCopy { service: receiver.clone() }.into())
-            }
+            Some(Copied::Slow { .. }) => Err(Hindrance::SlowCopy { service: receiver.clone() }),
             _ => Ok(Action::Copy(permit)),
         }
     }

@@ -17,9 +17,10 @@ pub(super) async fn act(
     match action {
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
         Action::Link(permit) => {
-            let row = permit.new_row().clone();
+            let (row, kept) = (permit.new_row().clone(), permit.kept().clone());
             link(replicas, permit).await?;
             memory.confirmed = Some(row);
+            memory.kept.extend(kept);
         }
         Action::Copy(permit) => copy(replicas, memory, permit).await?,
         Action::Remove(permit) => remove(replicas, permit).await?,

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use crate::plan::Peers;
-use crate::proxy::Request;
 use crate::run::database::{
     Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only,
 };
@@ -14,12 +13,37 @@ use crate::run::report::Hindrance;
 pub(super) async fn look(
     replicas: &Replicas,
     services: &Peers,
-    memory: Memory,
+    memory: &mut Memory,
 ) -> Result<Facts, Hindrance> {
     let Replicas { handle, base } = replicas;
     let present = presences(replicas, services).await?;
-    let (row, late) = handle.with(|state| (state.known_row(*base), state.late.of(*base)));
-    Ok(Facts { row, replicas: present, depth: Depth::Files, master: Fact::Unknown, late, memory })
+    let row = handle.with(|state| state.known_row(*base));
+    if let Some(row) =
+        row.known().filter(|row| !row.is_empty() && memory.confirmed.as_ref() != Some(row))
+    {
+        confirm(replicas, row).await?;
+        memory.confirmed = Some(row.clone());
+    }
+    Ok(handle.with(|state| Facts {
+        row,
+        silent_directory: state.silent_meta0.clone(),
+        replicas: present,
+        depth: Depth::Files,
+        master: Fact::Unknown,
+        late: state.late.of(*base),
+        memory: memory.clone(),
+    }))
+}
+
+/// Fails unless the proxy has the same row. A meta0 caches its list apart from the single rows, and
+/// can serve an old one although its file is up to date.
+async fn confirm(replicas: &Replicas, row: &Peers) -> Result<(), Hindrance> {
+    if replicas.row().await? == *row {
+        return Ok(());
+    }
+    replicas.handle.with(|state| state.is_list_doubted = true);
+    let message = "meta0 lists other services for the base than it tells the proxy";
+    Err(Hindrance::Failed { message: message.to_owned() })
 }
 
 async fn presences(
@@ -50,16 +74,6 @@ pub(super) async fn inspect(
     inspection: Inspection,
 ) -> Result<(), Hindrance> {
     match inspection {
-        Inspection::Row => {
-            let row = replicas.row().await?;
-            if facts.row.known() != Some(&row) {
-                replicas.handle.send(Request::Flush).await;
-                let message = "meta0 lists other services for the base than it tells the proxy";
-                return Err(Hindrance::Failed { message: message.to_owned() });
-            }
-            facts.memory.confirmed = Some(row);
-            Ok(())
-        }
         Inspection::Elections(read) => {
             facts.depth = Depth::Elections;
             for service in read {

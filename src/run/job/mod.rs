@@ -4,29 +4,22 @@
 //! and when to take a change back.
 
 mod act;
+mod effort;
 mod look;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use self::act::act;
+use self::effort::Effort;
 use self::look::{inspect, look};
 use super::database::{
     Action, Effect, Fact, Facts, Goal, Kind, Late, Memory, Step, Then, decide, is_interrupted,
 };
 use super::replicas::Replicas;
 use super::report::Hindrance;
-use super::state::{GRACE, Handle, Outcome, pause};
+use super::state::{GRACE, Handle, Outcome};
 use crate::plan::{Course, CoursePoint, Peers};
-
-/// The number of steps after which a base whose row stays the same counts as failing.
-const STEPS: u32 = 6;
-
-/// The number of failures that even a run without patience allows for each row.
-const FAILURES: u32 = 5;
-
-/// The number of times that a job waits for late requests while the row stays the same.
-const LATE_WAITS: u32 = 4;
 
 /// The parts of a change in the progress of a run: before each of its two links, and after them.
 pub(super) const PARTS: usize = 3;
@@ -58,8 +51,8 @@ pub(super) struct Job {
     has_acted: bool,
     /// Whether it has looked at the base.
     has_looked: bool,
-    /// Whether the latest look found a silent service for which the run still waits.
-    is_waiting: bool,
+    /// The silent services for which the job may wait, by its latest look.
+    awaited: Peers,
     outcome: Outcome,
 }
 
@@ -69,16 +62,6 @@ enum AfterStep {
     End,
     /// The run has stopped before the job began.
     Skipped,
-}
-
-/// The effort that a job has spent on one row.
-#[derive(Default)]
-struct Effort {
-    steps: u32,
-    failures: u32,
-    late_waits: u32,
-    /// The time at which the job gives up.
-    end: Option<Duration>,
 }
 
 impl Job {
@@ -91,6 +74,7 @@ impl Job {
         parts: usize,
     ) -> Self {
         let can_raise = replicas.handle.with(|state| state.has_vacuum);
+        let kept = replicas.handle.with(|state| state.pending.of(replicas.base));
         let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
         Self {
             replicas,
@@ -99,10 +83,10 @@ impl Job {
             aim: Aim::Forward(changes),
             strays: Peers::new(),
             parts,
-            memory: Memory { is_raised, ..Memory::default() },
+            memory: Memory { kept, is_raised, ..Memory::default() },
             has_acted: false,
             has_looked: false,
-            is_waiting: false,
+            awaited: Peers::new(),
             outcome: Outcome::default(),
         }
     }
@@ -169,67 +153,23 @@ impl Job {
                 effort = Effort::default();
             }
             let hindrance = match self.step().await {
-                Ok(AfterStep::Again) if effort.steps < STEPS => {
-                    effort.steps += 1;
-                    continue;
-                }
+                Ok(AfterStep::Again) if effort.step() => continue,
                 Ok(AfterStep::Again) => Hindrance::NoMaster,
                 Ok(end) => return Ok(end),
                 Err(hindrance) => hindrance,
             };
-            effort.steps = 0;
             self.memory.attempts += 1;
-            if !self.outwait(&hindrance, &mut effort, patience).await {
+            if !effort.outwait(&self.replicas, &hindrance, &self.awaited, patience).await {
                 return Err(hindrance);
             }
         }
-    }
-
-    /// Waits until another attempt may succeed. Returns false if none will, or the time is up.
-    async fn outwait(
-        &self,
-        hindrance: &Hindrance,
-        effort: &mut Effort,
-        patience: Duration,
-    ) -> bool {
-        use Hindrance::{Behind, Down, Failed, NoMaster, NoQuorum, Unanswered};
-        let (handle, base) = (self.handle(), self.replicas.base);
-        let is_ending =
-            || handle.with(|state| state.is_mapping_known && state.late.is_ending(base));
-        let may_pass = match hindrance {
-            // Neither a stop nor a short patience cuts this time.
-            Unanswered { .. } if is_ending() && effort.late_waits < LATE_WAITS => {
-                handle.with(|state| state.progress.waiting += 1);
-                while is_ending() {
-                    handle.sleep(pause(2)).await;
-                }
-                handle.with(|state| state.progress.waiting -= 1);
-                *effort = Effort { late_waits: effort.late_waits + 1, ..Effort::default() };
-                return true;
-            }
-            // The time for which a service is awaited doesn't count.
-            Down { .. } | NoQuorum if self.is_waiting => true,
-            NoMaster | Behind { .. } | Failed { .. } | Unanswered { .. } => {
-                let end = *effort.end.get_or_insert(handle.now().saturating_add(patience));
-                handle.lock(|exchange, state| {
-                    state.is_mapping_known
-                        && (effort.failures < FAILURES || state.is_before(end, exchange.now))
-                })
-            }
-            _ => false,
-        };
-        if may_pass {
-            handle.sleep(pause(effort.failures)).await;
-            effort.failures += 1;
-        }
-        may_pass
     }
 
     /// Looks at the base, and takes the next step.
     async fn step(&mut self) -> Result<AfterStep, Hindrance> {
         // A job waits for its turn in its first request.
         let services = &self.course.services() | &self.strays;
-        let facts = look(&self.replicas, &services, self.memory.clone()).await;
+        let facts = look(&self.replicas, &services, &mut self.memory).await;
         let is_joined = self.course.point(&self.row()).is_some_and(|point| point.is_joined);
         let is_first = !std::mem::replace(&mut self.has_looked, true);
         if is_first && !is_joined && self.handle().with(|state| state.stop.is_some()) {
@@ -246,11 +186,13 @@ impl Job {
             match then {
                 Then::Inspect(inspection) => {
                     inspect(&self.replicas, &mut facts, inspection).await?;
-                    self.memory.confirmed.clone_from(&facts.memory.confirmed);
                 }
                 Then::LookAgain => return Ok(AfterStep::Again),
                 Then::Hindered(hindrance) => return Err(hindrance),
                 Then::End(old_copies) => {
+                    if facts.master != Fact::Unknown {
+                        self.handle().with(|state| state.pending.settle(self.replicas.base));
+                    }
                     (self.outcome.old_copies, self.outcome.is_half_changed) =
                         (old_copies, is_joined);
                     return Ok(AfterStep::End);
@@ -264,10 +206,10 @@ impl Job {
         if let Fact::Known(is_changing) = facts.is_changing() {
             self.outcome.is_half_changed = is_changing || is_joined;
         }
-        self.is_waiting = facts.replicas.keys().any(|it| facts.is_awaited(it))
-            && matches!(self.aim, Aim::Forward(_));
+        self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));
+        self.awaited.retain(|service| facts.is_awaited(service));
         let goal = self.goal(facts);
-        if goal.has_two_histories() {
+        if goal.has_two_histories() && facts.row.known() == Some(&goal.target) {
             facts.memory.kept.extend(&goal.former - &goal.target);
         }
         if !self.has_acted && is_interrupted(facts, &goal) {
@@ -278,7 +220,7 @@ impl Job {
             facts.late = handle.with(|state| {
                 for effect in receiver.map(Effect::File).into_iter().chain([Effect::Unknown]) {
                     let late = Late { request: "a request of an earlier run", effect };
-                    state.late.add(*base, late, None, Duration::ZERO);
+                    state.late.add_earlier(*base, late);
                 }
                 state.late.of(*base)
             });

@@ -54,7 +54,9 @@ impl Subject {
 
 /// Whether a run can't know that the copies outside the row have no writes of their own.
 fn may_keep_copies(watch: &Watch, subject: &Subject) -> bool {
-    watch.is_forked(subject.base) || subject.kind == Kind::Halfway && subject.moves() > 1
+    watch.is_forked(subject.base)
+        || watch.was_endangered(subject.base)
+        || subject.kind == Kind::Halfway && subject.moves() > 1
 }
 
 /// The services of the row have each acknowledged write, unless that write is excused.
@@ -81,11 +83,13 @@ pub(super) fn stuck(
     // Without a master, older releases can't tell whether the file of a receiver is kept.
     let hides_kept =
         namespace.settings.release < Release::Master && !namespace.up().is_majority_of(row);
+    let is_gone_on_request = watch.may_remove_kept && (namespace.holders(base) & old).is_empty();
     let is_justified = match &*kind_of(reason) {
         "kept" => (may_keep_copies(watch, subject) || hides_kept) && !way.removes_kept,
         "last_replica" => kind == Kind::Missing && !row.is_empty(),
         "returned" => kind == Kind::Dead && survivors > 0,
-        "no_old_copy" => kind == Kind::Dead && !was_used,
+        "no_old_copy" => kind == Kind::Dead && (!was_used || is_gone_on_request),
+        "stranded" if kind == Kind::Dead => !(namespace.holders(base) & (new - row)).is_empty(),
         "stranded" => (namespace.holders(base) & row).is_empty() && watch.is_forked(base),
         // One copy more makes no majority, or the plan drops the survivors.
         "no_quorum" => {

@@ -122,6 +122,7 @@ impl Player {
             is_killed: false,
         };
         self.routes.clear();
+        self.watch.see_start(&self.stage);
         for _ in 0..TURNS * self.stage.subjects.len().max(1) {
             let now = self.stage.namespace.now();
             match attempt.run.next(now.saturating_sub(start)) {

@@ -42,6 +42,8 @@ pub(super) struct Watch {
     excused: BTreeMap<(Base, Excuse), Writes>,
     /// For each base that has forked, the services that were left behind.
     left: BTreeMap<Base, Set>,
+    /// The bases that lacked a quorum when a run began. A run may have set out to restore them.
+    endangered: BTreeSet<Base>,
     /// The forks that each run has announced, by its number.
     announced: BTreeSet<(usize, Base, ForkKind)>,
     /// The writes that were acknowledged when meta0 stopped naming a service.
@@ -55,6 +57,16 @@ pub(super) struct Watch {
 }
 
 impl Watch {
+    pub(super) fn see_start(&mut self, Stage { namespace, subjects, .. }: &Stage) {
+        let bases = subjects.iter().map(|subject| subject.base);
+        self.endangered
+            .extend(bases.filter(|it| !namespace.up().is_majority_of(namespace.row(*it))));
+    }
+
+    pub(super) fn was_endangered(&self, base: Base) -> bool {
+        self.endangered.contains(&base)
+    }
+
     /// A preview excuses nothing. A fork without one is a breach.
     pub(super) fn see_preview(&mut self, run: usize, preview: &Preview) {
         let lists = [

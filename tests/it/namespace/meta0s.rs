@@ -3,9 +3,11 @@
 //! The rows of the master are the real ones. At most one service hangs or is stale at a time, so a
 //! link that has committed is never lost.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use itertools::Itertools;
+use serde_json::Value;
 
 use super::Namespace;
 use super::message::{Reply, Request};
@@ -25,6 +27,8 @@ pub(super) struct Meta0s {
     links: Vec<Vec<(usize, Set)>>,
     /// While `meta0_list` is replayed, the number of links that it shows.
     replayed: Option<usize>,
+    /// The system properties. They are replicated as any write.
+    properties: BTreeMap<String, String>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -183,6 +187,7 @@ impl Namespace {
                 Some(service) => self.meta0_properties(*service, request),
                 None => self.network_error(7, "Read timeout").after(TIMEOUT),
             },
+            "admin/set_properties" => self.set_meta0_properties(services[0], request.body),
             route @ ("admin/has" | "admin/leave" | "admin/status") => {
                 let takes = if services.iter().any(hangs) { TIMEOUT } else { Duration::ZERO };
                 let answers = services.iter().map(|it| self.meta0_says(*it, route)).join(",");
@@ -213,13 +218,27 @@ impl Namespace {
         )
     }
 
+    /// A slave stores nothing, and its error gets lost.
+    fn set_meta0_properties(&mut self, service: usize, body: &str) -> Reply {
+        let body: Value = serde_json::from_str(body).unwrap();
+        if service == self.meta0s.master {
+            let system = body["system"].as_object().unwrap().iter();
+            let properties = &mut self.meta0s.properties;
+            properties.extend(system.map(|(key, it)| (key.clone(), it.as_str().unwrap().into())));
+            properties.retain(|_, value| !value.is_empty());
+        }
+        Reply::new(200, "{}".to_owned())
+    }
+
     fn meta0_properties(&mut self, service: usize, request: Request<'_>) -> Reply {
         if self.settings.release != Release::Master || request.parameter("local").is_none() {
             self.meta0s.join(service);
         }
         let version = 3 + 2 * self.meta0s.services[service].links;
+        let more =
+            self.meta0s.properties.iter().map(|(key, it)| format!("{key:?}:{it:?},")).join("");
         let body = format!(
-            "{{\"properties\":{{}},\"system\":{{\"sys.type\":\"meta0\",\
+            "{{\"properties\":{{}},\"system\":{{{more}\"sys.type\":\"meta0\",\
              \"version:main.admin\":\"{version}:0\",\"version:main.meta1\":\"{version}:0\",\
              \"version:main.meta1_ref\":\"{version}:0\",\"sys.peers\":\"{}\"}}}}",
             META0S.join(",")

@@ -1,6 +1,6 @@
 //! The conditions for storing peers and for linking where no master can change the peers one by one.
 
-use super::{Check, Link, StorePeers, check_late, confirmed_row, lead, refuse_late, require, row};
+use super::{Check, Link, StorePeers, check_late, lead, refuse_late, require, row};
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Fact, Facts, is_adjacent};
 use crate::run::database::goal::{Goal, Kind};
@@ -10,7 +10,7 @@ impl Link {
     /// Gives a database its first row. There is nothing to cut off.
     pub(in crate::run) fn first(old: &Fact<Peers>, new: &Peers) -> Option<Self> {
         let old = old.known().filter(|old| old.is_empty())?.clone();
-        Some(Self { old, new: new.clone(), old_master: None })
+        Some(Self { old, new: new.clone(), old_master: None, kept: Peers::new() })
     }
 
     /// Changes the row of a database that was never used. If a client creates it meanwhile, its
@@ -47,7 +47,7 @@ impl Link {
             require(is_ready, Hindrance::Stranded)?;
         }
         check_leap(facts, next)?;
-        Self::new(facts, next)
+        Ok(Self { kept: row - &survivors, ..Self::new(facts, next)? })
     }
 
     /// Gives a dead database other services. All its writes are cut off.
@@ -55,8 +55,13 @@ impl Link {
         require(!row(facts)?.iter().any(|it| facts.is_up(it)), Hindrance::Returned)?;
         check_dead(facts, goal)?;
         require(goal.kind == Kind::StartEmpty, Hindrance::Dead)?;
-        check_leap(facts, goal.course.last())?;
-        Self::new(facts, goal.course.last())
+        let next = goal.course.last();
+        // A file on a new service would become the database. It is that already if this link was made
+        // before, and a late one has undone it.
+        let is_repeated = row(facts)?.is_subset(&facts.memory.kept);
+        require(is_repeated || !next.iter().any(|it| facts.has_file(it)), Hindrance::Stranded)?;
+        check_leap(facts, next)?;
+        Ok(Self { kept: row(facts)?.clone(), ..Self::new(facts, next)? })
     }
 
     /// Gives services their new addresses. The same files stay in the row.
@@ -64,7 +69,7 @@ impl Link {
         let next = goal.course.last();
         require(goal.kind == Kind::Readdress, Hindrance::OtherPeers)?;
         if let Some(service) = row(facts)?.difference(next).find(|it| facts.has_file(it)) {
-            return Err(Hindrance::OldAddress { service: service.clone() }.into());
+            return Err(Hindrance::OldAddress { service: service.clone() });
         }
         require(has_quorum(next, |it| facts.is_up(it)), Hindrance::NoQuorum)?;
         check_leap(facts, next)?;
@@ -75,7 +80,7 @@ impl Link {
     pub(in crate::run::database) fn back_to_data(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
         check_old_data(facts, goal)?;
         let old_master = facts.master.known().or(row(facts)?.last()).cloned();
-        Ok(Self { old_master, ..Self::new(facts, goal.course.last())? })
+        Ok(Self { old_master, kept: row(facts)?.clone(), ..Self::new(facts, goal.course.last())? })
     }
 }
 
@@ -85,15 +90,18 @@ impl StorePeers {
     pub(in crate::run::database) fn after_link(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
         let (row, lead) = (row(facts)?, lead(facts)?);
         let is_readdressed = goal.kind == Kind::Readdress;
-        // The election has the row already, so the majority that acknowledges writes stays the same.
-        // New addresses change no majority either.
-        require(lead.cached == *row || is_readdressed, Hindrance::OtherPeers)?;
+        // No service outside the row can acknowledge a write any more. New addresses have the same
+        // files as the old ones.
+        let is_inside = lead.cached.difference(row).all(|it| !facts.is_up(it));
+        require(is_inside || is_readdressed, Hindrance::OtherPeers)?;
         check_leap(facts, row)?;
         require(has_quorum(row, |it| facts.is_current(it)), Hindrance::NoQuorum)?;
         let mut kept = facts.kept(lead.content);
         let is_seen =
             |it: &String| facts.lacks_file(it) || row.contains(it) && facts.is_current(it);
-        kept.extend(lead.stored.iter().filter(|it| !is_readdressed && !is_seen(it)).cloned());
+        kept.extend(
+            lead.stored.union(&lead.cached).filter(|it| !is_readdressed && !is_seen(it)).cloned(),
+        );
         Ok(Self::new(&lead, row, kept))
     }
 
@@ -125,10 +133,8 @@ pub(in crate::run::database) fn check_old_data(facts: &Facts, goal: &Goal<'_>) -
     check_leap(facts, old)
 }
 
-/// The condition that all leaps share. No master vouches for the row, so the directory has to. And no
-/// late request may overwrite one of the peers, or bring back any other list.
+/// Fails if a late request can overwrite one of these peers, or bring back any other list.
 fn check_leap(facts: &Facts, next: &Peers) -> Check<()> {
-    confirmed_row(facts)?;
     refuse_late(facts, |effect| match effect {
         Effect::Peers(peers) => peers != next,
         Effect::File(service) => next.contains(service),

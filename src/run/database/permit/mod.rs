@@ -15,21 +15,7 @@ use crate::plan::{Peers, has_quorum};
 use crate::proxy::Request;
 use crate::run::report::Hindrance;
 
-pub(super) type Check<T> = Result<T, Refusal>;
-
-/// The reason why there is no permit.
-#[derive(Debug)]
-pub(super) enum Refusal {
-    Hindered(Hindrance),
-    /// The directory has to confirm the row first.
-    Unconfirmed,
-}
-
-impl From<Hindrance> for Refusal {
-    fn from(hindrance: Hindrance) -> Self {
-        Self::Hindered(hindrance)
-    }
-}
+pub(super) type Check<T> = Result<T, Hindrance>;
 
 /// Makes the master store its peers, and the services with kept copies.
 #[derive(Debug)]
@@ -48,6 +34,9 @@ pub(in crate::run) struct Link {
     /// The master of the old services, if they have to leave the election before clients reach the
     /// new ones.
     old_master: Option<String>,
+    /// The services whose files are kept from this link on. The directory has to record them first:
+    /// the database can't until it has a master.
+    kept: Peers,
 }
 
 /// Gives a service the file of another one.
@@ -68,10 +57,6 @@ impl StorePeers {
     pub(super) fn check(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<Self> {
         let lead = lead(facts)?;
         check_change(facts, next)?;
-        if next == row(facts)? {
-            // No link follows, so a newer row would stay.
-            confirmed_row(facts)?;
-        }
         // Writes to a single replica raise no version. A second peer that lacks some of them could
         // be elected, unless it is behind for another reason.
         let is_ahead = facts.memory.is_raised == Fact::Known(true) || goal.clients_stopped;
@@ -116,7 +101,12 @@ impl Link {
     }
 
     fn new(facts: &Facts, new: &Peers) -> Check<Self> {
-        Ok(Self { old: row(facts)?.clone(), new: new.clone(), old_master: None })
+        Ok(Self {
+            old: row(facts)?.clone(),
+            new: new.clone(),
+            old_master: None,
+            kept: Peers::new(),
+        })
     }
 }
 
@@ -127,6 +117,13 @@ fn check_change(facts: &Facts, next: &Peers) -> Check<()> {
     check_late(facts, next)?;
     // Two lists that are further apart have majorities without a common service.
     require(lists.iter().all(|list| is_adjacent(list, next)), Hindrance::OtherPeers)?;
+    // A single peer takes writes without an election, even if only an old row names it.
+    if let Some(service) = facts.silent_directory.clone() {
+        require(
+            lists.iter().chain([next]).all(|list| list.len() > 1),
+            Hindrance::Down { service },
+        )?;
+    }
     // Without the service that is dropped, a majority must still have every write.
     let drops = lists.iter().any(|list| !list.is_subset(next));
     require(!drops || has_quorum(next, |it| facts.is_current(it)), Hindrance::NoQuorum)
@@ -166,9 +163,6 @@ impl CopyFile {
         let sender =
             senders.iter().cycle().nth(facts.memory.attempts).ok_or(Hindrance::NoQuorum)?;
         let overwrites = !facts.lacks_file(receiver);
-        if overwrites {
-            confirmed_row(facts)?;
-        }
         if overwrites && !goal.remove_kept {
             // Each survivor may be the only one to name the file as kept.
             let is_free = |it: &&String| {
@@ -182,13 +176,13 @@ impl CopyFile {
 
 impl RemoveFile {
     pub(super) fn check(facts: &Facts, goal: &Goal<'_>, service: &String) -> Check<Self> {
-        let (row, lead) = (confirmed_row(facts)?, lead(facts)?);
+        let (row, lead) = (row(facts)?, lead(facts)?);
         let is_settled = lead.stored == *row && lead.cached == *row;
         require(is_settled && !row.contains(service), Hindrance::OtherPeers)?;
         // A late list can name the service again. And the file tells a later run to wait for it.
         refuse_late(facts, |effect| !matches!(effect, Effect::File(other) if other != service))?;
         if let Some(peer) = row.iter().find(|peer| !facts.is_current(peer)) {
-            return Err(Hindrance::Behind { service: peer.clone() }.into());
+            return Err(Hindrance::Behind { service: peer.clone() });
         }
         let is_kept = facts.kept(lead.content).contains(service);
         require(!is_kept || goal.remove_kept, Hindrance::Kept { service: service.clone() })?;
@@ -197,29 +191,22 @@ impl RemoveFile {
 }
 
 fn require(condition: bool, otherwise: Hindrance) -> Check<()> {
-    if condition { Ok(()) } else { Err(otherwise.into()) }
+    if condition { Ok(()) } else { Err(otherwise) }
 }
 
 pub(super) fn row(facts: &Facts) -> Check<&Peers> {
     let message = "the present services of the base are unknown";
-    facts.row.known().ok_or_else(|| Hindrance::Failed { message: message.to_owned() }.into())
-}
-
-fn confirmed_row(facts: &Facts) -> Check<&Peers> {
-    let row = row(facts)?;
-    if facts.memory.confirmed.as_ref() == Some(row) { Ok(row) } else { Err(Refusal::Unconfirmed) }
+    facts.row.known().ok_or_else(|| Hindrance::Failed { message: message.to_owned() })
 }
 
 fn lead(facts: &Facts) -> Check<Lead<'_>> {
-    Ok(facts.lead().ok_or(Hindrance::NoMaster)?)
+    facts.lead().ok_or(Hindrance::NoMaster)
 }
 
 /// Fails if a request that may still arrive has an effect that is in the way.
 pub(super) fn refuse_late(facts: &Facts, is_in_the_way: impl Fn(&Effect) -> bool) -> Check<()> {
     let late = facts.late.iter().find(|late| is_in_the_way(&late.effect));
-    late.map_or(Ok(()), |late| {
-        Err(Hindrance::Unanswered { request: late.request.to_owned() }.into())
-    })
+    late.map_or(Ok(()), |late| Err(Hindrance::Unanswered { request: late.request.to_owned() }))
 }
 
 /// One of the four requests, made from its permit.
@@ -255,6 +242,10 @@ impl Link {
 
     pub(in crate::run) const fn old_master(&self) -> Option<&String> {
         self.old_master.as_ref()
+    }
+
+    pub(in crate::run) const fn kept(&self) -> &Peers {
+        &self.kept
     }
 
     /// One request for several links. It can be sent again while their rows are the old ones.

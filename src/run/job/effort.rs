@@ -1,0 +1,104 @@
+//! How long a job tries to get past a hindrance.
+
+use std::time::Duration;
+
+use crate::plan::Peers;
+use crate::run::replicas::Replicas;
+use crate::run::report::Hindrance;
+use crate::run::state::{State, pause};
+
+/// The number of steps without a failure, after which a base that gets nowhere counts as failing.
+const STEPS: u32 = 6;
+
+/// The number of failures that even a run without patience allows.
+const FAILURES: u32 = 5;
+
+/// The number of times that a job waits for the main task.
+const WAITS: u32 = 4;
+
+/// The effort that a job has spent on one row.
+#[derive(Default)]
+pub(super) struct Effort {
+    steps: u32,
+    failures: u32,
+    waits: u32,
+    /// The time at which the job gives up.
+    end: Option<Duration>,
+}
+
+impl Effort {
+    /// Counts a step. Returns false if there have been too many.
+    pub(super) const fn step(&mut self) -> bool {
+        self.steps += 1;
+        self.steps <= STEPS
+    }
+
+    /// Waits until another attempt may succeed. Returns false if none will, or the time is up.
+    /// `awaited` are the silent services that the job may wait for.
+    pub(super) async fn outwait(
+        &mut self,
+        replicas: &Replicas,
+        hindrance: &Hindrance,
+        awaited: &Peers,
+        patience: Duration,
+    ) -> bool {
+        use Hindrance::{Behind, Down, Failed, NoMaster, NoQuorum, OtherPeers, Unanswered};
+        let Replicas { handle, base } = replicas;
+        self.steps = 0;
+        let is_ending = |state: &State| state.is_mapping_known && state.late.is_ending(*base);
+        match hindrance {
+            Down { .. } | NoQuorum if !awaited.is_empty() => {
+                wait_for_services(replicas, awaited).await;
+                true
+            }
+            // Neither a stop nor a short patience cuts this time.
+            Unanswered { .. } if self.wait_while(replicas, is_ending).await => true,
+            Failed { .. } if self.wait_while(replicas, State::is_renewal_due).await => true,
+            NoMaster | OtherPeers | Behind { .. } | Failed { .. } | Unanswered { .. } => {
+                let end = *self.end.get_or_insert(handle.now().saturating_add(patience));
+                let has_time = handle.lock(|exchange, state| state.is_before(end, exchange.now));
+                let may_pass = has_time || self.failures < FAILURES;
+                if !may_pass || !handle.with(|state| state.is_mapping_known) {
+                    return false;
+                }
+                handle.sleep(pause(self.failures)).await;
+                self.failures += 1;
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// Waits for the main task while a test holds. Returns whether it did wait.
+    async fn wait_while(&mut self, replicas: &Replicas, test: impl Fn(&State) -> bool) -> bool {
+        let handle = &replicas.handle;
+        if self.waits == WAITS || !handle.with(|state| test(state)) {
+            return false;
+        }
+        handle.with(|state| state.progress.waiting += 1);
+        while handle.with(|state| test(state)) {
+            handle.sleep(pause(2)).await;
+        }
+        handle.with(|state| state.progress.waiting -= 1);
+        *self = Self { waits: self.waits + 1, ..Self::default() };
+        true
+    }
+}
+
+/// Waits until one of some services answers, or its time is up. This doesn't count as a failure.
+async fn wait_for_services(replicas: &Replicas, services: &Peers) {
+    let handle = &replicas.handle;
+    let are_awaited = || {
+        handle.lock(|exchange, state| services.iter().all(|it| state.is_awaited(it, exchange.now)))
+    };
+    for turn in 0.. {
+        handle.sleep(pause(turn)).await;
+        if !are_awaited() {
+            return;
+        }
+        _ = replicas.files(services).await;
+        if !are_awaited() {
+            return;
+        }
+    }
+}
