@@ -1,0 +1,177 @@
+//! The conditions of the four requests. They share no code with the permits.
+
+use super::world::{Pending, SERVICES, Seen, Set, World};
+use crate::run::database::Kind;
+
+fn is_majority(some: Set, all: Set) -> bool {
+    2 * (some & all).count_ones() > all.count_ones()
+}
+
+fn is_near(one: Set, other: Set) -> bool {
+    (one ^ other).count_ones() <= 1
+}
+
+fn is_single(list: Set) -> bool {
+    list.is_power_of_two()
+}
+
+impl World<'_> {
+    fn up(&self) -> Set {
+        !self.all(&[Seen::Dead, Seen::Stopped])
+    }
+
+    fn empty(&self) -> Set {
+        self.all(&[Seen::Empty])
+    }
+
+    fn holders(&self) -> Set {
+        self.up() & !self.empty() & 0b11111
+    }
+
+    /// The services that were seen with the version of a master.
+    fn current(&self) -> Set {
+        if self.master.is_some() { self.all(&[Seen::Current]) } else { 0 }
+    }
+
+    /// The stored and the cached peers of a master that can write.
+    fn lists_of_master(&self) -> Option<[Set; 2]> {
+        let (master, stored, cached) = self.master?;
+        let has_left = is_single(cached)
+            && (self.row.count_ones() > 2 || stored != cached && stored >> master & 1 == 1);
+        (is_majority(self.up(), cached) && !has_left).then_some([stored, cached])
+    }
+
+    /// The row, and each list with which a service takes part or will.
+    fn lists(&self) -> Vec<Set> {
+        let mut lists = vec![self.row];
+        lists.extend(self.lists_of_master().into_iter().flatten());
+        let (stored, cached) = self.master.map_or((self.row, 0), |it| (it.1, it.2));
+        let cached = if is_single(cached) { 0 } else { cached };
+        let fresh = self.all(&[Seen::Current, Seen::Ahead]);
+        let users = [(stored, fresh), (cached, fresh), (self.rows[0], self.all(&[Seen::Outdated]))];
+        lists.extend(users.iter().filter(|(list, users)| list & users != 0).map(|(list, _)| list));
+        lists
+    }
+
+    /// The services whose files may have writes of their own.
+    fn kept(&self) -> Set {
+        let peers = self.master.map_or(0, |(_, stored, _)| stored);
+        (self.also.kept[0] | self.also.kept[1]) & !self.empty() & !(peers & self.current())
+    }
+
+    /// Whether no late request can overwrite one of these peers, or bring back a list that fails a
+    /// test.
+    fn is_quiet(&self, peers: Set, is_harmless: impl Fn(Set) -> bool) -> bool {
+        !self.also.is_row_unknown
+            && self.also.late.is_none_or(|late| match late {
+                Pending::Peers(list) => is_harmless(list),
+                Pending::File(service) => peers >> service & 1 == 0,
+                Pending::Anything => false,
+            })
+    }
+
+    fn is_quiet_for_step(&self, new: Set) -> bool {
+        self.is_quiet(new, |late| {
+            late == new || is_near(late, new) && !is_single(late) && !is_single(new)
+        })
+    }
+
+    fn is_quiet_for_leap(&self, new: Set) -> bool {
+        self.is_quiet(new, |late| late == new)
+    }
+
+    /// The new list differs by one service from every list in use. To drop a peer, a majority of the
+    /// others has the version of the master.
+    fn is_step(&self, new: Set) -> bool {
+        let lists = self.lists();
+        let has_single = is_single(new) || lists.iter().any(|list| is_single(*list));
+        self.is_quiet_for_step(new)
+            && lists.iter().all(|list| is_near(*list, new))
+            && (lists.iter().all(|list| list & !new == 0) || is_majority(self.current(), new))
+            && !(has_single && self.also.is_directory_silent)
+    }
+
+    fn is_way_back(&self, new: Set) -> bool {
+        self.kind == Kind::Return
+            && Some(&new) == self.rows.last()
+            && is_majority(self.up(), new)
+            && self.holders() & new != 0
+            && self.is_quiet_for_leap(new)
+    }
+
+    /// `kept` are the kept copies that the database names afterwards.
+    pub(super) fn may_store(&self, new: Set, kept: Set) -> bool {
+        let Some([stored, cached]) = self.lists_of_master() else { return false };
+        let is_ahead = self.also.is_raised || self.also.permissions.clients_stopped;
+        let is_step = self.is_step(new) && (!is_single(cached) || is_single(new) || is_ahead);
+        let unseen = (stored | cached) & !self.empty() & !(self.row & self.current());
+        let follows_leap = new == self.row
+            && self.is_quiet_for_leap(new)
+            && is_majority(self.current(), new)
+            && (self.kind == Kind::Readdress
+                || cached & !new & self.up() == 0 && unseen & !kept == 0);
+        self.is_way_back(new)
+            || self.kept() & !kept == 0 && (new == stored || is_step || follows_leap)
+    }
+
+    /// `kept` are the copies that the directory names as kept before the link.
+    pub(super) fn may_link(&self, new: Set, kept: Set) -> bool {
+        let (row, up, empty) = (self.row, self.up(), self.empty());
+        let follows_master = self.lists_of_master().is_some_and(|[stored, cached]| {
+            new == cached && is_near(stored, cached) && is_majority(self.current(), new)
+        });
+        let is_unused = is_near(row, new)
+            && is_majority(empty, row)
+            && self.holders() & row == 0
+            && new & !row & !empty == 0;
+        let is_readdressed = self.kind == Kind::Readdress
+            && Some(&new) == self.rows.last()
+            && self.holders() & row & !new == 0
+            && is_majority(up, new);
+        self.is_step(new)
+            || (follows_master || is_unused) && self.is_quiet_for_step(new)
+            || (self.may_abandon(new, kept) || is_readdressed) && self.is_quiet_for_leap(new)
+            || self.is_way_back(new) && row & !kept == 0
+    }
+
+    /// The two exceptions: the database is restored, or starts empty.
+    fn may_abandon(&self, new: Set, kept: Set) -> bool {
+        let (row, survivors) = (self.row, self.row & self.up());
+        let is_lost = !is_majority(survivors, row)
+            && row & self.all(&[Seen::Stopped]) == 0
+            && !self.also.permissions.is_unannounced
+            && row & !survivors & !kept == 0;
+        if survivors == 0 {
+            let is_repeated = row & !self.also.kept[1] == 0;
+            return is_lost
+                && self.kind == Kind::StartEmpty
+                && (self.holders() & new == 0 || is_repeated);
+        }
+        let only_survivors = (0..SERVICES)
+            .map(|it| if survivors >> it & 1 == 1 { self.seen[it] } else { Seen::Dead });
+        let seen = only_survivors.collect::<Vec<_>>().try_into().unwrap();
+        let known = World { seen, ..*self }.lists().into_iter().fold(0, |all, list| all | list);
+        let unused = if survivors & !self.empty() == 0 { self.empty() } else { 0 };
+        let ready = row | self.also.copied & self.holders() | known | unused;
+        is_lost && survivors & new != 0 && new & !ready == 0
+    }
+
+    pub(super) fn may_copy(&self, from: Set, to: Set) -> bool {
+        let has_master = self.lists_of_master().is_some();
+        let senders = self.row & if has_master { self.current() } else { self.holders() };
+        let is_kept = self.kept() & to != 0 || senders & self.all(&[Seen::Unread]) != 0;
+        self.is_quiet(to, |late| late & to == 0)
+            && self.up() & to != 0
+            && self.lists().iter().all(|list| list & to == 0)
+            && senders & from != 0
+            && (self.empty() & to != 0 || !is_kept || self.also.permissions.remove_kept)
+    }
+
+    pub(super) fn may_remove(&self, service: Set) -> bool {
+        self.is_quiet(service, |_| false)
+            && self.row & service == 0
+            && self.lists_of_master() == Some([self.row; 2])
+            && self.row & !self.current() == 0
+            && (self.kept() & service == 0 || self.also.permissions.remove_kept)
+    }
+}

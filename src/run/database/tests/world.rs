@@ -1,0 +1,248 @@
+//! All that can be known of a database with five services, as sets of bits.
+
+use crate::plan::{Course, Peers};
+use crate::run::database::{
+    Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Replica,
+    Version,
+};
+
+/// One bit for each of the services `a` to `e`.
+pub(super) type Set = u8;
+
+pub(super) const SERVICES: usize = 5;
+
+pub(super) fn set(names: impl IntoIterator<Item: AsRef<str>>) -> Set {
+    let letters = names.into_iter().flat_map(|name| name.as_ref().bytes().collect::<Vec<_>>());
+    letters.fold(0, |set, letter| set | 1 << (letter - b'a'))
+}
+
+pub(super) fn name(service: usize) -> String {
+    "abcde"[service..=service].to_owned()
+}
+
+pub(super) fn peers(set: Set) -> Peers {
+    (0..SERVICES).filter(|service| set >> service & 1 == 1).map(name).collect()
+}
+
+/// What a look has shown of one service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Seen {
+    /// It has the file of the master, and the same election.
+    Current,
+    /// It has an old file with the first row of the plan, and is in the election with these peers.
+    Outdated,
+    /// It has a file that could not be read, and isn't in the election.
+    Unread,
+    Empty,
+    Dead,
+    /// It has stopped during the run.
+    Stopped,
+    Ahead,
+}
+
+pub(super) const SEEN: [Seen; 7] = [
+    Seen::Current,
+    Seen::Outdated,
+    Seen::Unread,
+    Seen::Empty,
+    Seen::Dead,
+    Seen::Stopped,
+    Seen::Ahead,
+];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Pending {
+    Peers(Set),
+    File(usize),
+    Anything,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Circumstances {
+    pub(super) is_row_unknown: bool,
+    pub(super) is_directory_silent: bool,
+    pub(super) late: Option<Pending>,
+    /// The kept copies that the database names, and those that only the job knows.
+    pub(super) kept: [Set; 2],
+    pub(super) copied: Set,
+    pub(super) is_raised: bool,
+    pub(super) permissions: Permissions,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Permissions {
+    pub(super) remove_kept: bool,
+    pub(super) clients_stopped: bool,
+    pub(super) is_unannounced: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct World<'a> {
+    pub(super) kind: Kind,
+    pub(super) rows: &'a [Set],
+    pub(super) row: Set,
+    pub(super) target: Set,
+    /// The master, which is current, with its stored and its cached peers.
+    pub(super) master: Option<(usize, Set, Set)>,
+    pub(super) seen: [Seen; SERVICES],
+    pub(super) also: Circumstances,
+}
+
+impl World<'_> {
+    pub(super) fn all(&self, states: &[Seen]) -> Set {
+        (0..SERVICES).filter(|it| states.contains(&self.seen[*it])).fold(0, |set, it| set | 1 << it)
+    }
+
+    pub(super) fn course(&self) -> Course {
+        let waves = self.rows.len() - 1;
+        Course {
+            rows: self.rows.iter().map(|row| peers(*row)).collect(),
+            waves: (0..waves).collect(),
+            senders: vec![None; waves],
+            has_copies: self.kind != Kind::Readdress,
+        }
+    }
+
+    pub(super) fn goal<'a>(&self, course: &'a Course) -> Goal<'a> {
+        let Permissions { remove_kept, clients_stopped, is_unannounced } = self.also.permissions;
+        Goal {
+            course,
+            kind: self.kind,
+            target: peers(self.target),
+            original: &course.rows[0],
+            former: peers(0b11111),
+            is_advancing: true,
+            may_abandon: !is_unannounced,
+            remove_kept,
+            clients_stopped,
+        }
+    }
+
+    fn replica(&self, service: usize) -> Replica {
+        let (stored, cached) =
+            self.master.map_or((self.row, 0), |(_, stored, cached)| (stored, cached));
+        let with_file = |stored: Set, cached: Set, version| Replica {
+            presence: Presence::WithFile,
+            election: Fact::Known(
+                (cached.count_ones() > 1 && cached >> service & 1 == 1).then(|| peers(cached)),
+            ),
+            content: Fact::Known(Content {
+                peers: Some(peers(stored)),
+                kept: peers(self.also.kept[0]),
+                receiver: None,
+                version: if self.master.is_some() { Fact::Known(version) } else { Fact::Unknown },
+            }),
+        };
+        let idle = |presence| Replica { election: Fact::Known(None), ..Replica::new(presence) };
+        match self.seen[service] {
+            Seen::Current => with_file(stored, cached, Version::Same),
+            Seen::Ahead => with_file(stored, cached, Version::Ahead),
+            Seen::Outdated => with_file(self.rows[0], self.rows[0], Version::Behind),
+            Seen::Unread => idle(Presence::WithFile),
+            Seen::Empty => idle(Presence::WithoutFile),
+            Seen::Dead => Replica::new(Presence::Silent { is_awaited: false, is_dead: true }),
+            Seen::Stopped => Replica::new(Presence::Silent { is_awaited: false, is_dead: false }),
+        }
+    }
+
+    pub(super) fn facts(&self) -> Facts {
+        let also = self.also;
+        let effect = |pending| match pending {
+            Pending::Peers(set) => Effect::Peers(peers(set)),
+            Pending::File(service) => Effect::File(name(service)),
+            Pending::Anything => Effect::Unknown,
+        };
+        Facts {
+            row: if also.is_row_unknown { Fact::Unknown } else { Fact::Known(peers(self.row)) },
+            silent_directory: also.is_directory_silent.then(|| "meta0".to_owned()),
+            replicas: (0..SERVICES).map(|service| (name(service), self.replica(service))).collect(),
+            depth: Depth::Master,
+            master: self.master.map_or(Fact::Unknown, |(master, ..)| Fact::Known(name(master))),
+            late: Vec::from_iter(also.late.map(|it| Late { request: "", effect: effect(it) })),
+            memory: Memory {
+                copies: peers(also.copied).into_iter().map(|it| (it, Copied::Done)).collect(),
+                kept: peers(also.kept[1]),
+                is_raised: if also.is_raised { Fact::Known(true) } else { Fact::Unknown },
+                ..Memory::default()
+            },
+        }
+    }
+}
+
+/// The plans: their kind, and their rows.
+const PLANS: [(Kind, &[&str]); 7] = [
+    (Kind::Move, &["abc", "bcd", "cde"]),
+    (Kind::Move, &["abc", "ab", "b", "d"]),
+    (Kind::Move, &["abcd", "bcde"]),
+    (Kind::StartEmpty, &["abc", "de"]),
+    (Kind::Return, &["de", "abc"]),
+    (Kind::Readdress, &["abc", "cde"]),
+    (Kind::Repair, &["abc"]),
+];
+
+/// The usual circumstances, and each of the others by itself.
+fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
+    let (usual, all) = (Circumstances::default(), 0b11111);
+    let allowed = |permissions| Circumstances { permissions, ..usual };
+    let none = Permissions::default();
+    let mut list = vec![
+        usual,
+        Circumstances { is_row_unknown: true, ..usual },
+        Circumstances { is_directory_silent: true, is_raised: true, ..usual },
+        Circumstances { kept: [all, 0], ..usual },
+        Circumstances { kept: [0, all], ..usual },
+        Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
+        Circumstances { copied: all, ..allowed(Permissions { is_unannounced: true, ..none }) },
+        Circumstances { copied: all, is_raised: true, ..usual },
+        allowed(Permissions { clients_stopped: true, ..none }),
+    ];
+    let late = [Pending::Anything, Pending::File(0), Pending::File(3)].into_iter();
+    let late = late.chain(lists.iter().map(|list| Pending::Peers(*list)));
+    list.extend(late.map(|late| Circumstances {
+        late: Some(late),
+        copied: all,
+        is_raised: true,
+        ..usual
+    }));
+    list
+}
+
+/// Calls `visit` for every `step`th world.
+///
+/// The row and both lists of the master are any that the plan passes, with the joined ones. The master
+/// is the first or the last of its peers, or there is none. Each other service is in any state.
+pub(super) fn for_each_world(step: usize, mut visit: impl FnMut(&World<'_>)) {
+    let mut skipped = 0;
+    for (kind, rows) in PLANS {
+        let rows: Vec<_> = rows.iter().map(|row| set([row])).collect();
+        let mut lists = rows.clone();
+        lists.extend(rows.windows(2).map(|pair| pair[0] | pair[1]).filter(|it| !rows.contains(it)));
+        let pairs =
+            lists.iter().flat_map(|stored| lists.iter().map(move |cached| (*stored, *cached)));
+        let masters = pairs.flat_map(|(stored, cached)| {
+            [cached.trailing_zeros(), cached.ilog2()].map(|it| Some((it as usize, stored, cached)))
+        });
+        let mut masters: Vec<_> = masters.chain([None]).collect();
+        masters.dedup();
+        let places = lists.iter().flat_map(|row| rows.iter().map(move |target| (*row, *target)));
+        let places =
+            places.filter(|(row, target)| kind != Kind::Move || (row ^ target).count_ones() <= 2);
+        for (row, target) in places {
+            for (master, also) in itertools::iproduct!(&masters, circumstances(&lists)) {
+                // The master is current, so only the other services have a digit.
+                let free: Vec<_> =
+                    (0..SERVICES).filter(|it| master.is_none_or(|(own, ..)| own != *it)).collect();
+                let states = free.iter().fold(1, |states, _| states * SEEN.len());
+                while skipped < states {
+                    let (mut seen, mut number) = ([Seen::Current; SERVICES], skipped);
+                    for &service in &free {
+                        (seen[service], number) = (SEEN[number % SEEN.len()], number / SEEN.len());
+                    }
+                    visit(&World { kind, rows: &rows, row, target, master: *master, seen, also });
+                    skipped += step;
+                }
+                skipped -= states;
+            }
+        }
+    }
+}
