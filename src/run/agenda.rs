@@ -10,7 +10,7 @@ use super::report::{Preview, RunError};
 use super::state::State;
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan};
+use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan, has_quorum};
 
 /// A job that has not begun.
 #[derive(Debug, Clone, Copy)]
@@ -174,6 +174,18 @@ impl Agenda {
             Some((it.base, Link::first(&state.known_row(it.base), it.course.last())?))
         };
         open.filter_map(link).collect()
+    }
+
+    /// The services that can receive a copy of a base without a quorum.
+    pub(super) fn restoring_receivers(&self, state: &State) -> Peers {
+        let is_restored = |it: &Standing| {
+            !self.starts_empty(it.base)
+                && it.course.has_copies
+                && state.may_abandon(it.base)
+                && !has_quorum(&it.row, |service| !state.dead.contains(service))
+        };
+        let restored = self.standings(&state.mapping).filter(is_restored);
+        restored.flat_map(|it| &it.course.services() - &it.row).collect()
     }
 
     /// The links to announce again, since an earlier run may have stopped before that. For each

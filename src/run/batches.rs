@@ -50,9 +50,11 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
     if handle.with(|state| state.needs_flush || !state.report.unflushed.is_empty()) {
         link::flush(handle).await;
     }
-    let obsolete = handle.with(|state| state.pending.obsolete());
+    let obsolete = handle.with(|State { marks, late, .. }| {
+        marks.obsolete(|service| late.is_quiet(service, marks.earlier_receivers.contains(service)))
+    });
     if !obsolete.is_empty() {
-        // If they stay, a later run keeps too much, and deletes them.
+        // If they stay, a later run waits or keeps too much, and deletes them.
         _ = meta0::store(handle, obsolete).await;
     }
     report(handle, agenda, changes)
@@ -72,12 +74,16 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
         // Each job asks a proxy to confirm its row.
         link::flush(handle).await;
     }
-    let missing = handle.with(|state| agenda.missing(state));
-    if missing.is_empty() || handle.with(|state| state.stop.is_some()) {
-        Ok(())
-    } else {
-        link::link(handle, missing).await
+    if handle.with(|state| state.stop.is_some()) {
+        return Ok(());
     }
+    let receivers = handle.with(|state| {
+        let receivers = agenda.restoring_receivers(state);
+        state.marks.begin(receivers)
+    });
+    meta0::mark(handle, receivers.into_iter().collect()).await?;
+    let missing = handle.with(|state| agenda.missing(state));
+    if missing.is_empty() { Ok(()) } else { link::link(handle, missing).await }
 }
 
 /// Does the jobs of all bases, or of `only` some.

@@ -36,8 +36,8 @@ struct Entry {
 
 impl LateRequests {
     /// Records a request that an earlier run may have sent.
-    pub(super) fn add_earlier(&mut self, base: Base, late: Late) {
-        self.add(base, late, None, self.start);
+    pub(super) fn add_earlier(&mut self, base: Base, effect: Effect) {
+        self.add(base, Late { request: "a request of an earlier run", effect }, None, self.start);
     }
 
     /// Records a request that has failed at this time.
@@ -127,6 +127,16 @@ impl LateRequests {
     pub(super) fn is_list_due(&self, now: Duration) -> bool {
         let mut ends = self.by_base.values().flatten().filter_map(|entry| self.end(entry));
         ends.any(|end| self.listed < end && end <= now)
+    }
+
+    /// Whether no copy can be on its way to a service. `is_earlier` says whether an earlier run may
+    /// have sent one.
+    pub(super) fn is_quiet(&self, service: &str, is_earlier: bool) -> bool {
+        let late = Late { request: "", effect: Effect::File(service.to_owned()) };
+        let earlier = Entry { late, proxy: None, since: self.start, lasts: LATE_TIME };
+        let own =
+            self.by_base.values().flatten().filter(|it| it.late.effect == earlier.late.effect);
+        !own.chain(is_earlier.then_some(&earlier)).any(|entry| self.is_open(entry))
     }
 
     /// A proxy that may still hold a request.

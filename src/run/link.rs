@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::database::permit::Link;
 use super::database::{Effect, Late};
 use super::late::RESEND_TIME;
-use super::meta0::{list, refresh, store};
+use super::meta0::{list, mark, refresh};
 use super::report::Hindrance;
 use super::state::{Handle, pause};
 use crate::cluster::Base;
@@ -39,34 +39,14 @@ pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Resul
     if let Some(message) = handle.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
     }
-    let result = match record_kept(handle, &links).await {
-        Ok(()) => force(handle, &mut links).await,
-        failure => failure,
-    };
+    let leaps = links.iter().filter(|(_, link)| !link.kept().is_empty());
+    let kept = handle
+        .with(|state| leaps.map(|(base, it)| state.marks.add_kept(*base, it.kept())).collect());
+    mark(handle, kept).await?;
+    let result = force(handle, &mut links).await;
     result.inspect_err(|it| {
         handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now));
     })
-}
-
-/// Makes meta0 name the copies that are kept from these links on.
-async fn record_kept(handle: &Handle, links: &[(Base, Link)]) -> Result<(), Hindrance> {
-    let leaps = links.iter().filter(|(_, link)| !link.kept().is_empty());
-    let properties: BTreeMap<_, _> = handle
-        .with(|state| leaps.map(|(base, link)| state.pending.add(*base, link.kept())).collect());
-    let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
-    let mut failures = 0;
-    while !properties.is_empty()
-        && let Err(failure) = store(handle, properties.clone()).await
-    {
-        failures += 1;
-        if failures >= ATTEMPTS
-            && !handle.lock(|exchange, state| state.is_before(end, exchange.now))
-        {
-            return Err(failure);
-        }
-        handle.sleep(pause(failures)).await;
-    }
-    Ok(())
 }
 
 /// Sends a link without rows, and reads the mapping. Each meta0 drops its cached list for a link.

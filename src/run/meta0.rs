@@ -19,7 +19,7 @@ use crate::util::first_few;
 /// The age from which the mapping is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(30);
 
-/// The number of attempts to read the mapping that even a run without patience makes.
+/// The number of attempts that even a run without patience makes.
 const ATTEMPTS: u32 = 3;
 
 /// The version of the table that has the mapping.
@@ -43,6 +43,28 @@ async fn services(handle: &Handle) -> Result<Peers, Hindrance> {
         Answer::Addresses(services) => Ok(Peers::from_iter(services)),
         answer => Err(Hindrance::failed(&Request::Meta0Services, answer)),
     }
+}
+
+/// Makes meta0 store [marks](super::marks). The run gives up if that fails for too long.
+pub(super) async fn mark(
+    handle: &Handle,
+    marks: BTreeMap<String, String>,
+) -> Result<(), Hindrance> {
+    let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
+    let mut failures = 0;
+    while !marks.is_empty()
+        && let Err(failure) = store(handle, marks.clone()).await
+    {
+        failures += 1;
+        if failures >= ATTEMPTS
+            && !handle.lock(|exchange, state| state.is_before(end, exchange.now))
+        {
+            handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
+            return Err(failure);
+        }
+        handle.sleep(pause(failures)).await;
+    }
+    Ok(())
 }
 
 /// Makes the master of meta0 store system properties.
@@ -88,7 +110,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let version = |(service, answer)| match answer {
         Answer::DatabaseProperties { system, .. } => {
             // A majority has each property, and a majority is read.
-            handle.with(|state| state.pending.read(&system, state.mapping.digits()));
+            handle.with(|state| state.marks.read(&system, state.mapping.digits()));
             Some((service, version_in(system.get(VERSION_KEY)?)?))
         }
         _ => None,
@@ -153,7 +175,10 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
         // During a link, the versions differ for a moment.
         let may_update = failures > 0 && handle.with(|state| state.is_confirmed);
         let failure = match read(handle, digits, may_update).await {
-            Ok(mapping) => return Ok(handle.with(|state| state.set_mapping(mapping, asked))),
+            Ok(mapping) => {
+                handle.with(|state| state.set_mapping(mapping, asked));
+                return Ok(());
+            }
             Err(failure) => failure,
         };
         failures += 1;

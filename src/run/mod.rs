@@ -9,7 +9,7 @@
 //! | `database/` | the pure decision for one base, its conditions, and why it loses no write |
 //! | `job/`, `replicas.rs` | the work on one base: look, decide, act |
 //! | `late.rs` | the requests that may still take effect |
-//! | `pending.rs` | the kept copies that their bases can't name yet |
+//! | `marks.rs` | what meta0 records for bases without a master |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
 //! | `options.rs`, `report.rs` | the input and the results of a run |
 //! | `audit.rs` | a run without a plan: it finds and repairs missing and stray files |
@@ -24,9 +24,9 @@ mod exchange;
 mod job;
 mod late;
 mod link;
+mod marks;
 mod meta0;
 mod options;
-mod pending;
 mod replicas;
 mod report;
 mod state;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use super::database::permit::Link;
 use super::database::{Fact, Late};
 use super::late::LateRequests;
+use super::marks::Marks;
 use super::options::RunOptions;
-use super::pending::PendingKept;
 use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport};
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
@@ -48,7 +48,7 @@ pub(super) struct State {
     /// Whether the run carries out a plan.
     pub(super) may_link: bool,
     pub(super) late: LateRequests,
-    pub(super) pending: PendingKept,
+    pub(super) marks: Marks,
     /// Whether the services can raise the version of a single replica.
     pub(super) has_vacuum: bool,
     /// Whether a load reaches the service that it names.
@@ -114,7 +114,7 @@ impl State {
             is_list_doubted: false,
             may_link: false,
             late: LateRequests::default(),
-            pending: PendingKept::default(),
+            marks: Marks::default(),
             has_vacuum: true,
             has_direct_loads: true,
             silent: BTreeMap::new(),
@@ -182,7 +182,9 @@ impl State {
     pub(super) fn set_dead(&mut self, services: Peers, now: Duration) {
         let end = now.saturating_add(self.options.patience / 4);
         self.silent = services.iter().map(|service| (service.clone(), end)).collect();
-        services.iter().for_each(|service| self.late.heard_service(service, false, now));
+        for service in &services {
+            self.late.heard_service(service, false, now);
+        }
         self.dead = services;
     }
 

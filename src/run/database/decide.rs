@@ -91,7 +91,10 @@ fn find_master(view: &View<'_>) -> Decision {
 /// Makes a slave fetch the file of the master, although their versions are the same.
 fn outdate(view: &View<'_>, lead: &Lead<'_>, slave: String) -> Decision {
     let action = if view.facts.memory.is_raised == Fact::Known(false) {
-        Action::StorePeers(StorePeers::again(view.facts, view.facts.memory.attempts % 2 == 0)?)
+        Action::StorePeers(StorePeers::again(
+            view.facts,
+            view.facts.memory.attempts.is_multiple_of(2),
+        )?)
     } else {
         Action::Raise(lead.master.clone())
     };

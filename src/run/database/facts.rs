@@ -267,7 +267,8 @@ impl Facts {
     pub(super) fn kept(&self, content: &Content) -> Peers {
         let mut kept = &content.kept | &self.memory.kept;
         // A peer that has the file of the master has no other one.
-        let is_peer = |service: &str| content.peers.as_ref().is_some_and(|it| it.contains(service));
+        let peers = self.master.known().and_then(|master| self.content(master)?.peers.as_ref());
+        let is_peer = |service: &str| peers.is_some_and(|peers| peers.contains(service));
         kept.retain(|it| !(self.lacks_file(it) || is_peer(it) && self.is_current(it)));
         kept
     }

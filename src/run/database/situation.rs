@@ -1,6 +1,6 @@
 //! Names the situation of a database. The documentation of the parent module has their table.
 
-use super::facts::{Depth, Fact, Facts, Lead, Version, is_adjacent, only};
+use super::facts::{Depth, Effect, Fact, Facts, Lead, Version, is_adjacent, only};
 use super::goal::{Goal, Kind};
 use crate::plan::{Method, Peers, has_quorum};
 use crate::run::report::Hindrance;
@@ -208,16 +208,30 @@ fn one_nearer(peers: &Peers, target: &Peers) -> Option<Peers> {
     Some(peers ^ &only(service))
 }
 
-/// Whether an earlier run may have been stopped in a change of the database. Each request that
-/// needs a permit is sent while one of these signs shows.
-pub(in crate::run) fn is_interrupted(facts: &Facts, goal: &Goal<'_>) -> bool {
-    let Some(row) = facts.row.known().filter(|_| goal.kind != Kind::Repair) else { return false };
-    let is_copied_to = |service: &String| !row.contains(service) && facts.has_file(service);
-    let receiver = facts.lead().and_then(|lead| lead.content.receiver.as_ref());
-    goal.course.point(row).is_some_and(|point| point.is_joined)
+/// What the requests of an earlier run may still do, if it was stopped in a change of the database.
+/// Each request that needs a permit is sent while one of these signs shows. `announced` are the
+/// receivers that the directory names, since some databases can't.
+pub(in crate::run) fn earlier_effects(
+    facts: &Facts,
+    goal: &Goal<'_>,
+    announced: &Peers,
+) -> Vec<Effect> {
+    let Some(row) = facts.row.known().filter(|_| goal.kind != Kind::Repair) else {
+        return Vec::new();
+    };
+    let others = &goal.course.services() - row;
+    let mut receivers = &others & announced;
+    receivers.extend(
+        facts.lead().and_then(|it| it.content.receiver.clone()).filter(|it| !row.contains(it)),
+    );
+    let is_interrupted = !receivers.is_empty()
+        || !facts.memory.kept.is_empty()
+        || goal.course.point(row).is_some_and(|point| point.is_joined)
         || facts.is_changing() == Fact::Known(true)
-        || receiver.is_some_and(|receiver| !row.contains(receiver))
-        || goal.course.has_copies && goal.course.services().iter().any(is_copied_to)
-        // Without a master, no run could leave a sign.
-        || matches!(situation(facts, goal, row), Situation::WithoutQuorum(_))
+        || goal.course.has_copies && others.iter().any(|service| facts.has_file(service));
+    receivers
+        .into_iter()
+        .map(Effect::File)
+        .chain(is_interrupted.then_some(Effect::Unknown))
+        .collect()
 }

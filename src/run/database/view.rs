@@ -40,10 +40,10 @@ impl View<'_> {
         let behind: Peers =
             behind.filter(|it| facts.is_up(it) && !facts.is_current(it)).cloned().collect();
         let service = behind.first()?.clone();
-        Some(Step::against(
-            Hindrance::Behind { service },
-            vec![Action::Leave(&behind - &only(lead.master))],
-        ))
+        // The next look makes only the services of the row join.
+        let joins = behind.difference(self.row).cloned().map(Action::Join);
+        let actions = [Action::Leave(&behind - &only(lead.master))].into_iter().chain(joins);
+        Some(Step::against(Hindrance::Behind { service }, actions.collect()))
     }
 
     /// The action that gives a receiver the database.

@@ -14,7 +14,7 @@ use self::act::act;
 use self::effort::Effort;
 use self::look::{inspect, look};
 use super::database::{
-    Action, Effect, Fact, Facts, Goal, Kind, Late, Memory, Step, Then, decide, is_interrupted,
+    Action, Fact, Facts, Goal, Kind, Memory, Step, Then, decide, earlier_effects,
 };
 use super::replicas::Replicas;
 use super::report::Hindrance;
@@ -74,7 +74,7 @@ impl Job {
         parts: usize,
     ) -> Self {
         let can_raise = replicas.handle.with(|state| state.has_vacuum);
-        let kept = replicas.handle.with(|state| state.pending.of(replicas.base));
+        let kept = replicas.handle.with(|state| state.marks.kept(replicas.base));
         let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
         Self {
             replicas,
@@ -191,7 +191,7 @@ impl Job {
                 Then::Hindered(hindrance) => return Err(hindrance),
                 Then::End(old_copies) => {
                     if facts.master != Fact::Unknown {
-                        self.handle().with(|state| state.pending.settle(self.replicas.base));
+                        self.handle().with(|state| state.marks.settle(self.replicas.base));
                     }
                     (self.outcome.old_copies, self.outcome.is_half_changed) =
                         (old_copies, is_joined);
@@ -209,21 +209,16 @@ impl Job {
         self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));
         self.awaited.retain(|service| facts.is_awaited(service));
         let goal = self.goal(facts);
-        if goal.has_two_histories() && facts.row.known() == Some(&goal.target) {
-            facts.memory.kept.extend(&goal.former - &goal.target);
-        }
-        if !self.has_acted && is_interrupted(facts, &goal) {
-            let services = facts.master.known().and_then(|master| facts.content(master));
-            let receiver = services.and_then(|content| content.receiver.clone());
-            let receiver =
-                receiver.filter(|it| facts.row.known().is_some_and(|row| !row.contains(it)));
+        if !self.has_acted {
             facts.late = handle.with(|state| {
-                for effect in receiver.map(Effect::File).into_iter().chain([Effect::Unknown]) {
-                    let late = Late { request: "a request of an earlier run", effect };
-                    state.late.add_earlier(*base, late);
+                for effect in earlier_effects(facts, &goal, &state.marks.earlier_receivers) {
+                    state.late.add_earlier(*base, effect);
                 }
                 state.late.of(*base)
             });
+        }
+        if goal.has_two_histories() && facts.row.known() == Some(&goal.target) {
+            facts.memory.kept.extend(&goal.former - &goal.target);
         }
         decide(facts, &goal)
     }

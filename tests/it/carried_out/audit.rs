@@ -133,7 +133,8 @@ proptest! {
                 prop_assert_eq!([writes(1), writes(2)], [writes(0), writes(0)], "{}", found);
             }
         }
-        prop_assert!(down.is_some() || report.stuck.is_empty(), "{report:?}");
+        let stuck: Vec<_> = report.stuck.iter().map(|stuck| stuck.base).collect();
+        prop_assert!(down.is_some() || stuck == audit.stranded, "{report:?}");
     }
 }
 

@@ -243,7 +243,9 @@ fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
     let outline = |path: &str, body: &str| {
         let path = path.split("&service_id=").next().unwrap();
         let is_fixed = !path.contains("/copy");
-        (!path.contains("/leave")).then(|| format!("{path} {}", if is_fixed { body } else { "" }))
+        // No step shows the requests for single meta0 services.
+        let is_shown = !["/leave", "/forward/", "meta0&"].iter().any(|part| path.contains(part));
+        is_shown.then(|| format!("{path} {}", if is_fixed { body } else { "" }))
     };
     let mut player = moving("12: b c d", Settings::default());
     player.sent = Some(Vec::new());

@@ -3,7 +3,7 @@
 
 use itertools::{Itertools, iproduct};
 
-use super::schedule::{Incident, Leg, Past, Schedule, Sequel, Shape, State};
+use super::schedule::{Incident, Leg, Past, Schedule, Scope, Sequel, Shape, State};
 use super::tally::Tally;
 use crate::namespace::Release;
 
@@ -82,5 +82,23 @@ fn a_short_patience_does_not_shorten_the_wait_for_a_late_copy() {
     assert_all_hold(iproduct!(5..45, faults).map(|(gap, fault)| {
         let legs = vec![leg(&[(0, Incident::LateCopy), (gap, fault)]), leg(&[])];
         Schedule { replicas: 1, patience: Some(5), legs, ..one_move(0, Release::Master) }
+    }));
+}
+
+#[test]
+fn the_late_copy_of_a_killed_restoration_is_awaited_although_the_quorum_is_back() {
+    assert_all_hold((20..70).map(|gap| {
+        let legs = vec![leg(&[(0, Incident::LateCopy), (gap, Incident::Kill)]), leg(&[])];
+        Schedule { legs, ..restoration(0, Release::V6) }
+    }));
+}
+
+#[test]
+fn an_audit_spares_the_old_copies_of_a_base_whose_empty_start_was_killed() {
+    assert_all_hold((20..70).map(|gap| {
+        let killed = Leg { pause: 70, ..leg(&[(gap, Incident::Kill)]) };
+        let legs = vec![killed, Leg { scope: Scope::Audit, ..Leg::default() }];
+        let state = State::Dead { services: vec![0, 1, 2], legs: 1 };
+        Schedule { legs, state, ..one_move(0, Release::Master) }
     }));
 }

@@ -141,7 +141,7 @@ fn survey(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure
     let mut bar = ProgressBar::new("base");
     match driver.until_event(|run| bar.show(run.progress())) {
         Event::Preview(preview) if preview.audit.as_ref().is_some_and(|it| it.bases > 0) => {
-            Ok(preview)
+            Ok(*preview)
         }
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
         _ => Err(namespace.without_mapping()),

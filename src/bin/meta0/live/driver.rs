@@ -28,7 +28,7 @@ pub(crate) struct Driver {
 }
 
 pub(crate) enum Event {
-    Preview(Preview),
+    Preview(Box<Preview>),
     End(Result<RunReport, RunError>),
 }
 
@@ -48,7 +48,7 @@ impl Driver {
                         self.run.answer(&call, answer);
                     }
                 }
-                Next::Confirm(preview) => return Event::Preview(preview),
+                Next::Confirm(preview) => return Event::Preview(Box::new(preview)),
                 Next::Done(result) => return Event::End(result),
             }
         }

@@ -177,7 +177,7 @@ impl Namespace {
     pub(crate) fn compare_meta0(&self) -> Preview {
         let run = Run::compare_meta0(&self.options());
         match Driver::new(run, &self.proxies, 8, TIMEOUT).until_event(|_| {}) {
-            Event::Preview(preview) => preview,
+            Event::Preview(preview) => *preview,
             Event::End(_) => Preview::default(),
         }
     }

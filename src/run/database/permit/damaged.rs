@@ -1,6 +1,7 @@
 //! The conditions for storing peers and for linking where no master can change the peers one by one.
 
-use super::{Check, Link, StorePeers, check_late, lead, refuse_late, require, row};
+use super::ordinary::{Check, check_late, lead, refuse_late, require, row};
+use super::request::{Link, StorePeers};
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Fact, Facts, is_adjacent};
 use crate::run::database::goal::{Goal, Kind};
@@ -133,8 +134,10 @@ pub(in crate::run::database) fn check_old_data(facts: &Facts, goal: &Goal<'_>) -
     check_leap(facts, old)
 }
 
-/// Fails if a late request can overwrite one of these peers, or bring back any other list.
+/// Fails if the row is unknown, or a late request can overwrite one of these peers or bring back any
+/// other list.
 fn check_leap(facts: &Facts, next: &Peers) -> Check<()> {
+    row(facts)?;
     refuse_late(facts, |effect| match effect {
         Effect::Peers(peers) => peers != next,
         Effect::File(service) => next.contains(service),

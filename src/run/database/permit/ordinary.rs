@@ -1,0 +1,179 @@
+//! The condition of each of the four requests.
+
+use super::request::{CopyFile, Link, RemoveFile, StorePeers};
+use crate::plan::{Peers, has_quorum};
+use crate::run::database::facts::{Effect, Fact, Facts, Lead, is_adjacent};
+use crate::run::database::goal::Goal;
+use crate::run::report::Hindrance;
+
+pub(in crate::run::database) type Check<T> = Result<T, Hindrance>;
+
+impl StorePeers {
+    pub(in crate::run::database) fn check(
+        facts: &Facts,
+        goal: &Goal<'_>,
+        next: &Peers,
+    ) -> Check<Self> {
+        let lead = lead(facts)?;
+        check_change(facts, next)?;
+        // Writes to a single replica raise no version. A second peer that lacks some of them could
+        // be elected, unless it is behind for another reason.
+        let is_ahead = facts.memory.is_raised == Fact::Known(true) || goal.clients_stopped;
+        require(lead.cached.len() > 1 || next.len() == 1 || is_ahead, Hindrance::SingleReplica)?;
+        Ok(Self::new(&lead, next, facts.kept(lead.content)))
+    }
+
+    /// Stores the peers that the master has stored already. In another order, they are still a
+    /// write that reaches the slaves.
+    pub(in crate::run::database) fn again(facts: &Facts, is_reversed: bool) -> Check<Self> {
+        let lead = lead(facts)?;
+        let mut permit = Self::new(&lead, &lead.stored, facts.kept(lead.content));
+        if is_reversed {
+            permit.peers.reverse();
+        }
+        Ok(permit)
+    }
+
+    pub(super) fn new(lead: &Lead<'_>, peers: &Peers, kept: Peers) -> Self {
+        Self {
+            peers: peers.iter().cloned().collect(),
+            kept: Some(kept).filter(|kept| *kept != lead.content.kept),
+            changes_peers: *peers != lead.stored,
+        }
+    }
+}
+
+impl Link {
+    pub(in crate::run::database) fn check(facts: &Facts, next: &Peers) -> Check<Self> {
+        check_change(facts, next)?;
+        Self::new(facts, next)
+    }
+
+    /// Links the peers of the master, however far the row is from them. They are in use already,
+    /// so this only ends the use of the row.
+    pub(in crate::run::database) fn to_master(facts: &Facts) -> Check<Self> {
+        let Lead { stored, cached, .. } = lead(facts)?;
+        require(is_adjacent(&stored, &cached), Hindrance::OtherPeers)?;
+        check_late(facts, &cached)?;
+        require(has_quorum(&cached, |it| facts.is_current(it)), Hindrance::NoQuorum)?;
+        Self::new(facts, &cached)
+    }
+
+    pub(super) fn new(facts: &Facts, new: &Peers) -> Check<Self> {
+        Ok(Self {
+            old: row(facts)?.clone(),
+            new: new.clone(),
+            old_master: None,
+            kept: Peers::new(),
+        })
+    }
+}
+
+/// The condition for storing and for linking other peers.
+fn check_change(facts: &Facts, next: &Peers) -> Check<()> {
+    let mut lists = facts.lists();
+    lists.push(row(facts)?.clone());
+    check_late(facts, next)?;
+    // Two lists that are further apart have majorities without a common service.
+    require(lists.iter().all(|list| is_adjacent(list, next)), Hindrance::OtherPeers)?;
+    // A single peer takes writes without an election, even if only an old row names it.
+    if let Some(service) = facts.silent_directory.clone() {
+        require(
+            lists.iter().chain([next]).all(|list| list.len() > 1),
+            Hindrance::Down { service },
+        )?;
+    }
+    // Without the service that is dropped, a majority must still have every write.
+    let drops = lists.iter().any(|list| !list.is_subset(next));
+    require(!drops || has_quorum(next, |it| facts.is_current(it)), Hindrance::NoQuorum)
+}
+
+/// Fails if a late request can overwrite one of these peers, or bring back a list far from them.
+pub(super) fn check_late(facts: &Facts, next: &Peers) -> Check<()> {
+    refuse_late(facts, |effect| match effect {
+        // A single peer takes writes without an election, so no other list may be in use beside it.
+        Effect::Peers(peers) if peers.len() == 1 || next.len() == 1 => peers != next,
+        Effect::Peers(peers) => !is_adjacent(peers, next),
+        Effect::File(service) => next.contains(service),
+        Effect::Unknown => true,
+    })
+}
+
+impl CopyFile {
+    pub(in crate::run::database) fn check(
+        facts: &Facts,
+        goal: &Goal<'_>,
+        receiver: &String,
+    ) -> Check<Self> {
+        let row = row(facts)?;
+        // The receiver can't become a voter: no list names it, and none will before the copy has
+        // ended. See `check_late`.
+        refuse_late(facts, |effect| match effect {
+            Effect::Peers(peers) => peers.contains(receiver),
+            Effect::File(service) => service == receiver,
+            Effect::Unknown => true,
+        })?;
+        let is_named =
+            row.contains(receiver) || facts.lists().iter().any(|it| it.contains(receiver));
+        require(!is_named && facts.is_idle(receiver), Hindrance::OtherPeers)?;
+        // With a master, the sender has its version. Without one, any survivor has to do.
+        let lead = facts.lead();
+        let can_send =
+            |it: &&String| if lead.is_some() { facts.is_current(it) } else { facts.has_file(it) };
+        let mut senders: Vec<_> = row.iter().filter(can_send).collect();
+        senders.sort_by_key(|sender| Some(*sender) != goal.sender(row));
+        let sender =
+            senders.iter().cycle().nth(facts.memory.attempts).ok_or(Hindrance::NoQuorum)?;
+        let overwrites = !facts.lacks_file(receiver);
+        if overwrites && !goal.remove_kept {
+            // Each survivor may be the only one to name the file as kept.
+            let is_free = |it: &&String| {
+                facts.content(it).is_some_and(|it| !facts.kept(it).contains(receiver))
+            };
+            require(senders.iter().all(is_free), Hindrance::Kept { service: receiver.clone() })?;
+        }
+        Ok(Self { sender: (*sender).clone(), receiver: receiver.clone(), overwrites })
+    }
+}
+
+impl RemoveFile {
+    pub(in crate::run::database) fn check(
+        facts: &Facts,
+        goal: &Goal<'_>,
+        service: &String,
+    ) -> Check<Self> {
+        let (row, lead) = (row(facts)?, lead(facts)?);
+        let is_settled = lead.stored == *row && lead.cached == *row;
+        require(is_settled && !row.contains(service), Hindrance::OtherPeers)?;
+        // A late list can name the service again. And the file tells a later run to wait for it.
+        refuse_late(facts, |effect| !matches!(effect, Effect::File(other) if other != service))?;
+        if let Some(peer) = row.iter().find(|peer| !facts.is_current(peer)) {
+            return Err(Hindrance::Behind { service: peer.clone() });
+        }
+        let is_kept = facts.kept(lead.content).contains(service);
+        require(!is_kept || goal.remove_kept, Hindrance::Kept { service: service.clone() })?;
+        Ok(Self { service: service.clone() })
+    }
+}
+
+pub(super) fn require(condition: bool, otherwise: Hindrance) -> Check<()> {
+    if condition { Ok(()) } else { Err(otherwise) }
+}
+
+pub(in crate::run::database) fn row(facts: &Facts) -> Check<&Peers> {
+    let message = "the present services of the base are unknown";
+    facts.row.known().ok_or_else(|| Hindrance::Failed { message: message.to_owned() })
+}
+
+pub(super) fn lead(facts: &Facts) -> Check<Lead<'_>> {
+    facts.lead().ok_or(Hindrance::NoMaster)
+}
+
+/// Fails if a request that may still arrive has an effect that is in the way.
+pub(in crate::run::database) fn refuse_late(
+    facts: &Facts,
+    is_in_the_way: impl Fn(&Effect) -> bool,
+) -> Check<()> {
+    let late = facts.late.iter().find(|late| is_in_the_way(&late.effect));
+    late.map_or(Ok(()), |late| Err(Hindrance::Unanswered { request: late.request.to_owned() }))
+}

@@ -1,0 +1,116 @@
+//! The permits, and their requests.
+
+use crate::cluster::{Base, Digits};
+use crate::mapping::{AssignError, PrefixMapping};
+use crate::plan::Peers;
+use crate::proxy::Request;
+
+/// Makes the master store its peers, and the services with kept copies.
+#[derive(Debug)]
+pub(in crate::run) struct StorePeers {
+    pub(super) peers: Vec<String>,
+    /// `None` if they stay as they are.
+    pub(super) kept: Option<Peers>,
+    pub(super) changes_peers: bool,
+}
+
+/// Replaces a row.
+#[derive(Debug)]
+pub(in crate::run) struct Link {
+    pub(super) old: Peers,
+    pub(super) new: Peers,
+    /// The master of the old services, if they have to leave the election before clients reach the
+    /// new ones.
+    pub(super) old_master: Option<String>,
+    /// The services whose files are kept from this link on. The directory has to record them first:
+    /// the database can't until it has a master.
+    pub(super) kept: Peers,
+}
+
+/// Gives a service the file of another one.
+#[derive(Debug)]
+pub(in crate::run) struct CopyFile {
+    pub(super) sender: String,
+    pub(super) receiver: String,
+    pub(super) overwrites: bool,
+}
+
+/// Deletes the file of a service.
+#[derive(Debug)]
+pub(in crate::run) struct RemoveFile {
+    pub(super) service: String,
+}
+
+/// One of the four requests, made from its permit.
+#[derive(Debug)]
+pub(in crate::run) struct Permitted(Request);
+
+impl Permitted {
+    pub(in crate::run) fn into_request(self) -> Request {
+        self.0
+    }
+}
+
+impl StorePeers {
+    /// The new peers, if they are others than the stored ones.
+    pub(in crate::run) fn new_peers(&self) -> Option<Peers> {
+        self.changes_peers.then(|| self.peers.iter().cloned().collect())
+    }
+
+    pub(in crate::run) fn request(self, base: Base) -> Permitted {
+        let kept = self.kept.map(Vec::from_iter);
+        Permitted(Request::SetPeers { base, peers: self.peers, kept })
+    }
+}
+
+impl Link {
+    pub(in crate::run) const fn old_row(&self) -> &Peers {
+        &self.old
+    }
+
+    pub(in crate::run) const fn new_row(&self) -> &Peers {
+        &self.new
+    }
+
+    pub(in crate::run) const fn old_master(&self) -> Option<&String> {
+        self.old_master.as_ref()
+    }
+
+    pub(in crate::run) const fn kept(&self) -> &Peers {
+        &self.kept
+    }
+
+    /// One request for several links. It can be sent again while their rows are the old ones.
+    pub(in crate::run) fn request(
+        digits: Digits,
+        links: &[(Base, Self)],
+    ) -> Result<Permitted, AssignError> {
+        let rows =
+            PrefixMapping::from_rows(digits, links.iter().map(|(base, it)| (*base, &it.new)));
+        Ok(Permitted(Request::Link { rows: rows? }))
+    }
+}
+
+impl CopyFile {
+    pub(in crate::run) const fn receiver(&self) -> &String {
+        &self.receiver
+    }
+
+    pub(in crate::run) const fn overwrites(&self) -> bool {
+        self.overwrites
+    }
+
+    pub(in crate::run) fn request(self, base: Base) -> Permitted {
+        Permitted(Request::Copy { base, from: self.sender, to: self.receiver })
+    }
+}
+
+impl RemoveFile {
+    pub(in crate::run) const fn service(&self) -> &String {
+        &self.service
+    }
+
+    pub(in crate::run) fn request(self, base: Base) -> Permitted {
+        Permitted(Request::Remove { base, service: self.service })
+    }
+}

@@ -1,0 +1,82 @@
+//! What meta0 records for bases without a master, in its own properties.
+//!
+//! A base names its kept copies and the receiver of a copy itself, but that needs a master. One that
+//! is restored or starts empty gets its master only after the link. If the run were killed before,
+//! a later run or an audit would take the old copies for stray ones, and miss a copy on its way.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::cluster::{Base, Digits, Prefix};
+use crate::plan::Peers;
+use crate::proxy::{KEPT_KEY, RECEIVER_KEY};
+
+#[derive(Default)]
+pub(super) struct Marks {
+    /// The services that receive copies of restored bases.
+    receivers: Peers,
+    /// Those of them that an earlier run has named.
+    pub(super) earlier_receivers: Peers,
+    kept: BTreeMap<Base, Peers>,
+    /// The bases that have since been seen to name their kept copies.
+    settled: BTreeSet<Base>,
+}
+
+fn key(base: Base) -> String {
+    format!("{KEPT_KEY}.{}", base.first_prefix())
+}
+
+fn joined(services: &Peers) -> String {
+    services.iter().map(String::as_str).collect::<Vec<_>>().join(",")
+}
+
+impl Marks {
+    /// Adds what the properties of a meta0 service name.
+    pub(super) fn read(&mut self, properties: &BTreeMap<String, String>, digits: Digits) {
+        for (key, names) in properties {
+            let names = names.split(',').filter(|name| !name.is_empty()).map(str::to_owned);
+            let prefix = key.strip_prefix(KEPT_KEY).and_then(|rest| rest.strip_prefix('.'));
+            if let Some(prefix) = prefix.and_then(|prefix| prefix.parse::<Prefix>().ok()) {
+                self.kept.entry(Base::of(prefix, digits)).or_default().extend(names);
+            } else if key == RECEIVER_KEY {
+                self.receivers.extend(names);
+            }
+        }
+    }
+
+    pub(super) fn kept(&self, base: Base) -> Peers {
+        self.kept.get(&base).filter(|_| !self.settled.contains(&base)).cloned().unwrap_or_default()
+    }
+
+    /// Adds kept copies of a base. Returns the property that names them.
+    pub(super) fn add_kept(&mut self, base: Base, services: &Peers) -> (String, String) {
+        let all = &self.kept(base) | services;
+        let names = joined(&all);
+        self.settled.remove(&base);
+        self.kept.insert(base, all);
+        (key(base), names)
+    }
+
+    /// Adds the receivers of this run, before its first change. Returns the property to store.
+    pub(super) fn begin(&mut self, receivers: Peers) -> Option<(String, String)> {
+        self.earlier_receivers.clone_from(&self.receivers);
+        let is_new = !receivers.is_subset(&self.receivers);
+        self.receivers.extend(receivers);
+        is_new.then(|| (RECEIVER_KEY.to_owned(), joined(&self.receivers)))
+    }
+
+    pub(super) fn settle(&mut self, base: Base) {
+        if self.kept.contains_key(&base) {
+            self.settled.insert(base);
+        }
+    }
+
+    /// The properties that are no use any more, with the empty value that deletes them. `is_quiet`
+    /// says whether no copy can be on its way to a service.
+    pub(super) fn obsolete(&self, is_quiet: impl Fn(&String) -> bool) -> BTreeMap<String, String> {
+        let are_done = !self.receivers.is_empty() && self.receivers.iter().all(is_quiet);
+        let keys = self.settled.iter().map(|&base| key(base));
+        keys.chain(are_done.then(|| RECEIVER_KEY.to_owned()))
+            .map(|key| (key, String::new()))
+            .collect()
+    }
+}
