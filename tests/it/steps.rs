@@ -38,7 +38,9 @@ fn changes(plan: &Plan, mapping: &PrefixMapping, topology: &Topology) -> String 
                 format!("copy {} to {}", body["from"].as_str()?, body["to"].as_str()?)
             }
             StepKind::Link => format!("link {}", rows(step).services_of(step.base()).join(",")),
-            StepKind::Remove => format!("remove {}", step.query()?.split(['=', '&']).nth(5)?),
+            kind @ (StepKind::Remove | StepKind::Vacuum) => {
+                format!("{kind} {}", step.query()?.split(['=', '&']).nth(5)?)
+            }
             _ => return None,
         })
     };
@@ -64,18 +66,18 @@ fn from_to(old: &str, new: &str, down: &str) -> String {
 fn a_move_adds_a_peer_before_it_drops_one() {
     assert_eq!(
         from_to("c b a", "b c d", ""),
-        "peers a,b,c,d; copy a to d; link a,b,c,d; peers b,c,d; link b,c,d; remove a"
+        "copy a to d; peers a,b,c,d; link a,b,c,d; peers b,c,d; link b,c,d; remove a"
     );
     // A single peer takes writes without an election, so its link comes first.
     assert_eq!(
         from_to("a", "b", ""),
-        "peers a,b; copy a to b; link a,b; link b; peers b; remove a"
+        "copy a to b; vacuum a; peers a,b; link a,b; link b; peers b; vacuum b; remove a"
     );
 }
 
 #[test]
 fn an_addition_or_a_removal_needs_one_link() {
-    assert_eq!(from_to("b c", "a b c", ""), "peers a,b,c; copy b to a; link a,b,c");
+    assert_eq!(from_to("b c", "a b c", ""), "copy b to a; peers a,b,c; link a,b,c");
     assert_eq!(from_to("a b c", "a c", ""), "peers a,c; link a,c; remove b");
 }
 
@@ -83,7 +85,7 @@ fn an_addition_or_a_removal_needs_one_link() {
 fn a_service_that_is_down_neither_sends_nor_loses_a_copy() {
     assert_eq!(
         from_to("a b c", "b c d", "a"),
-        "peers a,b,c,d; copy b to d; link a,b,c,d; peers b,c,d; link b,c,d"
+        "copy b to d; peers a,b,c,d; link a,b,c,d; peers b,c,d; link b,c,d"
     );
     // An unavailable service is still up, and a service in no list is down.
     let (plan, old) = one_base("a b c", "b c d");
@@ -224,9 +226,10 @@ fn a_step_serializes_with_its_request() {
     assert!(link["query"].is_null() && !link["body"].as_str().unwrap().contains(char::is_control));
 }
 
-/// The second release replaced a peer in one step, and never looked at the result.
+/// The second release replaced a peer in one step, and never looked at the result. The third one
+/// trusted any meta0.
 #[test]
-fn steps_of_the_second_release_are_outdated() {
+fn steps_of_earlier_releases_are_outdated() {
     use StepKind::{Copy, Flush, Leave, Link, Load, Remove, SetPeers, Status};
 
     let ((plan, old), cluster) = (one_base("a b c", "b c d"), cluster(""));
@@ -239,6 +242,9 @@ fn steps_of_the_second_release_are_outdated() {
     let released = [SetPeers, Copy, Link, Flush, Leave, Load, Remove, Status];
     let released = released.iter().filter_map(|kind| of_kind(&all, *kind).last().cloned());
     assert_eq!(verify(released.collect()), Err(true));
+    let third =
+        all.iter().filter(|it| ![StepKind::Announce, StepKind::ListMeta0].contains(&it.kind()));
+    assert_eq!(verify(third.cloned().collect()), Err(true));
     assert_eq!(verify(all[1..].to_vec()), Err(false));
     assert_eq!(verify(all.clone()), Ok(all.len()));
 }

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::{GROWTH, LINK_TIME, Lab, before};
 use crate::cli::{answer, complaint};
-use crate::namespace::{Namespace, Server, Settings};
-use crate::notation::{base, digits};
+use crate::namespace::{Fate, Namespace, Release, Reply, Server, Settings};
+use crate::notation::{base, digits, filled};
 
 impl Lab {
     /// A command whose rules file, named by the environment, has the namespace and its proxies.
@@ -175,4 +175,73 @@ fn a_host_that_has_gone_from_the_list_gets_a_note() {
     assert!(report.contains("old.json names h7, h8"), "{report}");
     let error = complaint(&mut lab.meta0(&format!("{command} --drain h8")), 2);
     assert!(error.contains("no service or location"), "{error}");
+}
+
+/// A namespace in which one meta0 has missed a link.
+fn with_stale_meta0() -> Lab {
+    let lab = Lab::new();
+    lab.server.namespace().drop_a_push(1);
+    lab.send("POST", "admin/meta0_force", "{}");
+    lab
+}
+
+#[test]
+fn a_stale_meta0_is_reported_and_an_audit_updates_it() {
+    let lab = with_stale_meta0();
+    assert_eq!(lab.json("check --fail-on rules", 0)["verdict"], "ok_but");
+    for command in ["check --fail-on stale_meta0", "audit"] {
+        assert_eq!(lab.json(command, 1)["stale_meta0"], json!(["m1:1"]));
+        assert!(lab.stdout(command, 1).contains("m1:1"));
+    }
+    lab.assert_no_changing_request();
+    lab.live("audit --repair").assert().code(0);
+    assert_eq!(lab.json("check --fail-on stale_meta0", 0).get("stale_meta0"), None);
+}
+
+#[test]
+fn a_run_updates_a_stale_meta0_or_names_it() {
+    let lab = with_stale_meta0();
+    answer(&mut lab.meta0(&format!("{GROWTH} --namespace NS")), 0);
+    lab.server.before_request(|_, request| match request.route() {
+        "admin/leave" => Fate::RequestLost,
+        _ => Fate::Served,
+    });
+    let report = lab.report("--patience 1s", 1);
+    assert!(report["failure"].as_str().unwrap().contains("m1:1"), "{report}");
+    assert_eq!((&report["done"], lab.server.requests("admin/copy")), (&json!(0), 0));
+
+    lab.server.before_request(|_, _| Fate::Served);
+    assert_eq!(lab.report("", 0)["stale_meta0"], json!(["m1:1"]));
+    lab.assert_at(&lab.planned());
+}
+
+#[test]
+fn a_run_does_not_start_unless_it_can_compare_the_meta0_services() {
+    let lab = Lab::growing();
+    lab.server.before_request(|_, request| {
+        if request.path.contains("meta0&") {
+            Fate::Answered(Reply::page(502))
+        } else {
+            Fate::Served
+        }
+    });
+    assert!(complaint(&mut lab.run(""), 2).contains("0 of 3 meta0"));
+    lab.assert_no_changing_request();
+}
+
+#[test]
+fn a_single_replica_on_openio_4_moves_only_with_a_confirmation() {
+    let with = |rows| filled(1, &["a:1"], rows);
+    let settings = Settings { release: Release::V4_8, ..Settings::default() };
+    let server = Server::start(Namespace::new(["b:1"], &with(""), settings), LINK_TIME);
+    let lab = Lab { server, folder: tempfile::tempdir().unwrap() };
+    lab.write_to_all_bases();
+    lab.write("plan.json", &with("").diff(&with("0: b:1")).unwrap().to_json());
+    let report = lab.report("--namespace NS", 1);
+    assert_eq!(report["single"], json!(["0000"]));
+    assert_eq!(report["stuck"][0]["reason"]["kind"], "single_replica");
+    lab.assert_no_changing_request();
+
+    lab.report("--namespace NS --clients-stopped", 0);
+    lab.assert_at(&with("0: b:1"));
 }
