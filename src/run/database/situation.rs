@@ -220,7 +220,9 @@ pub(in crate::run) fn earlier_effects(
         return Vec::new();
     };
     let others = &goal.course.services() - row;
-    let mut receivers = &others & announced;
+    // Without a master, the database can't show the receiver that it names.
+    let is_hidden = matches!(situation(facts, goal, row), Situation::WithoutQuorum(_));
+    let mut receivers = if is_hidden { others.clone() } else { &others & announced };
     receivers.extend(
         facts.lead().and_then(|it| it.content.receiver.clone()).filter(|it| !row.contains(it)),
     );

@@ -97,7 +97,11 @@ pub(super) async fn inspect(
             if !facts.is_up(&master) {
                 return Ok(());
             }
-            add_copies(replicas, facts, master).await
+            // Slaves also name a candidate that has no majority. Only its answer would show that.
+            let is_asked = services.contains(&master);
+            add_copies(replicas, facts, master)
+                .await
+                .or_else(|it| if is_asked { Err(it) } else { Ok(()) })
         }
     }
 }

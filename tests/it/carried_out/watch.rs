@@ -7,7 +7,7 @@
 //! | `Restored`, `StartedEmpty` | was acknowledged before that link, and the survivors lacked it |
 //! | `WayBack` | was acknowledged since the empty start, and the old services lack it |
 //! | `RolledBack` | is missing in a copy that kept a rolled-back change, and OpenIO prefers it |
-//! | `ReturnedPeer` | is missing in a copy that diverged at such a link, and OpenIO prefers it |
+//! | `ReturnedPeer` | reached only one side of copies that diverged at such a link |
 //!
 //! The old copies of the first three have to survive, unless the operator asks to remove them.
 

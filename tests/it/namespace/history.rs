@@ -172,6 +172,7 @@ impl Namespace {
         } else if new == database.before_empty {
             Some(ForkKind::WayBack)
         } else if new == database.agreed
+            || database.master.is_some_and(|master| database.cached_peers(master) == new)
             || old.distance(new) == 1 && self.up.is_majority_of(old)
             || [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list))
         {
@@ -230,6 +231,13 @@ impl Namespace {
                     file.missed[Flaw::RolledBack as usize] |= write;
                 }
             }
+        }
+        // A peer that a fork left behind has returned, and a proxy still sends clients there.
+        if branch != 0
+            && !database.row.has(master)
+            && (database.on_disks(database.row) & write).is_empty()
+        {
+            self.record(base, Fact::Loss { flaw: Flaw::ReturnedPeer, writes: write.clone() });
         }
     }
 
