@@ -152,7 +152,8 @@ pub struct PeerAnswer {
 }
 
 impl Answer {
-    /// The result of a request that got no answer, such as after a time-out.
+    /// The result of a request that got no answer, such as after a time-out. A run waits until such a
+    /// request can't take effect, unless the reason contains "connection refused".
     #[must_use]
     pub fn none(reason: impl fmt::Display) -> Self {
         Self::None { reason: shortened(&reason.to_string()) }
@@ -172,6 +173,7 @@ impl Answer {
             Self::Done => true,
             Self::Peers(peers) => !peers.is_empty() && peers.values().all(|it| is_final(it.status)),
             Self::Error { status, .. } => is_final(*status),
+            Self::None { reason } => reason.to_lowercase().contains("connection refused"),
             _ => false,
         }
     }

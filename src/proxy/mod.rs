@@ -27,6 +27,11 @@ pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 /// The property of a base that names the receiver of its latest copy.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
+/// The services in the value of a property such as `sys.peers`.
+pub(crate) fn names_in(value: &str) -> impl Iterator<Item = String> {
+    value.split(',').filter(|name| !name.is_empty()).map(str::to_owned)
+}
+
 /// The number of writes in the value of a property such as `version:main.users`.
 pub(crate) fn version_in(value: &str) -> Option<u64> {
     value.split(':').next()?.parse().ok()
@@ -41,7 +46,6 @@ pub(crate) mod status {
     /// A slave. The message is the address of its master.
     pub(crate) const SLAVE: u16 = 303;
     pub(crate) const BAD_REQUEST: u16 = 400;
-    pub(crate) const NO_ROUTE: u16 = 404;
     pub(crate) const NO_CONTAINER: u16 = 406;
     /// The service has no file of the base, or doesn't hold the base.
     pub(crate) const NO_BASE: u16 = 431;

@@ -51,7 +51,8 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
         link::flush(handle).await;
     }
     let obsolete = handle.with(|State { marks, late, .. }| {
-        marks.obsolete(|service| late.is_quiet(service, marks.earlier_receivers.contains(service)))
+        let earlier = marks.earlier_receivers();
+        marks.obsolete(|service| late.is_quiet(service, earlier.contains(service)))
     });
     if !obsolete.is_empty() {
         // If they stay, a later run waits or keeps too much, and deletes them.
@@ -62,24 +63,24 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
 
 /// Ends what an earlier run may have left of a link, and links the missing bases.
 async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
+    if agenda.is_resumed || handle.with(|state| state.stop.is_none()) {
+        // Each job asks a proxy to confirm its row.
+        link::flush(handle).await;
+    }
     if agenda.is_resumed {
-        handle.with(|state| state.late.has_predecessor = true);
         // The last link of the earlier run would overlap with ours.
         if handle.with(|state| state.listed < link::LINK_TIME) {
             handle.sleep(link::LINK_TIME.saturating_sub(handle.now())).await;
             meta0::list(handle).await?;
         }
         link::announce(handle, &handle.with(|state| agenda.last_links(&state.mapping))).await;
-    } else if handle.with(|state| state.stop.is_none()) {
-        // Each job asks a proxy to confirm its row.
-        link::flush(handle).await;
     }
     if handle.with(|state| state.stop.is_some()) {
         return Ok(());
     }
     let receivers = handle.with(|state| {
         let receivers = agenda.restoring_receivers(state);
-        state.marks.begin(receivers)
+        state.marks.add_receivers(&receivers)
     });
     meta0::mark(handle, receivers.into_iter().collect()).await?;
     let missing = handle.with(|state| agenda.missing(state));

@@ -11,6 +11,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use super::database::permit::Permitted;
+use super::late::{RESEND_TIME, Wait};
 use crate::proxy::{Answer, Request};
 
 pub(super) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
@@ -71,6 +72,14 @@ enum Urgency {
     /// Between a flush and a leave, clients can read from a replica that gets no writes.
     Leave,
     Other,
+}
+
+/// A request with a permit, after its answer.
+pub(super) struct Sent {
+    pub(super) request: Request,
+    pub(super) answer: Answer,
+    /// `None` if the request has ended for sure.
+    pub(super) wait: Option<Wait>,
 }
 
 struct Unsent {
@@ -245,11 +254,17 @@ impl<S: Send> Handle<S> {
         answers
     }
 
-    /// The only way to send a request that can destroy data. Returns it with its proxy and its answer.
-    pub(super) async fn send_permitted(&self, request: Permitted) -> (Request, usize, Answer) {
-        let request = request.into_request();
+    /// The only way to send a request that can destroy data.
+    pub(super) async fn send_permitted(&self, request: Permitted) -> Sent {
+        let (request, start) = (request.into_request(), self.now());
         let (proxy, answer) = self.receive(self.post(None, request.clone())).await;
-        (request, proxy, answer)
+        let now = self.now();
+        // Only a link is never queued, and only a link is sent again by its proxy.
+        let is_resent =
+            matches!(request, Request::Link { .. }) && now >= start.saturating_add(RESEND_TIME);
+        let proxy = matches!(answer, Answer::None { .. }).then_some(proxy);
+        let wait = (!answer.is_final() || is_resent).then(|| Wait::after_failure(proxy, now));
+        Sent { request, answer, wait }
     }
 
     fn post_harmless(&self, proxy: Option<usize>, request: Request) -> u64 {

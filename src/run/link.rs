@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use super::database::permit::Link;
 use super::database::{Effect, Late};
-use super::late::RESEND_TIME;
+use super::exchange::Sent;
+use super::late::Wait;
 use super::meta0::{list, mark, refresh};
 use super::report::Hindrance;
 use super::state::{Handle, pause};
@@ -102,19 +103,22 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
 async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answer), Hindrance> {
     let request = Link::request(handle.with(|state| state.mapping.digits()), links);
     let request = request.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
-    let (start, may_overlap) = handle.lock(|it, state| (it.now, state.late.has_link(it.now)));
-    let (request, proxy, answer) = handle.send_permitted(request).await;
+    let may_overlap = handle.lock(|exchange, state| state.late.has_link(exchange.now));
+    let Sent { request, answer, wait } = handle.send_permitted(request).await;
     handle.lock(|exchange, state| {
         let late =
             |row: &Peers| Late { request: request.action(), effect: Effect::Peers(row.clone()) };
-        let is_open = !answer.is_final() || exchange.now >= start.saturating_add(RESEND_TIME);
-        for (base, link) in links {
-            if is_open {
-                state.add_late(*base, late(link.new_row()), (proxy, &answer), exchange.now);
+        // A missing base has only this one row.
+        for (base, link) in links.iter().filter(|(_, link)| !link.old_row().is_empty()) {
+            if let Some(wait) = wait {
+                state.late.add(*base, late(link.new_row()), wait);
             }
-            if may_overlap && !link.old_row().is_empty() {
-                state.late.add_overlap(*base, late(link.old_row()), exchange.now);
+            if may_overlap {
+                state.late.add(*base, late(link.old_row()), Wait::after_overlap(exchange.now));
             }
+        }
+        if let Some(wait) = wait {
+            state.late.add_link(wait);
         }
     });
     Ok((request, answer))

@@ -8,14 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::cluster::{Base, Digits, Prefix};
 use crate::plan::Peers;
-use crate::proxy::{KEPT_KEY, RECEIVER_KEY};
+use crate::proxy::{KEPT_KEY, RECEIVER_KEY, names_in};
 
 #[derive(Default)]
 pub(super) struct Marks {
     /// The services that receive copies of restored bases.
     receivers: Peers,
-    /// Those of them that an earlier run has named.
-    pub(super) earlier_receivers: Peers,
+    /// Those of them that this run has added.
+    own_receivers: Peers,
     kept: BTreeMap<Base, Peers>,
     /// The bases that have since been seen to name their kept copies.
     settled: BTreeSet<Base>,
@@ -33,7 +33,7 @@ impl Marks {
     /// Adds what the properties of a meta0 service name.
     pub(super) fn read(&mut self, properties: &BTreeMap<String, String>, digits: Digits) {
         for (key, names) in properties {
-            let names = names.split(',').filter(|name| !name.is_empty()).map(str::to_owned);
+            let names = names_in(names);
             let prefix = key.strip_prefix(KEPT_KEY).and_then(|rest| rest.strip_prefix('.'));
             if let Some(prefix) = prefix.and_then(|prefix| prefix.parse::<Prefix>().ok()) {
                 self.kept.entry(Base::of(prefix, digits)).or_default().extend(names);
@@ -56,12 +56,16 @@ impl Marks {
         (key(base), names)
     }
 
-    /// Adds the receivers of this run, before its first change. Returns the property to store.
-    pub(super) fn begin(&mut self, receivers: Peers) -> Option<(String, String)> {
-        self.earlier_receivers.clone_from(&self.receivers);
-        let is_new = !receivers.is_subset(&self.receivers);
-        self.receivers.extend(receivers);
-        is_new.then(|| (RECEIVER_KEY.to_owned(), joined(&self.receivers)))
+    /// Adds the receivers of this run. Returns the property to store, if it changes.
+    pub(super) fn add_receivers(&mut self, receivers: &Peers) -> Option<(String, String)> {
+        self.own_receivers = receivers - &self.receivers;
+        self.receivers.extend(receivers.iter().cloned());
+        (!self.own_receivers.is_empty()).then(|| (RECEIVER_KEY.to_owned(), joined(&self.receivers)))
+    }
+
+    /// The receivers that an earlier run has named.
+    pub(super) fn earlier_receivers(&self) -> Peers {
+        &self.receivers - &self.own_receivers
     }
 
     pub(super) fn settle(&mut self, base: Base) {

@@ -13,7 +13,9 @@ use crate::cluster::Digits;
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
 use crate::proxy::status::is_silence;
-use crate::proxy::{AdminRequest, Answer, Database, Reference, Request, version_in};
+use crate::proxy::{
+    AdminRequest, Answer, Database, PEERS_KEY, Reference, Request, names_in, version_in,
+};
 use crate::util::first_few;
 
 /// The age from which the mapping is read again before it is used.
@@ -40,7 +42,10 @@ fn database(services: impl IntoIterator<Item: Into<String>>) -> Database {
 /// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
 async fn services(handle: &Handle) -> Result<Peers, Hindrance> {
     match handle.send(Request::Meta0Services).await {
-        Answer::Addresses(services) => Ok(Peers::from_iter(services)),
+        // After a restart, the conscience can lack some. The others name them as their peers.
+        Answer::Addresses(services) => {
+            Ok(handle.with(|state| &state.meta0_peers | &Peers::from_iter(services)))
+        }
         answer => Err(Hindrance::failed(&Request::Meta0Services, answer)),
     }
 }
@@ -110,12 +115,23 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let version = |(service, answer)| match answer {
         Answer::DatabaseProperties { system, .. } => {
             // A majority has each property, and a majority is read.
-            handle.with(|state| state.marks.read(&system, state.mapping.digits()));
+            handle.with(|state| {
+                state.marks.read(&system, state.mapping.digits());
+                state
+                    .meta0_peers
+                    .extend(system.get(PEERS_KEY).into_iter().flat_map(|it| names_in(it)));
+            });
             Some((service, version_in(system.get(VERSION_KEY)?)?))
         }
         _ => None,
     };
     let versions: BTreeMap<_, _> = up.iter().zip(answers).filter_map(version).collect();
+    let unasked = handle.with(|state| &state.meta0_peers - &services);
+    if let Some(service) = unasked.first() {
+        return Err(Hindrance::Failed {
+            message: format!("the conscience doesn't list the meta0 {service}"),
+        });
+    }
     if versions.len() <= services.len() / 2 {
         let (seen, all) = (versions.len(), services.len());
         let message = format!("only {seen} of {all} meta0 services show their version");
@@ -197,12 +213,15 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
 
 /// Reads the mapping if somebody else, or a late request, may have changed it.
 pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
-    if let Some(proxy) = handle.with(|state| state.late.silent_proxy()) {
-        handle.send_to(proxy, Request::Config).await;
-    }
     let is_old = handle.lock(|exchange, state| {
         let is_old = exchange.now.saturating_sub(state.listed) >= MAX_AGE;
         state.is_mapping_known && is_old || state.is_list_due(exchange.now)
     });
-    if is_old { list(handle).await } else { Ok(()) }
+    if !is_old {
+        return Ok(());
+    }
+    if let Some(proxy) = handle.with(|state| state.late.silent_proxy()) {
+        handle.send_to(proxy, Request::Config).await;
+    }
+    list(handle).await
 }

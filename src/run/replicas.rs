@@ -7,7 +7,9 @@ use super::state::Handle;
 use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
-use crate::proxy::{Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, version_in};
+use crate::proxy::{
+    Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, names_in, version_in,
+};
 
 /// The services that answer, and those of them that have a file of the base.
 #[derive(Debug, Clone, Default)]
@@ -32,10 +34,8 @@ pub(super) struct Properties {
 impl Properties {
     /// `None` unless there are versions, and all can be read.
     fn new(system: &BTreeMap<String, String>) -> Option<Self> {
-        let names = |key| {
-            let names = system.get(key)?.split(',').filter(|name| !name.is_empty());
-            Some(names.map(str::to_owned).collect::<Peers>()).filter(|names| !names.is_empty())
-        };
+        let names =
+            |key| Some(names_in(system.get(key)?).collect::<Peers>()).filter(|it| !it.is_empty());
         let versions = system.iter().filter(|(key, _)| key.starts_with("version:"));
         let versions = versions.map(|(key, value)| Some((key.clone(), version_in(value)?)));
         Some(Self {

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::database::Fact;
 use super::database::permit::Link;
-use super::database::{Fact, Late};
 use super::late::LateRequests;
 use super::marks::Marks;
 use super::options::RunOptions;
@@ -12,7 +12,6 @@ use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
-use crate::proxy::Answer;
 
 pub(super) type Handle = super::exchange::Handle<State>;
 
@@ -39,6 +38,8 @@ pub(super) struct State {
     pub(super) listed: Duration,
     /// Whether the meta0 services were up to date then, and have not failed since.
     pub(super) is_mapping_known: bool,
+    /// The meta0 services that have named each other as peers.
+    pub(super) meta0_peers: Peers,
     /// A meta0 service that did not answer the latest comparison.
     pub(super) silent_meta0: Option<String>,
     /// Whether a stale meta0 may have given the proxies old rows.
@@ -109,6 +110,7 @@ impl State {
             mapping: PrefixMapping::new(digits),
             listed: Duration::ZERO,
             is_mapping_known: false,
+            meta0_peers: Peers::new(),
             silent_meta0: None,
             needs_flush: false,
             is_list_doubted: false,
@@ -160,18 +162,6 @@ impl State {
     /// Whether the main task has to renew the list of meta0. An audit sends no link for this.
     pub(super) const fn is_renewal_due(&self) -> bool {
         self.is_list_doubted && self.may_link && self.report.failure.is_none()
-    }
-
-    /// Records a request that may still take effect, with the answer of its proxy.
-    pub(super) fn add_late(
-        &mut self,
-        base: Base,
-        late: Late,
-        from: (usize, &Answer),
-        now: Duration,
-    ) {
-        let (proxy, answer) = from;
-        self.late.add(base, late, matches!(answer, Answer::None { .. }).then_some(proxy), now);
     }
 
     pub(super) fn may_abandon(&self, base: Base) -> bool {

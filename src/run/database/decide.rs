@@ -239,6 +239,13 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
             actions.push(Action::Remove(RemoveFile::check(facts, goal, &service)?));
         }
     }
+    if facts.late.is_empty()
+        && lead.content.receiver.as_ref().is_some_and(|it| !row.contains(it))
+        && goal.kind != Kind::Repair
+    {
+        // Otherwise each later run would wait for that copy.
+        actions.push(Action::Announce(String::new()));
+    }
     // The database has to forget the kept copies that are removed.
     let is_last = actions.is_empty() || kept.is_empty();
     Ok(if is_last { Step::end(actions, old_copies) } else { Step::of(actions) })

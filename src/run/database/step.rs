@@ -20,11 +20,12 @@ pub(in crate::run) enum Action {
     Link(Link),
     Copy(CopyFile),
     Remove(RemoveFile),
-    /// Names the receiver of a copy in the database. A later run can't see a copy on its way.
+    /// Names the receiver of a copy in the database, since a later run can't see a copy on its way.
+    /// An empty name ends this.
     Announce(String),
     /// Raises the version of the master, so that every other copy is behind.
     Raise(String),
-    /// Remembers that the files of these services are kept, until the database can name them.
+    /// Makes the directory name the files of these services as kept, until the database does.
     Keep(Peers),
     Leave(Peers),
     /// Makes a service join the election.

@@ -4,6 +4,8 @@ use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Request};
 use crate::run::database::permit::{CopyFile, Link, Permitted, RemoveFile, StorePeers};
 use crate::run::database::{Action, Copied, Effect, Fact, Late, Memory, only};
+use crate::run::exchange::Sent;
+use crate::run::meta0::mark;
 use crate::run::replicas::Replicas;
 use crate::run::report::Hindrance;
 use crate::run::state::WaitingLink;
@@ -16,20 +18,23 @@ pub(super) async fn act(
     let Replicas { handle, base } = replicas;
     match action {
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
-        Action::Link(permit) => {
-            let (row, kept) = (permit.new_row().clone(), permit.kept().clone());
-            link(replicas, permit).await?;
-            memory.confirmed = Some(row);
-            memory.kept.extend(kept);
-        }
+        Action::Link(permit) => link(replicas, memory, permit).await?,
         Action::Copy(permit) => copy(replicas, memory, permit).await?,
         Action::Remove(permit) => remove(replicas, permit).await?,
         Action::Announce(receiver) => {
             let request = Request::Announce { base: *base, receiver };
             expect_done(&request, handle.send(request.clone()).await)?;
         }
-        Action::Raise(master) => memory.is_raised = Fact::Known(raise(replicas, master).await?),
-        Action::Keep(services) => memory.kept.extend(services),
+        Action::Raise(master) => {
+            raise(replicas, master).await?;
+            memory.is_raised = Fact::Known(true);
+        }
+        Action::Keep(services) if services.is_subset(&memory.kept) => {}
+        Action::Keep(services) => {
+            mark(handle, [handle.with(|state| state.marks.add_kept(*base, &services))].into())
+                .await?;
+            memory.kept.extend(services);
+        }
         Action::Leave(services) => replicas.leave(&services).await,
         Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
         // Any client that reads does this.
@@ -48,12 +53,10 @@ async fn send(
     request: Permitted,
     effect: Option<Effect>,
 ) -> (Request, Answer) {
-    let (request, proxy, answer) = replicas.handle.send_permitted(request).await;
-    if let Some(effect) = effect.filter(|_| !answer.is_final()) {
+    let Sent { request, answer, wait } = replicas.handle.send_permitted(request).await;
+    if let Some((effect, wait)) = effect.zip(wait) {
         let late = Late { request: request.action(), effect };
-        replicas.handle.lock(|exchange, state| {
-            state.add_late(replicas.base, late, (proxy, &answer), exchange.now);
-        });
+        replicas.handle.with(|state| state.late.add(replicas.base, late, wait));
     }
     (request, answer)
 }
@@ -76,8 +79,9 @@ fn forget_raise(memory: &mut Memory) {
 }
 
 /// Waits for the next link, which the main task sends for all bases that wait.
-async fn link(replicas: &Replicas, permit: Link) -> Result<(), Hindrance> {
+async fn link(replicas: &Replicas, memory: &mut Memory, permit: Link) -> Result<(), Hindrance> {
     let Replicas { handle, base } = replicas;
+    let (row, kept) = (permit.new_row().clone(), permit.kept().clone());
     handle.lock(|exchange, state| {
         if state.links.is_empty() {
             state.first_link = exchange.now;
@@ -85,7 +89,13 @@ async fn link(replicas: &Replicas, permit: Link) -> Result<(), Hindrance> {
         state.links.push(WaitingLink { task: handle.task, base: *base, permit });
         state.last_event = exchange.now;
     });
-    handle.until(|_, state| state.linked.remove(&handle.task)).await
+    handle.until(|_, state| state.linked.remove(&handle.task)).await?;
+    if handle.with(|state| state.row(*base)) != row {
+        return Err(Hindrance::OtherPeers);
+    }
+    memory.confirmed = Some(row);
+    memory.kept.extend(kept);
+    Ok(())
 }
 
 async fn copy(replicas: &Replicas, memory: &mut Memory, permit: CopyFile) -> Result<(), Hindrance> {
@@ -127,17 +137,16 @@ async fn remove(replicas: &Replicas, permit: RemoveFile) -> Result<(), Hindrance
     }
 }
 
-/// Returns whether the version of the master has risen.
-async fn raise(replicas: &Replicas, master: String) -> Result<bool, Hindrance> {
+/// Fails unless the version of the master rises.
+async fn raise(replicas: &Replicas, master: String) -> Result<(), Hindrance> {
     let before = replicas.properties(&master).await?;
     let request = Request::Vacuum { base: replicas.base, service: master.clone() };
     match replicas.handle.send(request.clone()).await {
         Answer::Done | Answer::Peers(_) => {}
-        answer if answer.error() == Some(status::NO_ROUTE) => return Ok(false),
         answer => return Err(Hindrance::failed(&request, answer)),
     }
     if before.has_all_of(&replicas.properties(&master).await?) {
         return Err(Hindrance::failed(&request, format!("the version on {master} did not rise")));
     }
-    Ok(true)
+    Ok(())
 }

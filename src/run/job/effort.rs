@@ -16,12 +16,16 @@ const FAILURES: u32 = 5;
 /// The number of times that a job waits for the main task.
 const WAITS: u32 = 4;
 
+/// The number of times that a job waits for silent services. One can keep stopping and starting.
+const ABSENCES: u32 = 16;
+
 /// The effort that a job has spent on one row.
 #[derive(Default)]
 pub(super) struct Effort {
     steps: u32,
     failures: u32,
     waits: u32,
+    absences: u32,
     /// The time at which the job gives up.
     end: Option<Duration>,
 }
@@ -47,7 +51,8 @@ impl Effort {
         self.steps = 0;
         let is_ending = |state: &State| state.is_mapping_known && state.late.is_ending(*base);
         match hindrance {
-            Down { .. } | NoQuorum if !awaited.is_empty() => {
+            Down { .. } | NoQuorum if !awaited.is_empty() && self.absences < ABSENCES => {
+                self.absences += 1;
                 wait_for_services(replicas, awaited).await;
                 true
             }

@@ -209,9 +209,10 @@ impl Job {
         self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));
         self.awaited.retain(|service| facts.is_awaited(service));
         let goal = self.goal(facts);
+        facts.memory.kept.clone_from(&self.memory.kept);
         if !self.has_acted {
             facts.late = handle.with(|state| {
-                for effect in earlier_effects(facts, &goal, &state.marks.earlier_receivers) {
+                for effect in earlier_effects(facts, &goal, &state.marks.earlier_receivers()) {
                     state.late.add_earlier(*base, effect);
                 }
                 state.late.of(*base)
@@ -263,7 +264,7 @@ impl Job {
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former: former.chain(&self.strays).cloned().collect(),
                 is_advancing: matches!(self.aim, Aim::Forward(_)),
-                may_abandon: state.may_abandon(base) && state.stop.is_none(),
+                may_abandon: state.may_abandon(base) && may_begin,
                 remove_kept: state.options.remove_kept,
                 clients_stopped: state.options.clients_stopped,
             }

@@ -86,6 +86,8 @@ pub(super) fn stuck(
     let is_gone_on_request = watch.may_remove_kept && (namespace.holders(base) & old).is_empty();
     let is_justified = match &*kind_of(reason) {
         "kept" => (may_keep_copies(watch, subject) || hides_kept) && !way.removes_kept,
+        // The manual's limit for dead peers that return.
+        "no_master" => watch.is_split(namespace, base),
         "last_replica" => kind == Kind::Missing && !row.is_empty(),
         "returned" => kind == Kind::Dead && survivors > 0,
         "no_old_copy" => kind == Kind::Dead && (!was_used || is_gone_on_request),

@@ -180,6 +180,13 @@ impl Watch {
         Ok(())
     }
 
+    /// Whether the peers that a fork left behind have returned, and are a majority of their old list.
+    pub(super) fn is_split(&self, namespace: &Namespace, base: Base) -> bool {
+        let returned = self.left.get(&base).map_or(Set::EMPTY, |left| *left & namespace.up());
+        let mut files = returned.iter().filter_map(|service| namespace.file(base, service));
+        files.any(|file| file.peers != namespace.row(base) && returned.is_majority_of(file.peers))
+    }
+
     /// Whether a base was restored or started empty.
     pub(super) fn is_forked(&self, base: Base) -> bool {
         self.left.contains_key(&base)
