@@ -151,6 +151,7 @@ pub(super) struct Rehearsal {
     /// The base of the latest step, and the latest wave.
     latest: Option<Base>,
     wave: usize,
+    has_begun: bool,
 }
 
 /// All copies of a base.
@@ -193,6 +194,7 @@ impl Rehearsal {
             bases: BTreeMap::new(),
             latest,
             wave: 0,
+            has_begun: false,
         }
     }
 
@@ -328,6 +330,11 @@ impl Iterator for Rehearsal {
             let request = call.request();
             let answer = self.answer(request);
             self.run.answer(&call, answer);
+            // Readers take the namespace from the first route, and that of a flush has none.
+            self.has_begun |= *request != Request::Flush;
+            if !self.has_begun {
+                continue;
+            }
             let Some(mut step) = Step::new(request, &self.namespace, self.latest) else { continue };
             (self.latest, self.wave) = (Some(step.base()), self.wave.max(call.wave));
             step.wave = self.wave;

@@ -165,7 +165,7 @@ fn a_service_under_two_names_keeps_its_copy() {
 
     let moved = twice.diff(&mapping(4, "00AF: a b c")).unwrap();
     assert_eq!((moved.moves(), moved.removals()), (1, 0));
-    assert_eq!(changes(&moved, &twice, &topology), "peers a,b,c; copy a to c; link a,b,c");
+    assert_eq!(changes(&moved, &twice, &topology), "copy a to c; peers a,b,c; link a,b,c");
 }
 
 #[test]
@@ -175,7 +175,7 @@ fn services_go_by_their_address() {
     let plan = old.rebalance(&topology, &RebalanceOptions::new(Rules::default())).unwrap();
     assert_eq!(
         changes(&plan, &old, &topology),
-        "peers a,b,c,dead; copy a to c; link a,b,c,dead; peers a,b,c; link a,b,c"
+        "copy a to c; peers a,b,c,dead; link a,b,c,dead; peers a,b,c; link a,b,c"
     );
 }
 

@@ -252,6 +252,7 @@ fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
     run(&mut player, &RunOptions::new("NS").jobs(1)).unwrap();
     let sent = player.sent.unwrap();
     let sent = sent.iter().filter_map(|[_, path, body]| outline(path, body)).dedup();
+    let sent = sent.skip_while(|request| request.contains("/cache/flush/"));
     let (before, cluster) = (mapping(2, ""), topology(SERVICES, Set::EMPTY));
     let steps = player.stage.plan.steps(&before, &cluster, "NS").unwrap().filter_map(|step| {
         let path = [Some(step.route()), step.query()].into_iter().flatten().join("?");

@@ -14,7 +14,7 @@ const REBALANCE: &str = "rebalance --services - --mapping m.json --digits 1 --re
     --missing place --min-dist 2 --max-moves-per-base 1 --max-moves 1";
 
 /// The steps of a move that change its base.
-const MOVE: [&str; 6] = ["set peers", "copy", "link", "set peers", "link", "remove"];
+const MOVE: [&str; 6] = ["copy", "set peers", "link", "set peers", "link", "remove"];
 
 /// What standard output and standard error get of the one move that there is.
 fn rebalance(options: &str) -> (String, String) {
