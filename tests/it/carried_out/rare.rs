@@ -102,3 +102,34 @@ fn the_late_copy_of_a_killed_run_is_awaited_before_a_replica_is_left_alone() {
             "services": [2, 3]}}, "writes": 60}"#,
     ]);
 }
+
+#[test]
+fn a_returned_peer_that_a_client_wakes_loses_only_what_the_manual_says() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "FileLost", "surplus": 1}, {"is_only_resized": true, "past":
+            "Stale"}], "batch": 200, "digits": 1, "faults": {"orphans": 40, "races": 10,
+            "writes_between_peers": 40}, "jobs": 2, "legs": [{"incidents": [[1, {"PageInstead":
+            504}], [5, {"FreezeProxy": 51}], [2, {"Down": 2}], [0, "Up"], [5,
+            {"LateCopyAndRestarts": 2}], [0, "Up"], [27, {"Freeze": [5, 4]}]], "pause": 32,
+            "scope": "Whole"}, {"incidents": [[5, {"Down": 6}], [43, "Kill"]], "is_back": true,
+            "pause": 102, "scope": "Whole"}, {"incidents": [[3, {"PageAfter": 503}], [4, "Up"],
+            [11, {"PageInstead": 502}], [0, {"Down": 2}], [84, "Kill"]], "scope": "Settle"}],
+            "release": "Master", "replicas": 3, "returns_singly": true, "seed": 160787, "state":
+            {"Dead": {"legs": 2, "services": [1, 0]}}}"#,
+    ]);
+}
+
+#[test]
+fn an_unused_base_gets_a_peer_while_it_is_created_and_a_service_freezes() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Unused"}, {"first": 2,
+            "past": "Written"}, {"first": 2, "is_only_resized": true, "past": "Unused"}], "batch":
+            1, "digits": 1, "faults": {"lag": 5, "races": 10, "writes_between_peers": 40}, "jobs":
+            1, "legs": [{"incidents": [[1, {"Stall": 17}], [21, {"LateCopyAndRestarts": 2}], [25,
+            {"Freeze": [4, 66]}]], "replayed_links": 3, "scope": "Whole"}, {"incidents": [[0,
+            {"Down": 3}], [4, {"FreezeProxy": 25}], [0, {"Down": 3}], [12, {"Down": 0}], [1,
+            "ReplyLost"], [5, {"Stall": 0}], [63, "Kill"]], "pause": 41, "scope": "Whole"}],
+            "release": "V5_2_3", "replicas": 2, "returns_singly": true, "seed": 514258, "state":
+            "Healthy", "wave": 2}"#,
+    ]);
+}

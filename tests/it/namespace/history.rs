@@ -173,7 +173,8 @@ impl Namespace {
             Some(ForkKind::WayBack)
         } else if new == database.agreed
             || database.master.is_some_and(|master| database.cached_peers(master) == new)
-            || old.distance(new) == 1 && self.up.is_majority_of(old)
+            // With one more service, each new majority meets each old one.
+            || old.distance(new) == 1
             || [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list))
         {
             None

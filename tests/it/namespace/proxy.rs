@@ -259,7 +259,11 @@ impl Namespace {
                 && self.dice.chance(faults.writes_between_peers)
             {
                 self.settle(*base);
+                // The request is not to blame for the services that this write brings in.
+                let summoned = std::mem::take(&mut self.serving.summoned);
                 self.write(1 - request.proxy, self.base(*base)).ok();
+                let queue = &self.databases[*base].queue;
+                self.serving.summoned = summoned.iter().filter(|it| !queue.contains(it)).collect();
             }
             let said = self.connect(service, *request).map(|()| ask(self, *base, service));
             let Said(status, message, body) = said.unwrap_or_else(|said| said);
