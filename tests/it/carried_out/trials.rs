@@ -99,6 +99,6 @@ fn an_audit_spares_the_old_copies_of_a_base_whose_empty_start_was_killed() {
         let killed = Leg { pause: 70, ..leg(&[(gap, Incident::Kill)]) };
         let legs = vec![killed, Leg { scope: Scope::Audit, ..Leg::default() }];
         let state = State::Dead { services: vec![0, 1, 2], legs: 1 };
-        Schedule { legs, state, ..one_move(0, Release::Master) }
+        Schedule { state, legs, ..one_move(0, Release::Master) }
     }));
 }
