@@ -133,3 +133,16 @@ fn an_unused_base_gets_a_peer_while_it_is_created_and_a_service_freezes() {
             "Healthy", "wave": 2}"#,
     ]);
 }
+
+#[test]
+fn a_base_stays_near_the_row_of_a_frozen_meta0() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "more_moves": 2, "past": "Stale"}],
+            "batch": 200, "digits": 1, "faults": {"lag": 5}, "jobs": 1, "legs": [{"incidents":
+            [[1, "Kill"]], "scope": {"Wave": 0}}, {"incidents": [[9, "Kill"]], "is_back": true,
+            "scope": "Whole"}, {"incidents": [[12, {"PageInstead": 502}], [5, {"FreezeMeta0":
+            1}]], "pause": 69, "replayed_links": 1, "scope": "Whole"}], "release": "Master",
+            "removes_kept": true, "replicas": 3, "seed": 636710, "state": "Healthy", "writes":
+            20}"#,
+    ]);
+}
