@@ -20,6 +20,9 @@ const PROBES: usize = 8;
 pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunError> {
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.mapping.clone());
+    if meta0::is_empty(&mapping) && plan.changes().any(|change| change.from.is_some()) {
+        return Err(RunError::Proxy { proxy: 0, message: meta0::EMPTY_LIST.to_owned() });
+    }
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
     let in_changes = plan.changes().flat_map(|change| change.from.into_iter().chain(change.to));
     let mut services = Peers::new();

@@ -27,6 +27,15 @@ const ATTEMPTS: u32 = 3;
 /// The version of the table that has the mapping.
 pub(super) const VERSION_KEY: &str = "version:main.meta1";
 
+/// A meta0 that is killed during a link can damage its file. It then lists no base, without an
+/// error and with the version of the others.
+pub(super) const EMPTY_LIST: &str =
+    "meta0 lists no base. If its log reports a damaged file, stop that meta0 service";
+
+pub(super) fn is_empty(mapping: &PrefixMapping) -> bool {
+    mapping.iter().all(|(_, row)| row.len() == 0)
+}
+
 /// The meta0 services, by what they have answered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Comparison {
@@ -169,6 +178,10 @@ async fn read(
         Answer::Mapping(mapping) if mapping.digits() == digits => mapping,
         answer => return Err(Hindrance::failed(&request, answer)),
     };
+    // No link takes the last services from a base.
+    if is_empty(&mapping) && !handle.with(|state| is_empty(&state.mapping)) {
+        return Err(Hindrance::Failed { message: EMPTY_LIST.to_owned() });
+    }
     if before.is_still_true(handle).await {
         return Ok(mapping);
     }

@@ -135,6 +135,21 @@ fn an_error_page_passes_no_check() {
 }
 
 #[test]
+fn the_empty_list_of_a_damaged_meta0_is_not_taken_for_the_mapping() {
+    for intact_lists in 0..3 {
+        let mut player = moving("12: b c d", Settings::default());
+        player.intact_lists = intact_lists;
+        let message = match run(&mut player, &options()) {
+            Ok(report) => report.failure.unwrap(),
+            Err(error) => error.to_string(),
+        };
+        assert!(message.contains("meta0 lists no base"), "{message}");
+        let Stage { namespace, subjects, .. } = &player.stage;
+        assert!(namespace.file(subjects[0].base, 0).is_some());
+    }
+}
+
+#[test]
 fn old_releases_are_refused_by_name() {
     for release in [Release::V4_2, Release::V4_7, Release::V5_2_2] {
         let error = refusal(moving("12: b c d", Settings { release, ..Settings::default() }));

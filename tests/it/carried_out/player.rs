@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use meta0::{Answer, Base, Call, Next, Run, RunError, RunOptions, RunReport};
+use meta0::{Answer, Base, Call, Next, PrefixMapping, Run, RunError, RunOptions, RunReport};
 
 use super::judge::{Verdict, fail};
 use super::schedule::Incident;
@@ -29,6 +29,8 @@ pub(super) struct Player {
     pub(super) spares_dead_bases: bool,
     /// A proxy that answers nothing.
     pub(super) silent_proxy: Option<usize>,
+    /// The number of times that meta0 lists the mapping before its file is damaged.
+    pub(super) intact_lists: usize,
     /// The method, the path and the body of each request after the checks, if a test sets this
     /// to an empty list.
     pub(super) sent: Option<Vec<[String; 3]>>,
@@ -82,6 +84,7 @@ impl Player {
             most_down: 0,
             spares_dead_bases: false,
             silent_proxy: None,
+            intact_lists: usize::MAX,
             sent: None,
             routes: Vec::new(),
             down: VecDeque::new(),
@@ -181,6 +184,12 @@ impl Player {
     fn read(&mut self, call: &Call, reply: Reply) -> Answer {
         if reply.http == Reply::NO_ANSWER {
             return Answer::none("time-out");
+        }
+        if let meta0::Request::List { digits } = call.request() {
+            let Some(left) = self.intact_lists.checked_sub(1) else {
+                return Answer::Mapping(PrefixMapping::new(*digits));
+            };
+            self.intact_lists = left;
         }
         if let Some((_, answer)) = self.listings.iter().find(|(body, _)| *body == reply.body) {
             return answer.clone();
