@@ -64,7 +64,7 @@ fn with_deaths(excuse: Excuse) -> u32 {
         Excuse::Fork(ForkKind::Restored) => 40,
         Excuse::Fork(ForkKind::StartedEmpty) => 200,
         Excuse::Fork(ForkKind::WayBack) => 70,
-        Excuse::Flaw(Flaw::RolledBack) => 3,
+        Excuse::Flaw(Flaw::RolledBack | Flaw::StaleRow) => 3,
         Excuse::Flaw(Flaw::ReturnedPeer) => 10,
     }
 }

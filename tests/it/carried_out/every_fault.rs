@@ -125,7 +125,7 @@ fn assert_all_hold(levels: &[Faults]) {
     tally.assert_within(|excuse| match excuse {
         // Three of the kinds lose writes by their definition.
         Excuse::Fork(_) => 300,
-        Excuse::Flaw(Flaw::RolledBack) => 1,
+        Excuse::Flaw(Flaw::RolledBack | Flaw::StaleRow) => 1,
         Excuse::Flaw(Flaw::ReturnedPeer) => 100,
     });
 }

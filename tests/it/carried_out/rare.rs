@@ -146,3 +146,20 @@ fn a_base_stays_near_the_row_of_a_frozen_meta0() {
             20}"#,
     ]);
 }
+
+#[test]
+fn a_meta0_that_thaws_beside_a_peer_that_is_behind_loses_only_what_the_manual_says() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Unused"}, {"past": "Stale"}],
+            "batch": 2, "digits": 1, "faults": {"lag": 5, "late_copies": 50, "slow_copies": 25,
+            "split_slaves": 40, "writes_between_peers": 10}, "jobs": 2, "legs": [{"is_back": true,
+            "scope": {"Wave": 1}}, {"incidents": [[0, {"FreezeMeta0": 1}], [23, "LateLink"], [5,
+            {"Down": 5}], [4, {"Stall": 19}], [17, {"Down": 0}], [4, {"Down": 4}], [28, {"Down":
+            1}], [31, "Kill"]], "pause": 100, "removes_kept": true, "scope": "Whole"},
+            {"incidents": [[5, {"Freeze": [6, 108]}], [3, {"PushLost": 2}], [38, {"Freeze": [4,
+            49]}], [27, {"Stall": 55}], [27, "Up"], [0, "Up"], [6, {"FreezeProxy": 66}], [56,
+            "Kill"]], "is_back": true, "removes_kept": true, "scope": "Whole"}], "patience": 0,
+            "release": "Master", "removes_kept": true, "replicas": 3, "seed": 102315, "state":
+            "Healthy", "writes": 60}"#,
+    ]);
+}

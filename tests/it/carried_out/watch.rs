@@ -8,6 +8,7 @@
 //! | `WayBack` | was acknowledged since the empty start, and the old services lack it |
 //! | `RolledBack` | is missing in a copy that kept a rolled-back change, and OpenIO prefers it |
 //! | `ReturnedPeer` | reached only one side of copies that diverged at such a link |
+//! | `StaleRow` | reached only one side of a second election, with the row of a meta0 that hung |
 //!
 //! The old copies of the first three have to survive, unless the operator asks to remove them.
 

@@ -25,7 +25,7 @@ pub(crate) struct File {
     pub(super) branch: u32,
     /// For each [flaw](super::Flaw), the acknowledged writes that it lacks because of it. No request
     /// shows them.
-    pub(crate) missed: [Writes; 2],
+    pub(crate) missed: [Writes; 3],
 }
 
 impl File {
@@ -37,7 +37,7 @@ impl File {
         spelling: None,
         keys: Vec::new(),
         branch: 0,
-        missed: [Writes::NONE; 2],
+        missed: [Writes::NONE; 3],
     };
 
     /// Whether a table has a higher version in the other file. This can hold both ways.
@@ -98,6 +98,8 @@ pub(super) struct Database {
     /// The row before the base started empty, until it returns there.
     pub(super) before_empty: Set,
     pub(super) forks: u32,
+    /// The last row far from the real one that a meta0 has told after it hung.
+    pub(super) stale_row: Set,
     /// The services that have loaded the prefixes of the base.
     pub(super) loaded: Set,
     /// For each proxy: of the first prefix, and of the prefix that the clients use.
@@ -132,6 +134,7 @@ impl Database {
             agreed: Set::EMPTY,
             before_empty: Set::EMPTY,
             forks: 0,
+            stale_row: Set::EMPTY,
         }
     }
 

@@ -74,10 +74,13 @@ pub(crate) enum Flaw {
     RolledBack,
     /// A peer that a fork left behind has returned, and the copies have diverged.
     ReturnedPeer,
+    /// A meta0 that hung has returned with an old row. A dropped service and a peer that is behind
+    /// have elected a master with it.
+    StaleRow,
 }
 
 impl Flaw {
-    pub(crate) const ALL: [Self; 2] = [Self::RolledBack, Self::ReturnedPeer];
+    pub(crate) const ALL: [Self; 3] = [Self::RolledBack, Self::ReturnedPeer, Self::StaleRow];
 }
 
 /// A file is deleted or replaced.
@@ -215,8 +218,22 @@ impl Namespace {
         self.record(base, Fact::Fork(Fork { kind, run, is_leap, left, lacking }));
     }
 
+    /// Whether a service is in an election with the row of a meta0 that hung. A run has to prevent
+    /// this if the dropped services are a majority of that row.
+    fn has_stale_row(&self, base: usize, service: Id) -> bool {
+        let database = &self.databases[base];
+        let peers = database.cached_peers(service);
+        peers == database.stale_row
+            && !peers.is_empty()
+            && peers.distance(database.agreed) > 1
+            && !(peers - database.row).is_majority_of(peers)
+    }
+
     /// Records an acknowledged write, and the files that lack it because of a flaw.
     pub(super) fn record_write(&mut self, base: usize, master: Id, write: &Writes) {
+        if self.has_stale_row(base, master) {
+            self.record(base, Fact::Loss { flaw: Flaw::StaleRow, writes: write.clone() });
+        }
         let database = &mut self.databases[base];
         database.acknowledged |= write;
         let own = database.open(master);
@@ -248,6 +265,9 @@ impl Namespace {
             let database = &self.databases[base];
             let Some(file) = database.file(winner) else { return };
             let mut writes = file.missed[flaw as usize].clone();
+            if flaw == Flaw::StaleRow && self.has_stale_row(base, winner) {
+                writes = database.acknowledged.clone() - &file.writes;
+            }
             if let Some(loser) = loser {
                 writes = writes & &database.on_disks(Set::of(loser));
             }

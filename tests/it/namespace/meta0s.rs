@@ -21,6 +21,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Meta0s {
+    /// The number of links in the mapping of the last meta0 that was stale when it thawed.
+    thawed_with: Option<usize>,
     master: usize,
     services: [Meta0; META0S.len()],
     /// For each link that has committed, the rows that it replaced.
@@ -88,7 +90,12 @@ impl Namespace {
 
     /// The meta0 that hangs continues with the mapping that it had.
     pub(crate) fn thaw_meta0(&mut self) {
-        self.meta0s.services.iter_mut().for_each(|service| service.hangs = false);
+        let Meta0s { services, links, thawed_with, .. } = &mut self.meta0s;
+        for service in services {
+            if std::mem::take(&mut service.hangs) && service.links < links.len() {
+                *thawed_with = Some(service.links);
+            }
+        }
     }
 
     /// A meta0 doesn't get the next link.
@@ -143,7 +150,11 @@ impl Namespace {
     /// The row of a base, as any meta0 tells it.
     pub(super) fn told_row(&mut self, base: usize) -> Set {
         let links = self.ask_meta0();
-        self.row_after(base, links)
+        let row = self.row_after(base, links);
+        if self.meta0s.thawed_with == Some(links) && row.distance(self.databases[base].row) > 1 {
+            self.databases[base].stale_row = row;
+        }
+        row
     }
 
     /// The answer of the conscience.
