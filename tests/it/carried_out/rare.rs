@@ -163,3 +163,75 @@ fn a_meta0_that_thaws_beside_a_peer_that_is_behind_loses_only_what_the_manual_sa
             "Healthy", "writes": 60}"#,
     ]);
 }
+
+#[test]
+#[ignore = "fails: a run drops a service while a peer with the old list is down"]
+fn a_peer_that_missed_a_whole_move_elects_no_master_with_the_dropped_service() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}], "batch": 200,
+            "digits": 1, "faults": {"lag": 5, "orphans": 40, "races": 40, "writes_between_peers":
+            40}, "jobs": 8, "legs": [{"incidents": [[25, "RequestLost"], [5, {"Down": 2}], [18,
+            "ReplyLost"]], "pause": 28, "scope": "Whole"}, {"incidents": [[1, {"Down": 6}], [30,
+            {"Down": 8}], [3, {"Down": 3}], [36, {"Down": 0}], [78, "Kill"]], "scope": "Whole"},
+            {"incidents": [[10, {"Freeze": [7, 89]}], [24, "Stop"]], "scope": "Audit"}],
+            "release": "V6", "replicas": 3, "seed": 548569, "state": "Healthy", "writes": 60}"#,
+    ]);
+}
+
+#[test]
+#[ignore = "fails: the old peers elect a master, and a peer of the row stays behind it"]
+fn dead_peers_that_return_before_a_second_restoration_cost_no_other_write() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 3, "past": "Written"}], "batch": 200, "digits": 1, "ends_back":
+            true, "faults": {"failed_fetches": 10, "writes_between_peers": 10}, "jobs": 8, "legs":
+            [{"incidents": [[0, "Up"], [15, "Kill"]], "scope": "Whole"}], "patience": 5,
+            "release": "V7", "replicas": 3, "seed": 336581, "sequel": {"dying": [2, 2, 1], "legs":
+            [{"incidents": [[39, {"PageInstead": 503}], [39, {"FreezeProxy": 44}], [4,
+            "RequestLost"], [11, "Kill"]], "is_back": true, "scope": "Whole"}]}, "state": {"Dead":
+            {"legs": 4, "services": [4, 0, 0, 3]}}, "wave": 1, "writes": 60}"#,
+        r#"{"bases": [{"first": 2, "past": "FileLost"}], "batch": 200, "digits": 1, "faults":
+            {"lag": 5, "late_links": 25, "writes_between_peers": 40}, "jobs": 1, "legs":
+            [{"incidents": [[36, {"FreezeProxy": 82}], [0, {"Down": 5}], [0, {"Stall": 36}], [12,
+            {"Down": 7}], [1, "Up"]], "pause": 115, "scope": "Audit"}, {"incidents": [[3,
+            "ReplyLost"], [2, {"Freeze": [4, 44]}], [0, "ReplyLost"], [39, {"PageInstead": 503}],
+            [14, {"Freeze": [5, 87]}], [6, "Up"], [68, "Kill"]], "scope": "Whole"}, {"incidents":
+            [[1, {"PageInstead": 502}], [41, "Kill"]], "scope": "Whole"}], "release": "Master",
+            "replicas": 3, "returns_singly": true, "seed": 818269, "sequel": {"dying": [2, 0, 2]},
+            "state": {"Dead": {"legs": 4, "services": [3, 4, 1, 3]}}, "wave": 2, "writes": 60}"#,
+    ]);
+}
+
+#[test]
+#[ignore = "fails: the judge reports the removal of a kept copy"]
+fn a_second_plan_spares_the_copies_of_a_write_that_was_cut_off() {
+    assert_all_hold(&[
+        r#"{"allows_changed": true, "bases": [{"first": 3, "more_moves": 1, "past": "Stale"},
+            {"past": "FileLost"}, {"is_only_resized": true, "past": "Unused", "surplus": -1}],
+            "batch": 2, "digits": 1, "ends_back": true, "faults": {"failed_fetches": 40,
+            "late_links": 25, "races": 10}, "jobs": 8, "legs": [{"incidents": [[11, "Up"], [33,
+            {"PageAfter": 502}], [37, "LateLink"], [88, "Kill"]], "pause": 60, "scope": "Whole"},
+            {"incidents": [[5, {"LateCopyAndRestarts": 1}], [3, {"PageInstead": 502}], [16,
+            {"Freeze": [1, 99]}], [29, "Kill"]], "scope": "Settle"}, {"incidents": [[2,
+            {"FreezeProxy": 3}], [4, "LateCopy"], [4, {"Down": 1}], [2, {"Down": 3}], [18,
+            {"LateCopyAndRestarts": 1}], [24, "LateCopy"], [0, {"PageAfter": 504}], [3, "Kill"]],
+            "is_back": true, "pause": 91, "scope": "Whole"}], "release": "V7", "removes_kept":
+            true, "replicas": 3, "returns_singly": true, "seed": 846759, "sequel": {"legs":
+            [{"incidents": [[11, {"Down": 4}], [20, {"PageInstead": 502}], [3, {"Down": 2}], [24,
+            "RequestLost"], [3, {"Down": 4}], [3, "Up"]], "scope": "Settle"}]}, "state": {"Dead":
+            {"legs": 2, "services": [3, 4, 0]}}, "writes": 5}"#,
+    ]);
+}
+
+#[test]
+#[ignore = "fails: the base is stuck, since the returned peer has other peers"]
+fn five_replicas_are_restored_although_a_dead_peer_has_returned() {
+    assert_all_hold(&[
+        r#"{"bases": [{"is_only_resized": true, "more_moves": 1, "past": "Stale"}], "batch": 1,
+            "digits": 1, "faults": {"failed_fetches": 40, "lag": 5, "orphans": 10, "races": 40,
+            "split_slaves": 40, "writes_between_peers": 10}, "jobs": 8, "patience": 1, "release":
+            "V4_8", "removes_kept": true, "replicas": 5, "returns_singly": true, "seed": 521933,
+            "sequel": {"dying": [1, 0, 2], "legs": [{"incidents": [[4, {"Freeze": [8, 110]}], [80,
+            "Stop"]], "scope": "Audit"}]}, "state": {"Dead": {"legs": 2, "services": [4, 2, 1]}},
+            "writes": 60}"#,
+    ]);
+}
