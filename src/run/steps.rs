@@ -104,7 +104,7 @@ impl Plan {
     ///
     /// let forged = String::from_utf8(file)?.replace(r#"\"to\":\"b\""#, r#"\"to\":\"c\""#);
     /// let error = plan.verify_steps(&forged, &old, &topology).unwrap_err();
-    /// assert_eq!(error.path(), "steps[7].body");
+    /// assert_eq!(error.path(), "steps[6].body");
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn verify_steps(
