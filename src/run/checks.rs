@@ -78,12 +78,14 @@ async fn check_proxies(handle: &Handle) -> Result<Preview, RunError> {
 /// Compares the meta0 services. Returns the result, if there is one, and a preview with it.
 pub(super) async fn check_meta0(handle: &Handle) -> (Option<meta0::Comparison>, Preview) {
     let mut result = meta0::compare(handle).await;
-    // During a link, the versions differ for a moment.
     for failures in 1..ATTEMPTS {
-        if !result.as_ref().is_ok_and(|comparison| comparison.stale.is_empty()) {
-            handle.sleep(pause(failures + 1)).await;
-            result = meta0::compare(handle).await;
+        match &result {
+            Ok(comparison) if comparison.stale.is_empty() => break,
+            // During a link, the versions differ for a moment.
+            Ok(_) => handle.sleep(pause(failures + 1)).await,
+            Err(_) => {}
         }
+        result = meta0::compare(handle).await;
     }
     let stale_meta0 = result.iter().flat_map(|comparison| comparison.stale.clone()).collect();
     let meta0_failure = result.as_ref().err().map(ToString::to_string);
