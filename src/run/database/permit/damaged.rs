@@ -77,7 +77,7 @@ impl Link {
         Self::new(facts, next)
     }
 
-    /// Gives a database that started empty its old services. The writes since then are cut off.
+    /// Gives a database that started empty its old services. The writes to the new one are cut off.
     pub(in crate::run::database) fn back_to_data(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
         check_old_data(facts, goal)?;
         let old_master = facts.master.known().or(row(facts)?.last()).cloned();
