@@ -1,7 +1,7 @@
 //! The steps that no master can make: for databases without a quorum, for dead ones, and to new
 //! addresses. Here the link comes first. The job then finds a master, and stores the peers.
 
-use super::facts::{Depth, only};
+use super::facts::Depth;
 use super::permit::{Link, StorePeers, check_dead, check_old_data};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
@@ -21,9 +21,10 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
     }
     // A receiver that is a peer already can have writes that the survivors lack.
     if let Some(receiver) = receivers.iter().find(|it| !facts.is_peer_of(it, &survivors)) {
-        let is_member = facts.cached(receiver).is_some();
+        // A service that an earlier plan dropped can be in the election, and name the receiver.
+        let naming = facts.members(|peers| peers.contains(receiver));
         let action =
-            if is_member { Action::Leave(only(receiver)) } else { view.copy_to(receiver)? };
+            if naming.is_empty() { view.copy_to(receiver)? } else { Action::Leave(naming) };
         return Ok(Step::of(vec![action]));
     }
     let mut actions = vec![Action::Link(Link::restore(facts, goal, next)?)];
