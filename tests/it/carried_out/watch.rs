@@ -98,6 +98,7 @@ impl Watch {
                 }
                 Fact::Fork(fork) => self.see_fork(namespace, base, &fork),
                 Fact::Copy { at } => self.copies.push(at),
+                Fact::Hidden { writes } => self.see_hidden(base, &writes),
                 Fact::Loss { flaw, writes } => {
                     *self.excusable.entry((base, Excuse::Flaw(flaw))).or_default() |= &writes;
                 }
@@ -133,6 +134,14 @@ impl Watch {
             self.excusable.remove(&key);
         }
         *self.excusable.entry((base, Excuse::Fork(fork.kind))).or_default() |= &fork.lacking;
+    }
+
+    /// The writes that a restore has cut off can't be told to be in an old copy any more.
+    fn see_hidden(&mut self, base: Base, writes: &Writes) {
+        let cut_off = self.excusable.entry((base, Excuse::Fork(ForkKind::Restored))).or_default();
+        let hidden = cut_off.clone() & writes;
+        *cut_off = cut_off.clone() - &hidden;
+        *self.excusable.entry((base, Excuse::Flaw(Flaw::ReturnedPeer))).or_default() |= &hidden;
     }
 
     /// The conditions of a copy and of a removal.

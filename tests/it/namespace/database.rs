@@ -98,6 +98,8 @@ pub(super) struct Database {
     /// The row before the base started empty, until it returns there.
     pub(super) before_empty: Set,
     pub(super) forks: u32,
+    /// The services that a fork has left behind.
+    pub(super) left: Set,
     /// The last row far from the real one that a meta0 has told after it hung.
     pub(super) stale_row: Set,
     /// The services that have loaded the prefixes of the base.
@@ -134,6 +136,7 @@ impl Database {
             agreed: Set::EMPTY,
             before_empty: Set::EMPTY,
             forks: 0,
+            left: Set::EMPTY,
             stale_row: Set::EMPTY,
         }
     }

@@ -38,6 +38,11 @@ pub(crate) enum Fact {
         at: Duration,
     },
     Destruction(Destruction),
+    /// A peer that a fork left behind has returned with the version of the master by chance. No
+    /// request shows that only its file has these writes.
+    Hidden {
+        writes: Writes,
+    },
     /// OpenIO prefers a file that lacks these acknowledged writes, because of a flaw.
     Loss {
         flaw: Flaw,
@@ -206,6 +211,7 @@ impl Namespace {
         }
         database.forks += 1;
         database.agreed = new;
+        database.left = database.left | left;
         for service in left.iter() {
             let branch = database.forks;
             if let Some(file) = &mut database.replica(service).file {
@@ -250,12 +256,31 @@ impl Namespace {
                 }
             }
         }
+        // Peers that a fork left behind have returned, and are the majority of their old list.
+        let voters = database.cached_peers(master);
+        if voters != database.row && (database.left & self.up).is_majority_of(voters) {
+            for service in (database.row - voters).iter() {
+                if let Some(file) = &mut database.replica(service).file {
+                    file.missed[Flaw::ReturnedPeer as usize] |= write;
+                }
+            }
+        }
         // A peer that a fork left behind has returned, and a proxy still sends clients there.
         if branch != 0
             && !database.row.has(master)
             && (database.on_disks(database.row) & write).is_empty()
         {
             self.record(base, Fact::Loss { flaw: Flaw::ReturnedPeer, writes: write.clone() });
+        }
+    }
+
+    /// Records that a peer has the version of its master, and so takes its changes.
+    pub(super) fn record_twin(&mut self, base: usize, peer: Id, master: &File) {
+        let database = &self.databases[base];
+        let own = database.file(peer).filter(|file| file.branch != master.branch);
+        let writes = own.map_or(Writes::NONE, |file| file.writes.clone() - &master.writes);
+        if database.left.has(peer) && !writes.is_empty() {
+            self.record(base, Fact::Hidden { writes });
         }
     }
 

@@ -115,6 +115,7 @@ impl Namespace {
                 Some((0, 0)) => {
                     change.apply_and_count(database.open(peer));
                     answers.applied.insert(peer);
+                    self.record_twin(base, peer, before);
                     continue;
                 }
                 Some((0.., 1)) => answers.ahead_by_one.insert(peer),
