@@ -178,7 +178,13 @@ impl Course {
             return only_if(Method::StartEmpty, row.is_disjoint(self.last()));
         }
         if can_elect(row) {
-            return only_if(Method::Move, self.rows[done + 1..].iter().all(can_elect));
+            only_if(Method::Move, self.rows[done + 1..].iter().all(can_elect))?;
+            // A peer that misses a whole change can elect a second master with the dropped service.
+            let begins = *row == self.rows[done] && row != self.last();
+            let absent = row.intersection(self.last()).find(|service| begins && !is_up(service));
+            return absent
+                .cloned()
+                .map_or(Ok(Method::Move), |service| Err(WithoutSteps::PeerDown { service }));
         }
         // A restore needs a new service, since the old ones don't read their peers from meta0 and
         // so can't be elected. A survivor must also stay in the row. Otherwise it could elect a
@@ -314,6 +320,12 @@ pub enum WithoutSteps {
     NoElection,
     /// The base would lose its last replica. No request can remove a base from meta0.
     LastReplica,
+    /// A service that keeps the base is down, or not in the topology. It would return with peers
+    /// that are out of date.
+    PeerDown {
+        /// The service.
+        service: String,
+    },
 }
 
 impl fmt::Display for WithoutSteps {
@@ -321,6 +333,9 @@ impl fmt::Display for WithoutSteps {
         match self {
             Self::Down { service } => {
                 write!(f, "would go to {}, which is down", Shown(service))
+            }
+            Self::PeerDown { service } => {
+                write!(f, "stays on {}, which is down", Shown(service))
             }
             Self::NoElection => f.write_str("has too few replicas up to elect a master"),
             Self::LastReplica => f.write_str("would lose its last replica"),

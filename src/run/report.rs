@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::cluster::{Base, Digits};
 use crate::plan::WithoutSteps;
-use crate::proxy::{Answer, Request};
+use crate::proxy::Request;
 use crate::util::{Shown, first_few, plural};
 
 /// The versions of OpenIO SDS with which a run works.
@@ -225,7 +225,9 @@ impl Hindrance {
 impl From<WithoutSteps> for Hindrance {
     fn from(reason: WithoutSteps) -> Self {
         match reason {
-            WithoutSteps::Down { service } => Self::Down { service },
+            WithoutSteps::Down { service } | WithoutSteps::PeerDown { service } => {
+                Self::Down { service }
+            }
             WithoutSteps::NoElection => Self::NoQuorum,
             WithoutSteps::LastReplica => Self::LastReplica,
         }
@@ -366,7 +368,7 @@ pub enum RunError {
 }
 
 impl RunError {
-    pub(super) fn proxy(proxy: usize, request: &Request, answer: &Answer) -> Self {
+    pub(super) fn proxy(proxy: usize, request: &Request, answer: impl fmt::Display) -> Self {
         Self::Proxy { proxy, message: Hindrance::failed(request, answer).to_string() }
     }
 }

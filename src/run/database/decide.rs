@@ -28,7 +28,7 @@ fn respond(view: &View<'_>) -> Decision {
         Situation::Untouched => Ok(Step::end(Vec::new(), Vec::new())),
         Situation::Unused(Some(next)) => {
             view.wait_for(&(row | &next))?;
-            Ok(Step::of(vec![Action::Link(Link::unused(facts, &next)?)]))
+            Ok(Step::of(vec![Action::Link(Link::unused(facts, goal, &next)?)]))
         }
         Situation::Unused(None) => end_unused(view),
         Situation::Stranded => Err(Hindrance::Stranded),
@@ -83,7 +83,7 @@ fn find_master(view: &View<'_>) -> Decision {
     if let Some(pair) = pair.filter(|pair| goal.passes(pair))
         && pair.difference(row).all(|service| facts.is_idle(service))
     {
-        return Ok(Step::of(vec![Action::Link(Link::check(facts, pair)?)]));
+        return Ok(Step::of(vec![Action::Link(Link::check(facts, goal, pair)?)]));
     }
     Ok(Step::against(Hindrance::NoMaster, view.favour_receiver(row)))
 }
@@ -124,13 +124,13 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     let single = next.first().filter(|_| next.len() == 1);
     if single.is_some() && next != row {
         // A single peer takes writes without an election, so clients must reach no other.
-        return Ok(Step::of(vec![Action::Link(Link::check(facts, next)?)]));
+        return Ok(Step::of(vec![Action::Link(Link::check(facts, goal, next)?)]));
     }
     // The election changes the peers too, so it needs this check even if they are stored.
     let store = StorePeers::check(facts, goal, next)?;
     actions.extend((lead.stored != *next).then_some(Action::StorePeers(store)));
     if next != row {
-        actions.push(Action::Link(Link::check(facts, next)?));
+        actions.push(Action::Link(Link::check(facts, goal, next)?));
     }
     actions.extend(view.elect(lead, next));
     // The old copy must never win an election, and the writes of a single replica raise no version.

@@ -1,6 +1,6 @@
 //! What is known of a database after one look.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::{Peers, has_quorum};
 
@@ -117,6 +117,9 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) copies: BTreeMap<String, Copied>,
     /// Services with kept copies that the database doesn't name yet.
     pub(in crate::run) kept: Peers,
+    /// For each service whose copy it has read: the lists of peers that the service had then, and
+    /// those that were stored since. A service that goes silent returns with one of them.
+    pub(in crate::run) lists: BTreeMap<String, BTreeSet<Peers>>,
     /// The row that it has linked, or that the directory has confirmed.
     pub(in crate::run) confirmed: Option<Peers>,
     /// Whether the version of the master has risen since the latest copy and the latest change of
@@ -287,6 +290,18 @@ impl Facts {
             (Some(row), Some(lead)) => Fact::Known(lead.stored != *row || lead.cached != *row),
             _ => Fact::Unknown,
         }
+    }
+
+    /// The lists of peers that a service uses or will use. `None` unless the look has shown them all.
+    pub(in crate::run) fn lists_of(&self, service: &str) -> Option<BTreeSet<Peers>> {
+        let lists = [self.cached(service), self.stored(service).or(self.row.known())];
+        (self.lacks_file(service) || self.content(service).is_some())
+            .then(|| lists.into_iter().flatten().cloned().collect())
+    }
+
+    /// Whether a service has not answered since the start, and the plan takes it out of the row.
+    pub(super) fn is_given_up(&self, service: &str, last: &Peers) -> bool {
+        self.is_dead(service) && !last.contains(service)
     }
 
     /// All lists of peers that a service was seen to use, or to store for its next election.

@@ -19,10 +19,10 @@
 //! A copy overwrites its receiver whenever it arrives. So it comes first, while no list names the
 //! receiver. The receiver fetches what it lacks when it joins the election.
 //!
-//! A service that is down can't be seen, and may return with older peers. It then finds a majority
-//! only with a service that was dropped. The old copy there stores the new peers, and so refuses
-//! its writes. Without a file, the dropped service would create the database again and accept them.
-//! So an old copy stays until all remaining peers have been seen.
+//! A service that is down can't be seen, and returns with the peers that it had. So the peers never
+//! get further than one service from the list of a silent peer that stays. And an old copy stays
+//! until all remaining peers have been seen: it stores the new peers, and so refuses the writes of an
+//! older list. Without a file, the dropped service would create the database again and accept them.
 //!
 //! # Situations
 //!

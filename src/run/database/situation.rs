@@ -65,17 +65,7 @@ fn by_services(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation>
                 return Some(Situation::WithoutQuorum(goal.course.rows[later].clone()));
             }
             (_, Ok(Method::Link)) => return Some(Situation::Readdressed),
-            (_, Ok(Method::Move)) => {
-                // The directory may return with the first row. If a majority of that row has left,
-                // it would create a second database for the clients.
-                let leaves = |it: &str| !goal.target.contains(it) && !facts.is_dead(it);
-                if let Some(service) = facts.silent_directory.clone()
-                    && !point.is_joined
-                    && goal.course.rows.first().is_some_and(|first| has_quorum(first, leaves))
-                {
-                    return Some(Situation::Blocked(Hindrance::Down { service }));
-                }
-            }
+            (_, Ok(Method::Move)) => {}
         }
     }
     // An empty file counts for a majority, so a candidate has to hear from the newest copy.

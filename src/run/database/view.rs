@@ -18,9 +18,9 @@ impl View<'_> {
     /// Fails while the run waits for one of these services, unless the plan replaces it as dead.
     pub(super) fn wait_for(&self, services: &Peers) -> Check<()> {
         let Self { facts, goal, .. } = *self;
-        let is_replaced = |it: &String| facts.is_dead(it) && !goal.course.last().contains(it);
-        let is_awaited =
-            |it: &&String| goal.is_advancing && facts.is_awaited(it) && !is_replaced(it);
+        let is_awaited = |it: &&String| {
+            goal.is_advancing && facts.is_awaited(it) && !facts.is_given_up(it, goal.course.last())
+        };
         let service = services.iter().find(is_awaited).cloned();
         service.map_or(Ok(()), |service| Err(Hindrance::Down { service }))
     }

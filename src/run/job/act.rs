@@ -67,6 +67,7 @@ async fn store_peers(
     permit: StorePeers,
 ) -> Result<(), Hindrance> {
     forget_raise(memory);
+    memory.lists.values_mut().for_each(|lists| lists.extend(permit.new_peers()));
     let effect = permit.new_peers().map(Effect::Peers);
     let (request, answer) = send(replicas, permit.request(replicas.base), effect).await;
     expect_done(&request, answer).inspect(|()| memory.kept.clear())

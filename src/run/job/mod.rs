@@ -208,6 +208,9 @@ impl Job {
         }
         self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));
         self.awaited.retain(|service| facts.is_awaited(service));
+        for service in facts.replicas.keys() {
+            self.memory.lists.extend(facts.lists_of(service).map(|it| (service.clone(), it)));
+        }
         let goal = self.goal(facts);
         facts.memory.kept.clone_from(&self.memory.kept);
         if !self.has_acted {

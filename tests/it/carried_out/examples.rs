@@ -234,6 +234,26 @@ fn a_stuck_base_does_not_stop_the_others() {
 }
 
 #[test]
+fn a_base_is_left_alone_while_a_peer_that_stays_is_down() {
+    let mut player = moving("12: b c d | 34: a b d", Settings::default());
+    player.stage.namespace.stop("c:1");
+    let report = run(&mut player, &options()).unwrap();
+    let [stuck] = &report.stuck[..] else { panic!("{report:?}") };
+    assert_eq!(stuck.reason, Hindrance::Down { service: "c:1".to_owned() });
+    assert_eq!((report.done, stuck.half_changed, player.watch.copies.len()), (1, false, 1));
+    player.stage.namespace.start("c:1");
+    complete(&mut player, options(), false);
+}
+
+#[test]
+fn a_plan_made_from_the_empty_list_of_a_damaged_meta0_is_refused() {
+    let plan = PrefixMapping::new(mapping(2, "").digits()).diff(&mapping(2, "12: d e f")).unwrap();
+    let mut player = moving("12: b c d", Settings::default());
+    (player.stage.plan, player.intact_lists) = (plan, 0);
+    assert!(refusal(player).to_string().contains("meta0 lists no base"));
+}
+
+#[test]
 fn a_run_that_is_asked_to_stop_leaves_no_base_half_changed() {
     for requests in 0..100 {
         let mut player = moving("12: b c d | 34: b c e | 56: b c f", Settings::default());

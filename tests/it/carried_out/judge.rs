@@ -88,6 +88,8 @@ pub(super) fn stuck(
         "kept" => (may_keep_copies(watch, subject) || hides_kept) && !way.removes_kept,
         // The manual's limit for dead peers that return.
         "no_master" => watch.is_split(namespace, base),
+        // A peer that stays would miss the whole change.
+        "down" => !((row & if way.ends_back { old } else { new }) - namespace.up()).is_empty(),
         "last_replica" => kind == Kind::Missing && !row.is_empty(),
         "returned" => kind == Kind::Dead && survivors > 0,
         "no_old_copy" => kind == Kind::Dead && (!was_used || is_gone_on_request),

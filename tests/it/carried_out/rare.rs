@@ -165,7 +165,6 @@ fn a_meta0_that_thaws_beside_a_peer_that_is_behind_loses_only_what_the_manual_sa
 }
 
 #[test]
-#[ignore = "fails: a run drops a service while a peer with the old list is down"]
 fn a_peer_that_missed_a_whole_move_elects_no_master_with_the_dropped_service() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}], "batch": 200,
@@ -179,7 +178,6 @@ fn a_peer_that_missed_a_whole_move_elects_no_master_with_the_dropped_service() {
 }
 
 #[test]
-#[ignore = "fails: the old peers elect a master, and a peer of the row stays behind it"]
 fn dead_peers_that_return_before_a_second_restoration_cost_no_other_write() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 3, "past": "Written"}], "batch": 200, "digits": 1, "ends_back":
@@ -202,7 +200,6 @@ fn dead_peers_that_return_before_a_second_restoration_cost_no_other_write() {
 }
 
 #[test]
-#[ignore = "fails: the judge reports the removal of a kept copy"]
 fn a_second_plan_spares_the_copies_of_a_write_that_was_cut_off() {
     assert_all_hold(&[
         r#"{"allows_changed": true, "bases": [{"first": 3, "more_moves": 1, "past": "Stale"},
@@ -223,7 +220,6 @@ fn a_second_plan_spares_the_copies_of_a_write_that_was_cut_off() {
 }
 
 #[test]
-#[ignore = "fails: the base is stuck, since the returned peer has other peers"]
 fn five_replicas_are_restored_although_a_dead_peer_has_returned() {
     assert_all_hold(&[
         r#"{"bases": [{"is_only_resized": true, "more_moves": 1, "past": "Stale"}], "batch": 1,

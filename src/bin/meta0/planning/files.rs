@@ -1,7 +1,7 @@
 //! The output files of a planning command: the new mapping and the plan, which can have steps. They
 //! are written even if nothing changes. Otherwise an older file could be taken for the result.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use meta0::{Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
@@ -186,12 +186,14 @@ fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<St
 
 /// Notes about the bases that have no steps although their new services are up.
 pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = String> {
-    [WithoutSteps::NoElection, WithoutSteps::LastReplica].into_iter().filter_map(|reason| {
-        let bases: Vec<_> =
-            all.iter().filter(|(_, other)| *other == reason).map(|(base, _)| *base).collect();
+    let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+    for (base, reason) in all.iter().filter(|(_, it)| !matches!(it, WithoutSteps::Down { .. })) {
+        by_reason.entry(reason.to_string()).or_default().push(*base);
+    }
+    by_reason.into_iter().map(|(reason, bases)| {
         let have =
             agree(bases.len(), "base has no steps, since it", "bases have no steps, since each");
-        (!bases.is_empty()).then(|| format!("{have} {reason} ({})", first_bases(&bases)))
+        format!("{have} {reason} ({})", first_bases(&bases))
     })
 }
 

@@ -1,6 +1,6 @@
 //! The conditions for storing peers and for linking where no master can change the peers one by one.
 
-use super::ordinary::{Check, check_late, lead, refuse_late, require, row};
+use super::ordinary::{Check, check_late, check_silent_directory, lead, refuse_late, require, row};
 use super::request::{Link, StorePeers};
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Fact, Facts, is_adjacent};
@@ -16,9 +16,14 @@ impl Link {
 
     /// Changes the row of a database that was never used. If a client creates it meanwhile, its
     /// peers are adjacent to the new row.
-    pub(in crate::run::database) fn unused(facts: &Facts, next: &Peers) -> Check<Self> {
+    pub(in crate::run::database) fn unused(
+        facts: &Facts,
+        goal: &Goal<'_>,
+        next: &Peers,
+    ) -> Check<Self> {
         let row = row(facts)?;
         check_late(facts, next)?;
+        check_silent_directory(facts, goal, next)?;
         require(is_adjacent(row, next), Hindrance::OtherPeers)?;
         // An acknowledged write is on a majority, so there is none.
         require(has_quorum(row, |it| facts.lacks_file(it)), Hindrance::NoQuorum)?;

@@ -15,7 +15,7 @@ impl StorePeers {
         next: &Peers,
     ) -> Check<Self> {
         let lead = lead(facts)?;
-        check_change(facts, next)?;
+        check_change(facts, goal, next)?;
         // Writes to a single replica raise no version. A second peer that lacks some of them could
         // be elected, unless it is behind for another reason.
         let is_ahead = facts.memory.is_raised == Fact::Known(true) || goal.clients_stopped;
@@ -44,8 +44,12 @@ impl StorePeers {
 }
 
 impl Link {
-    pub(in crate::run::database) fn check(facts: &Facts, next: &Peers) -> Check<Self> {
-        check_change(facts, next)?;
+    pub(in crate::run::database) fn check(
+        facts: &Facts,
+        goal: &Goal<'_>,
+        next: &Peers,
+    ) -> Check<Self> {
+        check_change(facts, goal, next)?;
         Self::new(facts, next)
     }
 
@@ -70,22 +74,52 @@ impl Link {
 }
 
 /// The condition for storing and for linking other peers.
-fn check_change(facts: &Facts, next: &Peers) -> Check<()> {
+fn check_change(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
     let mut lists = facts.lists();
     lists.push(row(facts)?.clone());
     check_late(facts, next)?;
     // Two lists that are further apart have majorities without a common service.
     require(lists.iter().all(|list| is_adjacent(list, next)), Hindrance::OtherPeers)?;
-    // A single peer takes writes without an election, even if only an old row names it.
-    if let Some(service) = facts.silent_directory.clone() {
-        require(
-            lists.iter().chain([next]).all(|list| list.len() > 1),
-            Hindrance::Down { service },
-        )?;
+    if !lists.contains(next) {
+        check_unseen_peers(facts, goal, next)?;
     }
+    check_silent_directory(facts, goal, next)?;
     // Without the service that is dropped, a majority must still have every write.
     let drops = lists.iter().any(|list| !list.is_subset(next));
     require(!drops || has_quorum(next, |it| facts.is_current(it)), Hindrance::NoQuorum)
+}
+
+/// Fails if a peer that stays may return with a list far from `next`. It would invite the dropped
+/// services with that list, and they could elect a second master.
+fn check_unseen_peers(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
+    for service in row(facts)? & next {
+        let lists = facts.memory.lists.get(&service);
+        let is_near = facts.lists_of(&service).is_some()
+            || lists.is_some_and(|lists| lists.iter().all(|list| is_adjacent(list, next)));
+        // Of two dead peers, one has to be replaced first.
+        if !is_near && !facts.is_given_up(&service, goal.course.last()) {
+            let is_up = facts.is_up(&service);
+            return Err(if is_up {
+                Hindrance::Behind { service }
+            } else {
+                Hindrance::Down { service }
+            });
+        }
+    }
+    Ok(())
+}
+
+/// Fails if a service of the directory may return with an old row that can take writes by itself.
+pub(super) fn check_silent_directory(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
+    let Some(service) = facts.silent_directory.clone() else { return Ok(()) };
+    let row = row(facts)?;
+    // A single peer takes writes without an election.
+    let has_single = facts.lists().iter().chain([row, next]).any(|list| list.len() == 1);
+    // If a majority of the first row leaves, it can create a second database for the clients.
+    let leaves = |it: &str| !goal.target.contains(it) && !facts.is_dead(it);
+    let begins = goal.target != *row && goal.course.rows.contains(row);
+    let goes_far = begins && has_quorum(&goal.course.rows[0], leaves);
+    require(!has_single && !goes_far, Hindrance::Down { service })
 }
 
 /// Fails if a late request can overwrite one of these peers, or bring back a list far from them.

@@ -80,15 +80,27 @@ impl World<'_> {
         self.is_quiet(new, |late| late == new)
     }
 
-    /// The new list differs by one service from every list in use. To drop a peer, a majority of the
-    /// others has the version of the master.
+    /// The new list differs by one service from every list in use, those of silent peers included.
+    /// To drop a peer, a majority of the others has the version of the master.
     fn is_step(&self, new: Set) -> bool {
         let lists = self.lists();
-        let has_single = is_single(new) || lists.iter().any(|list| is_single(*list));
+        let given_up = self.all(&[Seen::Dead]) & !self.rows[self.rows.len() - 1];
+        let unseen = self.row & new & self.all(&[Seen::Unread, Seen::Dead, Seen::Stopped]);
+        let is_known = self.also.last_seen.is_some_and(|list| is_near(list, new));
         self.is_quiet_for_step(new)
+            && (unseen & !given_up == 0 || is_known || lists.contains(&new))
             && lists.iter().all(|list| is_near(*list, new))
             && (lists.iter().all(|list| list & !new == 0) || is_majority(self.current(), new))
-            && !(has_single && self.also.is_directory_silent)
+            && self.survives_old_row(new)
+    }
+
+    /// Whether no row that a silent directory may have can take writes by itself.
+    fn survives_old_row(&self, new: Set) -> bool {
+        let has_single = is_single(new) || self.lists().iter().any(|list| is_single(*list));
+        let leaving = !self.target & !self.all(&[Seen::Dead]);
+        let begins = self.row != self.target && self.rows.contains(&self.row);
+        !self.also.is_directory_silent
+            || !(has_single || begins && is_majority(leaving, self.rows[0]))
     }
 
     fn is_way_back(&self, new: Set) -> bool {
@@ -123,7 +135,8 @@ impl World<'_> {
         let is_unused = is_near(row, new)
             && is_majority(empty, row)
             && self.holders() & row == 0
-            && new & !row & !empty == 0;
+            && new & !row & !empty == 0
+            && self.survives_old_row(new);
         let is_readdressed = self.kind == Kind::Readdress
             && Some(&new) == self.rows.last()
             && self.holders() & row & !new == 0

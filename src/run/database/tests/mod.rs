@@ -74,8 +74,8 @@ fn check_permits(step: usize) {
         let near = (0..SERVICES).map(|service| world.row ^ 1 << service);
         for next in near.chain(world.rows.iter().copied()).filter(|list| *list != 0).map(peers) {
             grant(0, StorePeers::check(facts, goal, &next).map(Action::StorePeers));
-            grant(1, Link::check(facts, &next).map(Action::Link));
-            grant(2, Link::unused(facts, &next).map(Action::Link));
+            grant(1, Link::check(facts, goal, &next).map(Action::Link));
+            grant(2, Link::unused(facts, goal, &next).map(Action::Link));
             grant(3, Link::restore(facts, goal, &next).map(Action::Link));
         }
         for service in (0..SERVICES).map(name) {

@@ -65,6 +65,8 @@ pub(super) struct Circumstances {
     /// The kept copies that the database names, and those that only the job knows.
     pub(super) kept: [Set; 2],
     pub(super) copied: Set,
+    /// The list that all services had at an earlier look.
+    pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
     pub(super) permissions: Permissions,
 }
@@ -162,6 +164,9 @@ impl World<'_> {
             memory: Memory {
                 copies: peers(also.copied).into_iter().map(|it| (it, Copied::Done)).collect(),
                 kept: peers(also.kept[1]),
+                lists: (0..SERVICES)
+                    .filter_map(|it| Some((name(it), [peers(also.last_seen?)].into())))
+                    .collect(),
                 is_raised: if also.is_raised { Fact::Known(true) } else { Fact::Unknown },
                 ..Memory::default()
             },
@@ -196,6 +201,11 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { copied: all, is_raised: true, ..usual },
         allowed(Permissions { clients_stopped: true, ..none }),
     ];
+    list.extend(lists[..2.min(lists.len())].iter().map(|&seen| Circumstances {
+        last_seen: Some(seen),
+        copied: all,
+        ..usual
+    }));
     let late = [Pending::Anything, Pending::File(0), Pending::File(3)].into_iter();
     let late = late.chain(lists.iter().map(|list| Pending::Peers(*list)));
     list.extend(late.map(|late| Circumstances {
