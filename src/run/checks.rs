@@ -20,7 +20,7 @@ const PROBES: usize = 8;
 pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunError> {
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.mapping.clone());
-    if let Some(base) = plan.changed_bases().find(|base| mapping.services_of(*base).len() == 0) {
+    if let Some(base) = plan.changed_bases().next().filter(|_| meta0::is_empty(&mapping)) {
         check_missing(handle, base).await?;
     }
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
@@ -123,19 +123,13 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
     }
 }
 
-/// Checks that a base which the list lacks is missing. A link would cut its data off otherwise.
+/// Checks an empty list at one base. If meta0 is only damaged, a link would cut all data off.
 async fn check_missing(handle: &Handle, base: Base) -> Result<(), RunError> {
     let request = Request::Has { base, services: Vec::new() };
     match ask(handle, 0, &request).await {
         // meta0 calls itself "partially initiated" or "partially missing".
         Answer::Error { message, .. } if message.contains("partially") => Ok(()),
-        _ if handle.with(|state| meta0::is_empty(&state.mapping)) => {
-            Err(RunError::Proxy { proxy: 0, message: meta0::EMPTY_LIST.to_owned() })
-        }
-        Answer::Peers(_) => {
-            Err(RunError::proxy(0, &request, "meta0_list lacks a base that exists"))
-        }
-        answer => Err(RunError::proxy(0, &request, &answer)),
+        _ => Err(RunError::Proxy { proxy: 0, message: meta0::EMPTY_LIST.to_owned() }),
     }
 }
 

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::cluster::{Base, Digits};
 use crate::plan::WithoutSteps;
-use crate::proxy::Request;
+use crate::proxy::{Answer, Request};
 use crate::util::{Shown, first_few, plural};
 
 /// The versions of OpenIO SDS with which a run works.
@@ -368,7 +368,7 @@ pub enum RunError {
 }
 
 impl RunError {
-    pub(super) fn proxy(proxy: usize, request: &Request, answer: impl fmt::Display) -> Self {
+    pub(super) fn proxy(proxy: usize, request: &Request, answer: &Answer) -> Self {
         Self::Proxy { proxy, message: Hindrance::failed(request, answer).to_string() }
     }
 }
