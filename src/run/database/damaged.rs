@@ -27,7 +27,9 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
             if naming.is_empty() { view.copy_to(receiver)? } else { Action::Leave(naming) };
         return Ok(Step::of(vec![action]));
     }
-    let mut actions = vec![Action::Link(Link::restore(facts, goal, next)?)];
+    // A survivor can still be in the election with a list that has a dropped service.
+    let link = Link::restore(facts, goal, next)?;
+    let mut actions = vec![Action::Leave(survivors.clone()), Action::Link(link)];
     if !survivors.is_empty() {
         actions.extend(view.favour_receiver(next));
     }

@@ -77,15 +77,18 @@ fn wait_for_late_peers(facts: &Facts) -> Check<()> {
 }
 
 fn find_master(view: &View<'_>) -> Decision {
+    let step = || Step::against(Hindrance::NoMaster, view.favour_receiver(view.row));
+    Ok(link_pair(view)?.unwrap_or_else(step))
+}
+
+/// The step for a single replica that is in the election with a second peer which isn't. Before
+/// OpenIO 5.2.2, that peer votes only if the row names it.
+fn link_pair(view: &View<'_>) -> Check<Option<Step>> {
     let View { facts, goal, row } = *view;
-    // Before OpenIO 5.2.2, the second peer of a single replica votes only if the row names it.
     let pair = row.first().filter(|_| row.len() == 1).and_then(|single| facts.cached(single));
-    if let Some(pair) = pair.filter(|pair| goal.passes(pair))
-        && pair.difference(row).all(|service| facts.is_idle(service))
-    {
-        return Ok(Step::of(vec![Action::Link(Link::check(facts, goal, pair)?)]));
-    }
-    Ok(Step::against(Hindrance::NoMaster, view.favour_receiver(row)))
+    let is_absent = |service: &String| facts.is_idle(service) && !facts.is_current(service);
+    let pair = pair.filter(|pair| goal.passes(pair) && pair.difference(row).all(is_absent));
+    pair.map(|pair| Ok(Step::of(vec![Action::Link(Link::check(facts, goal, pair)?)]))).transpose()
 }
 
 /// Makes a slave fetch the file of the master, although their versions are the same.
@@ -161,7 +164,7 @@ fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>
         return Err(Hindrance::SingleReplica);
     }
     let drops = [row, &lead.stored, &lead.cached].iter().any(|peers| !peers.is_subset(next));
-    Ok(view.catch_up(lead, drops.then_some(next)))
+    Ok(link_pair(view)?.or_else(|| view.catch_up(lead, drops.then_some(next))))
 }
 
 /// Takes a row forward to the peers that the database uses.

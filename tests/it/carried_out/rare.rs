@@ -231,3 +231,61 @@ fn five_replicas_are_restored_although_a_dead_peer_has_returned() {
             "writes": 60}"#,
     ]);
 }
+
+#[test]
+fn a_survivor_with_an_old_list_leaves_before_a_base_is_restored() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written", "surplus": -1}], "batch": 2, "digits": 1, "faults":
+            {"failed_fetches": 10, "orphans": 10}, "jobs": 8, "legs": [{"incidents": [[32,
+            {"PushLost": 1}], [13, {"LateCopyAndRestarts": 3}], [3, {"Down": 0}], [1, {"Down":
+            4}], [1, {"PushLost": 2}], [27, "Up"], [1, {"PageInstead": 503}], [7, "Kill"]],
+            "pause": 75, "scope": "Whole"}, {"incidents": [[1, {"Down": 2}], [26, {"PageAfter":
+            504}], [2, "RequestLost"]], "pause": 90, "scope": "Whole"}], "patience": 1,
+            "release": "Master", "replicas": 3, "seed": 26853, "state": "Healthy", "wave": 1,
+            "writes": 5}"#,
+        r#"{"allows_changed": true, "bases": [{"first": 2, "past": "Written", "surplus": -1}],
+            "batch": 200, "digits": 1, "faults": {"lag": 5, "races": 40, "split_slaves": 40,
+            "writes_between_peers": 10}, "jobs": 1, "legs": [{"incidents": [[3, {"Stall": 62}],
+            [32, {"PushLost": 2}], [33, "ReplyLost"], [5, {"PageAfter": 503}], [98, "Kill"]],
+            "pause": 60, "scope": "Whole"}, {"incidents": [[5, {"Down": 6}], [71, "Kill"]],
+            "scope": "Whole"}, {"incidents": [[0, {"Down": 7}], [2, {"Down": 3}], [46, "Stop"]],
+            "pause": 1, "scope": "Whole"}], "release": "V4_8", "removes_kept": true, "replicas":
+            3, "returns_singly": true, "seed": 786819, "state": "Healthy", "wave": 2, "writes":
+            60}"#,
+    ]);
+}
+
+#[test]
+fn a_returned_peer_that_has_fetched_the_empty_base_costs_only_its_own_writes() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}, {"first": 1,
+            "is_only_resized": true, "past": "Written"}], "batch": 1, "digits": 1, "ends_back":
+            true, "faults": {"failed_fetches": 40, "races": 40, "split_slaves": 10,
+            "writes_between_peers": 40}, "jobs": 2, "legs": [{"incidents": [[1, "Up"], [2,
+            {"PageInstead": 503}], [3, {"FreezeProxy": 49}], [31, {"PushLost": 1}], [0, {"Down":
+            6}], [77, "Kill"]], "scope": "Whole"}, {"incidents": [[98, "Kill"]], "pause": 108,
+            "scope": "Settle"}], "patience": 0, "release": "V6", "replicas": 2, "seed": 728555,
+            "sequel": {"dying": [2, 1, 0], "legs": [{"incidents": [[25, "Up"], [4, {"PageAfter":
+            502}], [35, "ReplyLost"], [0, "Up"], [2, "LateLink"], [4, {"Down": 2}], [4, "Up"],
+            [14, "Kill"]], "scope": {"Wave": 1}}]}, "state": {"Dead": {"legs": 1, "services": [1,
+            2, 0, 4]}}, "wave": 2, "writes": 60}"#,
+    ]);
+}
+
+#[test]
+fn a_master_whose_second_peer_is_not_in_the_row_gets_it_linked() {
+    assert_all_hold(&[
+        r#"{"bases": [{"more_moves": 2, "past": "FileLost"}, {"past": "Stale", "surplus": -1},
+            {"past": "Stale", "surplus": 1}], "batch": 200, "digits": 1, "faults":
+            {"failed_fetches": 10, "late_links": 25, "split_slaves": 10}, "jobs": 1, "legs":
+            [{"incidents": [[5, {"LateCopyAndRestarts": 2}], [32, {"Down": 0}], [14,
+            {"FreezeProxy": 80}], [2, {"Freeze": [0, 65]}], [27, "ReplyLost"], [3, "Kill"]],
+            "is_back": true, "pause": 58, "scope": "Whole"}, {"incidents": [[22, {"Down": 8}],
+            [17, "Up"], [33, {"Freeze": [3, 58]}], [18, {"PageInstead": 502}], [30, "Up"], [23,
+            "Kill"]], "removes_kept": true, "replayed_links": 255, "scope": "Whole"},
+            {"incidents": [[11, {"Freeze": [4, 119]}], [6, "Up"], [2, "ReplyLost"], [16, {"Down":
+            6}]], "is_back": true, "pause": 18, "scope": "Whole"}], "release": "Master",
+            "removes_kept": true, "replicas": 2, "returns_singly": true, "seed": 443056, "state":
+            {"Dead": {"legs": 2, "services": [2]}}, "wave": 1}"#,
+    ]);
+}

@@ -284,6 +284,17 @@ impl Namespace {
         }
     }
 
+    /// Records what a peer that a fork left behind loses when it returns, and fetches the base.
+    pub(super) fn record_fetch(&mut self, base: usize, slave: Id, old: Option<File>) {
+        let database = &mut self.databases[base];
+        if let Some(old) = old.filter(|_| (database.left - database.row).has(slave))
+            && let Some(new) = database.replica(slave).file.as_mut()
+            && new.branch != old.branch
+        {
+            new.missed[Flaw::ReturnedPeer as usize] |= &(old.writes - &new.writes);
+        }
+    }
+
     /// Records that the file of `winner` replaces that of `loser`, or else becomes the master's.
     pub(super) fn record_preference(&mut self, base: usize, winner: Id, loser: Option<Id>) {
         for flaw in Flaw::ALL {

@@ -166,7 +166,8 @@ impl Namespace {
         if (self.serving.summoned - database.row).has(slave) {
             self.destroy(base, slave, file, Means::Summons);
         } else {
-            database.replica(slave).file = file;
+            let old = std::mem::replace(&mut database.replica(slave).file, file);
+            self.record_fetch(base, slave, old);
         }
     }
 
