@@ -89,10 +89,12 @@ fn check_change(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
     require(!drops || has_quorum(next, |it| facts.is_current(it)), Hindrance::NoQuorum)
 }
 
-/// Fails if a peer that stays may return with a list far from `next`. It would invite the dropped
-/// services with that list, and they could elect a second master.
+/// Fails if a peer that this change keeps may return with a list far from `next`. It would invite the
+/// dropped services with that list, and they could elect a second master.
 fn check_unseen_peers(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
-    for service in row(facts)? & next {
+    let row = row(facts)?;
+    let after = goal.course.point(row).and_then(|point| goal.course.rows.get(point.done + 1));
+    for service in &(row & next) & after.unwrap_or(row) {
         let lists = facts.memory.lists.get(&service);
         let is_near = facts.lists_of(&service).is_some()
             || lists.is_some_and(|lists| lists.iter().all(|list| is_adjacent(list, next)));

@@ -86,6 +86,10 @@ impl World<'_> {
         let lists = self.lists();
         let given_up = self.all(&[Seen::Dead]) & !self.rows[self.rows.len() - 1];
         let unseen = self.row & new & self.all(&[Seen::Unread, Seen::Dead, Seen::Stopped]);
+        let joined = self.rows.windows(2).rfind(|it| {
+            self.row == it[0] || self.row == it[0] | it[1] && !self.rows.contains(&self.row)
+        });
+        let unseen = unseen & joined.map_or(self.row, |change| change[1]);
         let is_known = self.also.last_seen.is_some_and(|list| is_near(list, new));
         self.is_quiet_for_step(new)
             && (unseen & !given_up == 0 || is_known || lists.contains(&new))
