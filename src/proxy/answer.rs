@@ -18,6 +18,9 @@ use crate::util::Shown;
 /// The maximum number of characters of a message.
 const MESSAGE: usize = 300;
 
+/// The start of the message of an error that isn't in the format of OpenIO.
+const FOREIGN: &str = "not an answer of OpenIO";
+
 /// The answer to a [`Request`](crate::Request), which has an example. Prints as the reason of a
 /// failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -167,6 +170,16 @@ impl Answer {
         }
     }
 
+    /// Whether a proxy of OpenIO has answered, if only with an error. If not, another proxy may do
+    /// better.
+    pub(crate) fn is_from_proxy(&self) -> bool {
+        match self {
+            Self::None { .. } | Self::Unreadable { .. } => false,
+            Self::Error { message, .. } => !message.starts_with(FOREIGN),
+            _ => true,
+        }
+    }
+
     /// Whether the request has ended, so that it can have no further effect.
     pub(crate) fn is_final(&self) -> bool {
         match self {
@@ -181,6 +194,9 @@ impl Answer {
     /// Reads an answer from its HTTP status and its body. `form` is that of a success.
     pub(super) fn read(form: Form, http_status: u16, body: &[u8]) -> Self {
         if (200..300).contains(&http_status) {
+            if is_page(body) {
+                return Self::Unreadable { reason: foreign(http_status, body) };
+            }
             return read_success(form, http_status, body).unwrap_or_else(|error| {
                 Self::Unreadable { reason: shortened(&error.to_string()) }
             });
@@ -190,7 +206,7 @@ impl Answer {
                 Self::Exists(false)
             }
             Ok(Status { status, message }) => Self::Error { status, message: shortened(&message) },
-            Err(_) => Self::Error { status: http_status, message: text(body) },
+            Err(_) => Self::Error { status: http_status, message: foreign(http_status, body) },
         }
     }
 }
@@ -210,12 +226,27 @@ fn shortened(text: &str) -> String {
     text.chars().take(MESSAGE).collect()
 }
 
+fn is_page(body: &[u8]) -> bool {
+    body.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(body).trim_ascii_start().starts_with(b"<")
+}
+
+/// Explains an answer of something else than a proxy, such as a load balancer.
+fn foreign(http_status: u16, body: &[u8]) -> String {
+    let what = match http_status {
+        300..=308 => "a redirect, which is not followed".to_owned(),
+        401 | 407 => "the server asks for a login, which no proxy does".to_owned(),
+        _ if is_page(body) => "a web page".to_owned(),
+        _ if body.trim_ascii().is_empty() => "it is empty".to_owned(),
+        _ => text(body),
+    };
+    shortened(&format!("{FOREIGN}: {what}"))
+}
+
 fn read_success(form: Form, http_status: u16, body: &[u8]) -> Result<Answer, Box<dyn Error>> {
     Ok(match form {
         Form::Done | Form::DoneOrPeers | Form::Accepted if body.trim_ascii().is_empty() => {
             Answer::Done
         }
-        // The page of a load balancer is no JSON.
         Form::Done => from_slice::<&RawValue>(body).map(|_| Answer::Done)?,
         Form::DoneOrPeers => {
             let peers = peers(body)?;
@@ -231,9 +262,6 @@ fn read_success(form: Form, http_status: u16, body: &[u8]) -> Result<Answer, Box
         Form::Info => {
             let Info { replication, version } = from_slice(body)?;
             Answer::Info { replication, version }
-        }
-        Form::Version if body.trim_ascii().starts_with(b"<") => {
-            return Err("expected a version, found a web page".into());
         }
         Form::Version => Answer::Info { replication: None, version: Some(text(body)) },
         Form::Settings => Answer::Properties(from_slice(body)?),

@@ -228,7 +228,7 @@ impl Request {
             Self::Config => Route::get("config", Form::Settings),
             Self::Info { .. } => Route::get("forward/info", Form::Info),
             Self::Version { .. } => Route::get("forward/version", Form::Version),
-            Self::Flush => Route::post("cache/flush/high", Form::Done),
+            Self::Flush => Route::post("cache/flush/high", Form::DoneOrPeers),
             Self::List { digits } => Route::get("admin/meta0_list", Form::Mapping(*digits)),
             Self::Link { .. } => Route::post("admin/meta0_force", Form::Done),
             Self::Load { .. } => Route::get("reference/show", Form::Done),

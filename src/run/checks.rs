@@ -93,8 +93,8 @@ pub(super) async fn check_meta0(handle: &Handle) -> (Option<meta0::Comparison>, 
 }
 
 /// Whether an answer says nothing about its request. It can be the page of a load balancer.
-const fn is_inconclusive(answer: &Answer) -> bool {
-    matches!(answer, Answer::None { .. } | Answer::Error { status: 500.., .. })
+fn is_inconclusive(answer: &Answer) -> bool {
+    !answer.is_from_proxy() || matches!(answer, Answer::Error { status: 500.., .. })
 }
 
 /// Sends a request to one proxy, and again if the answer is inconclusive.

@@ -165,8 +165,8 @@ impl Exchange {
     }
 
     pub(super) fn answer(&mut self, call: &Call, answer: Answer) {
-        let Some((_, task)) = self.sent.remove(&call.id) else { return };
-        if call.proxy == self.proxy && matches!(answer, Answer::None { .. }) {
+        let Some((urgency, task)) = self.sent.remove(&call.id) else { return };
+        if call.proxy == self.proxy && urgency != Urgency::Aside && !answer.is_from_proxy() {
             self.proxy = (self.proxy + 1) % self.proxies;
         }
         self.answers.insert(call.id, (call.proxy, answer));

@@ -174,8 +174,13 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
 pub(super) async fn flush(handle: &Handle) {
     handle.with(|state| state.needs_flush = false);
     let mut proxies: Vec<_> = (0..handle.with(|state| state.options.proxies)).collect();
+    // Each link would wait for a proxy that hangs, so one that failed before gets one attempt.
+    let failed = handle.with(|state| state.report.unflushed.clone());
     for failures in 0..ATTEMPTS {
-        if failures > 0 && !proxies.is_empty() {
+        if failures > 0 {
+            if proxies.iter().all(|proxy| failed.contains(proxy)) {
+                break;
+            }
             handle.sleep(pause(failures)).await;
         }
         let flushes = proxies.iter().map(|&proxy| (Some(proxy), Request::Flush));

@@ -246,7 +246,7 @@ impl Run {
     /// [`Answer::none`]. A second answer to the same request is ignored.
     pub fn answer(&mut self, call: &Call, answer: Answer) {
         self.handle.lock(|exchange, state| {
-            if !matches!(answer, Answer::None { .. }) {
+            if answer.is_from_proxy() {
                 state.late.heard_proxy(call.proxy(), exchange.now);
             }
             exchange.answer(call, answer);
