@@ -163,8 +163,8 @@ pub use questions::{
     ScenarioError, ScenarioFile, ServiceState, Way, WeakenedBase, WorstLosses, WorstOptions,
 };
 pub use run::{
-    Audit, Call, Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunOptions,
-    RunProgress, RunReport, StuckBase,
+    Audit, Call, Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunMark,
+    RunOptions, RunProgress, RunReport, StuckBase,
 };
 pub use util::WordError;
 

@@ -39,6 +39,8 @@ pub(crate) fn version_in(value: &str) -> Option<u64> {
 
 /// Statuses of OpenIO. They are inside an answer, and differ from those of HTTP.
 pub(crate) mod status {
+    /// Nothing listens at the address of a service.
+    pub(crate) const REFUSED: u16 = 2;
     /// A service got a request, and did not answer in time.
     pub(crate) const READ_TIMEOUT: u16 = 7;
     /// Done. In an election: the master.
@@ -53,6 +55,12 @@ pub(crate) mod status {
     /// Whether a status means that the service did not answer.
     pub(crate) const fn is_silence(status: u16) -> bool {
         status < 100
+    }
+
+    /// Whether a status means that a proxy waits for the service, or would wait. A connection that is
+    /// refused, reset or closed takes no time.
+    pub(crate) const fn is_hanging(status: u16) -> bool {
+        is_silence(status) && !matches!(status, 2..=4)
     }
 
     /// Whether a request with this status has ended: it was done, rejected, or never sent to a

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use super::batches::{record, with_outcomes};
 use super::checks::check_cluster;
+use super::destroyed::are_destroyed;
 use super::exchange::Task;
 use super::job::Job;
 use super::replicas::{Files, Replicas};
@@ -55,7 +56,10 @@ impl Audit {
 /// Looks at all bases, shows the result, and repairs them if the caller goes on.
 pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport, RunError> {
     let (services, checked) = check_cluster(handle, services).await?;
-    let audit = survey(handle, &services).await?;
+    let mut audit = survey(handle, &services).await?;
+    if are_destroyed(handle, audit.unused.len(), &whole_bases(handle, &audit)).await {
+        audit.destroyed = std::mem::take(&mut audit.unused);
+    }
     let mut strays: BTreeMap<_, _> =
         audit.differing().into_iter().map(|base| (base, Peers::new())).collect();
     for (service, bases) in &audit.stray {
@@ -82,6 +86,20 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
         let done = state.progress.done - state.outcomes.len();
         with_outcomes(RunReport { done, left: changes - done, ..state.report.clone() }, state)
     }))
+}
+
+/// The bases that were seen with a file on each of their services, and on no other.
+fn whole_bases(handle: &Handle, audit: &Audit) -> Vec<Base> {
+    let others = [&audit.differing(), &audit.unused, &audit.unseen];
+    let is_whole = |base: &Base| others.iter().all(|list| list.binary_search(base).is_err());
+    mapped_bases(handle).into_iter().filter(is_whole).collect()
+}
+
+fn mapped_bases(handle: &Handle) -> Vec<Base> {
+    handle.with(|state| {
+        let bases = state.mapping.digits().bases();
+        bases.filter(|&base| state.mapping.services_of(base).len() > 0).collect()
+    })
 }
 
 /// Runs a task for each base, a few at a time, until the run stops.
@@ -136,10 +154,7 @@ async fn wait_for_tasks(handle: &Handle, most: usize) {
 
 /// Asks all services for their files. This changes nothing, and starts no election.
 async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
-    let bases: Vec<_> = handle.with(|state| {
-        let bases = state.mapping.digits().bases();
-        bases.filter(|&base| state.mapping.services_of(base).len() > 0).collect()
-    });
+    let bases = mapped_bases(handle);
     for_each(handle, bases.clone(), |replicas| {
         let services = replicas.handle.lock(|exchange, state| {
             let is_asked =

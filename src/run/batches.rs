@@ -13,10 +13,8 @@ use super::job::{Job, PARTS};
 use super::replicas::Replicas;
 use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 use super::state::{Handle, Outcome, State};
-use super::{link, meta0};
+use super::{hanging, link, meta0, running};
 use crate::cluster::Base;
-use crate::plan::Peers;
-use crate::proxy::{Answer, Request};
 
 /// The number of batches that can be under way: adding, dropping, and removing.
 const OPEN_BATCHES: usize = 3;
@@ -35,8 +33,8 @@ const MAX_FAILURES: usize = 200;
 
 /// Carries out an agenda on a namespace that has passed the checks.
 pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
-    let changes = handle.with(|state| agenda.changes(&state.mapping).len());
-    handle.with(|state| (state.progress.changes, state.may_link) = (changes, true));
+    let changes = handle.with(|state| agenda.changes(&state.mapping));
+    handle.with(|state| (state.progress.changes, state.may_link) = (changes.len(), true));
     if prepare(handle, agenda).await.is_ok() {
         let mut only = None;
         for _ in 0..=RETURNS {
@@ -58,7 +56,7 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
         // If they stay, a later run waits or keeps too much, and deletes them.
         _ = meta0::store(handle, obsolete).await;
     }
-    report(handle, agenda, changes)
+    report(handle, agenda, &changes)
 }
 
 /// Ends what an earlier run may have left of a link, and links the missing bases.
@@ -104,6 +102,7 @@ async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
     });
     let mut queue = Queue { items, begun: BTreeSet::new() };
     loop {
+        running::renew(handle).await;
         if handle.with(|state| state.is_renewal_due()) {
             link::renew(handle).await;
         }
@@ -254,17 +253,12 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
     if handle.with(|state| state.stop.is_some()) {
         return None;
     }
-    let silent = handle.with(|state| state.silent());
-    let silent = if handle.with(|state| state.outcomes.is_empty()) { Peers::new() } else { silent };
-    let info = |service: &String| (None, Request::Info { service: service.clone() });
-    let answers = handle.send_all(silent.iter().map(info).collect()).await;
+    if !handle.with(|state| state.outcomes.is_empty()) {
+        let silent = handle.with(|state| &state.silent() - &state.watched);
+        hanging::probe(handle, &Vec::from_iter(silent)).await;
+    }
     meta0::list(handle).await.ok()?;
-    let bases = handle.lock(|exchange, state| {
-        for (service, _) in
-            silent.iter().zip(answers).filter(|(_, it)| matches!(it, Answer::Info { .. }))
-        {
-            state.heard(service, true, exchange.now);
-        }
+    let bases = handle.with(|state| {
         let silent = state.silent();
         let is_possible = |outcome: &Outcome| !outcome.lacked.is_subset(&silent);
         let open = agenda.changes(&state.mapping).into_iter().map(|item| item.base);
@@ -277,8 +271,9 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
     (!bases.is_empty()).then_some(bases)
 }
 
-/// `changes` is the number of changes that the run was to make.
-fn report(handle: &Handle, agenda: &Agenda, changes: usize) -> RunReport {
+/// `changes` are those that the run was to make. One counts as made when the replicas were seen with
+/// it. A row that only somebody else has linked counts neither way.
+fn report(handle: &Handle, agenda: &Agenda, changes: &[PendingJob]) -> RunReport {
     handle.with(|state| {
         for base in agenda.foreign(state) {
             state.outcomes.insert(
@@ -288,7 +283,14 @@ fn report(handle: &Handle, agenda: &Agenda, changes: usize) -> RunReport {
         }
         let mut report = std::mem::take(&mut state.report);
         report.left = agenda.changes(&state.mapping).len();
-        report.done = changes.saturating_sub(report.left);
+        for &PendingJob { base, goal, .. } in changes {
+            match (agenda.courses.get(base).point(&state.row(base)), state.made.get(&base)) {
+                (Some(point), _) if point.done < goal => {}
+                (Some(_), Some(&made)) if made >= goal => report.done += 1,
+                (Some(_), None) => {}
+                _ => report.left += 1,
+            }
+        }
         with_outcomes(report, state)
     })
 }
@@ -297,11 +299,12 @@ fn report(handle: &Handle, agenda: &Agenda, changes: usize) -> RunReport {
 pub(super) fn with_outcomes(mut report: RunReport, state: &mut State) -> RunReport {
     let mut old_copies = BTreeMap::<(String, Retention), Vec<Base>>::new();
     for (base, outcome) in std::mem::take(&mut state.outcomes) {
-        let half_changed = outcome.is_half_changed;
+        let (half_changed, restart) = (outcome.is_half_changed, Vec::from_iter(outcome.restart));
         report.stuck.extend(outcome.hindrance.map(|reason| StuckBase {
             base,
             reason,
             half_changed,
+            restart,
         }));
         for key in outcome.old_copies {
             old_copies.entry(key).or_default().push(base);

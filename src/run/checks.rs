@@ -6,7 +6,7 @@ use super::state::{Handle, pause};
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
-use crate::proxy::status::{BAD_REQUEST, is_silence};
+use crate::proxy::status::{BAD_REQUEST, is_hanging, is_silence};
 use crate::proxy::{Answer, Request};
 
 /// The number of times that a check is sent if it fails.
@@ -32,6 +32,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         }
     }
     let down = check_services(handle, &services).await?;
+    check_keys(handle, &mapping).await?;
     if let (Some(base), Some(service)) =
         (plan.changed_bases().next(), services.difference(&down).next())
     {
@@ -53,6 +54,7 @@ pub(super) async fn check_cluster(
     let checked = check_proxies(handle).await?;
     handle.with(|state| services.extend(state.mapping.names().map(str::to_owned)));
     check_services(handle, &services).await?;
+    check_keys(handle, &handle.with(|state| state.mapping.clone())).await?;
     Ok((services, checked))
 }
 
@@ -89,7 +91,8 @@ pub(super) async fn check_meta0(handle: &Handle) -> (Option<meta0::Comparison>, 
     }
     let stale_meta0 = result.iter().flat_map(|comparison| comparison.stale.clone()).collect();
     let meta0_failure = result.as_ref().err().map(ToString::to_string);
-    (result.ok(), Preview { stale_meta0, meta0_failure, ..Preview::default() })
+    let mark = handle.with(|state| state.seen_mark.clone());
+    (result.ok(), Preview { stale_meta0, meta0_failure, mark, ..Preview::default() })
 }
 
 /// Whether an answer says nothing about its request. It can be the page of a load balancer.
@@ -148,10 +151,6 @@ async fn check_namespace(handle: &Handle, base: Base, service: &str) -> Result<(
 async fn read_mapping(handle: &Handle, digits: Digits) -> Result<PrefixMapping, RunError> {
     let request = Request::List { digits };
     match ask(handle, 0, &request).await {
-        Answer::Mapping(mapping) if digits == Digits::MAX => {
-            check_keys(handle, &mapping).await.map(|()| mapping)
-        }
-        // With fewer digits, swapped keys give the prefixes of a base different services.
         Answer::Mapping(mapping) => Ok(mapping),
         answer => {
             if matches!(answer, Answer::Unreadable { .. })
@@ -167,11 +166,22 @@ async fn read_mapping(handle: &Handle, digits: Digits) -> Result<PrefixMapping, 
 
 /// Compares a mapping of 4 digits with the services that the proxy asks for some prefixes.
 async fn check_keys(handle: &Handle, mapping: &PrefixMapping) -> Result<(), RunError> {
+    if mapping.digits() != Digits::MAX {
+        // Swapped keys would give the prefixes of a base different services.
+        return Ok(());
+    }
     let swapped =
         |base: Base| Base::of(Prefix::new(base.first_prefix().get().swap_bytes()), Digits::MAX);
     let differs = |base: &Base| !mapping.services_of(*base).eq(mapping.services_of(swapped(*base)));
     let (mut right, mut wrong) = (0, 0);
-    for base in Digits::MAX.bases().filter(differs).take(PROBES) {
+    // The proxy would wait for a service that hangs.
+    let hanging = handle.with(|state| state.hanging.clone());
+    let is_slow = |base: Base| mapping.services_of(base).any(|it| hanging.contains(it));
+    let bases = Digits::MAX.bases().filter(differs);
+    let (slow, quick): (Vec<_>, Vec<_>) =
+        bases.partition(|&base| is_slow(base) || is_slow(swapped(base)));
+    let bases = if quick.is_empty() { &slow[..slow.len().min(1)] } else { &quick };
+    for &base in bases.iter().take(PROBES) {
         let request = Request::Has { base, services: Vec::new() };
         match ask(handle, 0, &request).await {
             Answer::Peers(peers) => {
@@ -208,6 +218,9 @@ async fn check_services(handle: &Handle, services: &Peers) -> Result<Peers, RunE
                 read_version(handle, &service).await?
             }
             answer if is_down(&answer) => {
+                if answer.error().is_some_and(is_hanging) {
+                    handle.with(|state| state.hanging.insert(service.clone()));
+                }
                 down.insert(service);
                 continue;
             }

@@ -67,6 +67,8 @@ impl Call {
 enum Urgency {
     /// A link takes seconds, and doesn't count as a job.
     Link,
+    /// The request waits for a service that hangs, and doesn't count as a job either.
+    Aside,
     /// All bases of a batch wait for the request.
     Batch,
     /// Between a flush and a leave, clients can read from a replica that gets no writes.
@@ -154,8 +156,8 @@ impl Exchange {
     pub(super) fn next_call(&mut self) -> Option<Call> {
         let first = self.unsent.first_entry()?;
         let (urgency, task, id) = *first.key();
-        let busy = self.sent.values().filter(|(urgency, _)| *urgency != Urgency::Link).count();
-        if urgency != Urgency::Link && busy >= self.jobs {
+        let busy = self.sent.values().filter(|(urgency, _)| *urgency > Urgency::Aside).count();
+        if urgency > Urgency::Aside && busy >= self.jobs {
             return None;
         }
         let Unsent { request, wave, proxy } = first.remove();
@@ -244,6 +246,12 @@ impl<S: Send> Handle<S> {
         self.receive(self.post_harmless(Some(proxy), request)).await.1
     }
 
+    /// Sends a request that will probably wait for long.
+    pub(super) async fn send_aside(&self, request: Request) -> Answer {
+        assert!(!request.can_destroy(), "{} needs a permit", request.action());
+        self.receive(self.post_as(Urgency::Aside, None, request)).await.1
+    }
+
     /// Sends requests at the same time, each to one proxy or to any.
     pub(super) async fn send_all(&self, requests: Vec<(Option<usize>, Request)>) -> Vec<Answer> {
         let ids: Vec<_> = requests.into_iter().map(|(to, it)| self.post_harmless(to, it)).collect();
@@ -279,6 +287,10 @@ impl<S: Send> Handle<S> {
             Request::Leave { .. } => Urgency::Leave,
             _ => Urgency::Other,
         };
+        self.post_as(urgency, proxy, request)
+    }
+
+    fn post_as(&self, urgency: Urgency, proxy: Option<usize>, request: Request) -> u64 {
         self.lock(|exchange, _| {
             exchange.next_id += 1;
             let unsent = Unsent { request, wave: self.wave, proxy };

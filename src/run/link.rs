@@ -22,8 +22,8 @@ pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
 const ATTEMPTS: u32 = 3;
 
 /// The number of loads for each service of a base, where a load reaches any of them. All of them
-/// miss a given service less than once in a million times.
-const BLIND_LOADS: usize = 14;
+/// miss a given service about once in a thousand times. It then loads its bases at the first read.
+const BLIND_LOADS: usize = 6;
 
 /// A row that has changed, for the services and proxies that have to learn it.
 pub(super) struct NewRow {
@@ -52,10 +52,13 @@ pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Resul
 
 /// Sends a link without rows, and reads the mapping. Each meta0 drops its cached list for a link.
 pub(super) async fn renew(handle: &Handle) {
-    if send(handle, &[]).await.is_ok_and(|(_, answer)| answer != Answer::Done) {
+    let is_done = send(handle, &[]).await.is_ok_and(|(_, answer)| answer == Answer::Done);
+    if !is_done {
         handle.sleep(LINK_TIME).await;
     }
     _ = list(handle).await;
+    // A meta0 that had to be updated may have missed the link.
+    handle.with(|state| state.is_list_renewed = is_done && !state.needs_flush);
     flush(handle).await;
     handle.with(|state| state.is_list_doubted = false);
 }
@@ -108,6 +111,14 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
     handle.lock(|exchange, state| {
         let late =
             |row: &Peers| Late { request: request.action(), effect: Effect::Peers(row.clone()) };
+        for (base, link) in links {
+            // A missing base has no replicas to look at.
+            state.made.entry(*base).or_insert(if link.old_row().is_empty() {
+                usize::MAX
+            } else {
+                0
+            });
+        }
         // A missing base has only this one row.
         for (base, link) in links.iter().filter(|(_, link)| !link.old_row().is_empty()) {
             if let Some(wait) = wait {

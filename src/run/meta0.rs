@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::report::Hindrance;
+use super::running;
 use super::state::{Handle, pause};
 use crate::cluster::Digits;
 use crate::mapping::PrefixMapping;
@@ -121,6 +122,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let up = &services - &silent;
     let read = |service| (None, AdminRequest::GetProperties(database([service])).into());
     let answers = handle.send_all(up.iter().map(read).collect()).await;
+    note_mark(handle, &answers);
     let version = |(service, answer)| match answer {
         Answer::DatabaseProperties { system, .. } => {
             // A majority has each property, and a majority is read.
@@ -152,6 +154,17 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     Ok(Comparison { stale, silent })
 }
 
+/// Records the mark of a run, as the meta0 with the newest properties has it.
+fn note_mark(handle: &Handle, answers: &[Answer]) {
+    let all = answers.iter().filter_map(|answer| match answer {
+        Answer::DatabaseProperties { system, .. } => Some(system),
+        _ => None,
+    });
+    let newest = all.max_by_key(|it| it.get("version:main.admin").and_then(|it| version_in(it)));
+    let mark = newest.and_then(|system| serde_json::from_str(system.get(running::KEY)?).ok());
+    handle.with(|state| state.seen_mark = mark);
+}
+
 /// Makes meta0 services join their election again. They then fetch the file of the master.
 async fn update(handle: &Handle, stale: &Peers) {
     handle.send(AdminRequest::ElectionLeave(database(stale)).into()).await;
@@ -168,7 +181,7 @@ async fn read(
     if !before.stale.is_empty() {
         if may_update {
             update(handle, &before.stale).await;
-            handle.with(|state| state.needs_flush = true);
+            handle.with(|state| (state.needs_flush, state.is_list_renewed) = (true, false));
         }
         let message = format!("meta0 stays out of date on {}", first_few(before.stale.iter(), 4));
         return Err(Hindrance::Failed { message });

@@ -9,10 +9,12 @@
 //! | `database/` | the pure decision for one base, its conditions, and why it loses no write |
 //! | `job/`, `replicas.rs` | the work on one base: look, decide, act |
 //! | `late.rs` | the requests that may still take effect |
+//! | `hanging.rs` | the services that jobs don't ask, since a proxy would wait for them |
+//! | `running.rs` | the mark that tells others of a run |
 //! | `marks.rs` | what meta0 records for bases without a master |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
 //! | `options.rs`, `report.rs` | the input and the results of a run |
-//! | `audit.rs` | a run without a plan: it finds and repairs missing and stray files |
+//! | `audit.rs`, `destroyed.rs` | a run without a plan: it finds and repairs missing and stray files |
 //! | `steps.rs` | the requests of a run when all goes well |
 
 mod agenda;
@@ -20,7 +22,9 @@ mod audit;
 mod batches;
 mod checks;
 mod database;
+mod destroyed;
 mod exchange;
+mod hanging;
 mod job;
 mod late;
 mod link;
@@ -29,6 +33,7 @@ mod meta0;
 mod options;
 mod replicas;
 mod report;
+mod running;
 mod state;
 mod steps;
 
@@ -44,6 +49,7 @@ pub use options::RunOptions;
 pub use report::{
     Audit, Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
 };
+pub use running::RunMark;
 use state::{Handle, State};
 
 use crate::cluster::Digits;
@@ -65,7 +71,8 @@ type Ending = Result<RunReport, RunError>;
 /// that no procedure can see.
 ///
 /// A run goes by what the namespace shows, and needs no journal. After a crash, start a new one
-/// with the same plan. Never let two runs work on one namespace at the same time.
+/// with the same plan. Never let two runs work on one namespace at the same time:
+/// [`RunOptions::mark`] helps with that.
 ///
 /// It holds the plan, two mappings, and the state of four batches of bases.
 ///
@@ -135,7 +142,7 @@ impl Run {
     /// the services of the mapping and `services`, which should be all others.
     ///
     /// The result is in the [`Preview`]. Until then, the run changes nothing, and sends one request
-    /// for each base and 50 services. If you go on, it makes services fetch their missing files, and
+    /// for each base and 50 services. If bases have no file, it also reads up to 32 others. If you go on, it makes services fetch their missing files, and
     /// removes stray ones. A base is repaired only if all its services are up. A stray file is
     /// removed only if they all have the master's version, and it isn't
     /// [kept](RunOptions::remove_kept).
@@ -179,8 +186,8 @@ impl Run {
     }
 
     /// Prepares a run that only compares the meta0 services of a namespace, since one of them can
-    /// keep serving an old mapping. The result is in [`Preview::stale_meta0`] and
-    /// [`Preview::meta0_failure`]. The run then ends, and has changed nothing. Drive it as the
+    /// keep serving an old mapping. The result is in [`Preview::stale_meta0`],
+    /// [`Preview::meta0_failure`] and [`Preview::mark`]. The run then ends, and has changed nothing. Drive it as the
     /// example of [`Run::audit`] does.
     #[must_use]
     pub fn compare_meta0(options: &RunOptions) -> Self {
@@ -280,7 +287,8 @@ impl Run {
 
 /// The main task of a run with a plan.
 async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
-    let Preview { stale_meta0, meta0_failure, .. } = checks::check(handle, &plan).await?;
+    let Preview { stale_meta0, meta0_failure, mark, .. } = checks::check(handle, &plan).await?;
+    running::check(handle)?;
     let prepare = |state: &mut State| {
         let agenda = Agenda::new(plan.clone(), state)?;
         agenda.preview(state).map(|preview| (agenda, preview))
@@ -294,14 +302,17 @@ async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     let mut abandoned = [&preview.restored[..], &preview.starting_empty].concat();
     abandoned.sort_unstable();
     handle.with(|state| state.abandoned = Some(abandoned));
-    state::confirm(handle, Preview { stale_meta0, meta0_failure, ..preview }).await;
+    state::confirm(handle, Preview { stale_meta0, meta0_failure, mark, ..preview }).await;
     if !handle.with(|state| state.is_mapping_known || state.stop.is_some())
         && meta0::list(handle).await.is_ok()
     {
         agenda = handle.with(prepare)?.0;
     }
     drop(plan);
-    Ok(batches::carry_out(handle, &agenda).await)
+    let was_interrupted = running::begin(handle).await?;
+    let report = batches::carry_out(handle, &agenda).await;
+    running::end(handle, &report, was_interrupted).await;
+    Ok(report)
 }
 
 impl fmt::Debug for Run {

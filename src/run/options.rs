@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use super::running::RunMark;
+
 /// The options of a [`Run`](crate::Run), which has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
@@ -17,6 +19,7 @@ pub struct RunOptions {
     pub(super) remove_kept: bool,
     pub(super) allow_changed: bool,
     pub(super) clients_stopped: bool,
+    pub(super) mark: Option<RunMark>,
 }
 
 impl RunOptions {
@@ -35,6 +38,7 @@ impl RunOptions {
             remove_kept: false,
             allow_changed: false,
             clients_stopped: false,
+            mark: None,
         }
     }
 
@@ -45,8 +49,8 @@ impl RunOptions {
         Self { proxies: proxies.clamp(1, u16::MAX.into()), ..self }
     }
 
-    /// The maximum number of requests at the same time, besides one link. The default is 8, and 0
-    /// counts as 1.
+    /// The maximum number of requests at the same time, besides one link, and one request for each
+    /// service that hangs. The default is 8, and 0 counts as 1.
     #[must_use]
     pub fn jobs(self, jobs: usize) -> Self {
         Self { jobs: jobs.max(1), ..self }
@@ -110,5 +114,13 @@ impl RunOptions {
     #[must_use]
     pub fn clients_stopped(self, clients_stopped: bool) -> Self {
         Self { clients_stopped, ..self }
+    }
+
+    /// Leaves this mark in the namespace while a plan runs, and refuses to begin beside the mark of
+    /// another run. An equal plan and machine count as an interrupted run, so lock the plan on its
+    /// machine.
+    #[must_use]
+    pub fn mark(self, mark: RunMark) -> Self {
+        Self { mark: Some(mark), ..self }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::hanging;
 use super::report::Hindrance;
 use super::state::Handle;
 use crate::cluster::Base;
@@ -58,26 +59,31 @@ pub(super) struct Replicas {
     pub(super) base: Base,
 }
 
-fn list(services: &Peers) -> Vec<String> {
-    services.iter().cloned().collect()
-}
-
 impl Replicas {
+    fn askable(&self, services: &Peers) -> Vec<String> {
+        hanging::askable(&self.handle, services)
+    }
+
     /// The answers of the services that answer.
     async fn ask(&self, request: Request) -> Result<BTreeMap<String, PeerAnswer>, Hindrance> {
         if request.services().is_empty() {
             return Ok(BTreeMap::new());
         }
+        let start = self.handle.now();
         let mut peers = match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => peers,
-            answer => return Err(Hindrance::failed(&request, answer)),
+            answer => {
+                hanging::find(&self.handle, request.services(), start).await;
+                return Err(Hindrance::failed(&request, answer));
+            }
         };
-        peers.retain(|name, peer| request.services().contains(name) && !is_silence(peer.status));
         self.handle.lock(|exchange, state| {
             for service in request.services() {
-                state.heard(service, peers.contains_key(service), exchange.now);
+                let status = peers.get(service).map_or(status::REFUSED, |peer| peer.status);
+                state.heard(service, status, exchange.now);
             }
         });
+        peers.retain(|name, peer| request.services().contains(name) && !is_silence(peer.status));
         Ok(peers)
     }
 
@@ -98,7 +104,7 @@ impl Replicas {
     }
 
     pub(super) async fn files(&self, services: &Peers) -> Result<Files, Hindrance> {
-        let request = Request::Has { base: self.base, services: list(services) };
+        let request = Request::Has { base: self.base, services: self.askable(services) };
         let peers = self.ask_for(request, &[status::OK, status::NO_BASE]).await?;
         let held = peers.iter().filter(|(_, peer)| peer.status == status::OK);
         Ok(Files {
@@ -118,7 +124,8 @@ impl Replicas {
 
     /// Makes services join the election. Returns the masters that they name.
     pub(super) async fn masters(&self, services: &Peers) -> Result<Peers, Hindrance> {
-        let peers = self.ask(Request::Status { base: self.base, services: list(services) }).await?;
+        let peers =
+            self.ask(Request::Status { base: self.base, services: self.askable(services) }).await?;
         let masters = peers.iter().filter_map(|(name, peer)| match peer.status {
             status::OK => Some(name),
             status::SLAVE => Some(&peer.message),
@@ -138,7 +145,7 @@ impl Replicas {
         &self,
         services: &Peers,
     ) -> Result<BTreeMap<String, Option<Peers>>, Hindrance> {
-        let request = Request::Election { base: self.base, services: list(services) };
+        let request = Request::Election { base: self.base, services: self.askable(services) };
         let peers = self.ask_for(request, &[status::OK]).await?.into_iter().map(|(name, peer)| {
             let all =
                 peer.election.map(|others| others.into_iter().chain([name.clone()]).collect());
@@ -149,7 +156,7 @@ impl Replicas {
 
     /// The next look shows whether the services have left, so their answers don't matter.
     pub(super) async fn leave(&self, services: &Peers) {
-        _ = self.ask(Request::Leave { base: self.base, services: list(services) }).await;
+        _ = self.ask(Request::Leave { base: self.base, services: self.askable(services) }).await;
     }
 
     pub(super) async fn properties(&self, service: &str) -> Result<Properties, Hindrance> {

@@ -5,6 +5,7 @@ use std::fmt;
 
 use serde::Serialize;
 
+use super::running::RunMark;
 use crate::cluster::{Base, Digits};
 use crate::plan::WithoutSteps;
 use crate::proxy::{Answer, Request};
@@ -45,6 +46,9 @@ pub struct Preview {
     /// and changes nothing until it has succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub meta0_failure: Option<String>,
+    /// The mark of a run that is under way, or was interrupted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mark: Option<RunMark>,
     /// The result of [`Run::audit`](crate::Run::audit). The changes are then the bases to repair.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audit: Option<Audit>,
@@ -70,6 +74,10 @@ pub struct Audit {
     pub unused: Vec<Base>,
     /// The bases of which some service did not answer.
     pub unseen: Vec<Base>,
+    /// The bases without any file, if the others have so many containers that these can't all be
+    /// unused. [`Audit::unused`] is empty then.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub destroyed: Vec<Base>,
 }
 
 impl Audit {
@@ -107,7 +115,7 @@ pub struct RunProgress {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct RunReport {
-    /// The number of changes that the run made.
+    /// The number of changes that the run made, and that the replicas were seen with.
     pub done: usize,
     /// The number of changes that it was to make, and did not.
     pub left: usize,
@@ -150,6 +158,10 @@ pub struct StuckBase {
     pub reason: Hindrance,
     /// Whether it is left in the middle of a change. Only a run of the same plan can end that.
     pub half_changed: bool,
+    /// If it has no master: its services that hang, and those that have left it. A service that hung
+    /// can block the election until it is restarted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub restart: Vec<String>,
 }
 
 /// The reason why a base is stuck. Prints as a sentence about the base. [`Run`](crate::Run) has an
@@ -364,6 +376,12 @@ pub enum RunError {
     WaveOrder {
         /// This wave, counted from 0.
         wave: usize,
+    },
+    /// Another run is under way.
+    #[error("another run is under way: {mark}")]
+    Running {
+        /// Its mark.
+        mark: RunMark,
     },
 }
 

@@ -9,13 +9,15 @@ use super::late::LateRequests;
 use super::marks::Marks;
 use super::options::RunOptions;
 use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport};
+use super::running::RunMark;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
+use crate::proxy::status::{is_hanging, is_silence};
 
 pub(super) type Handle = super::exchange::Handle<State>;
 
-/// The maximum time for which a run that stops waits for anything that fails.
+/// The maximum time for which a run that stops waits for a service, and one that gives up for anything.
 pub(super) const GRACE: Duration = Duration::from_secs(10);
 
 /// The pause before the next attempt, after this number of failures.
@@ -46,6 +48,8 @@ pub(super) struct State {
     pub(super) needs_flush: bool,
     /// Whether a proxy has contradicted the mapping.
     pub(super) is_list_doubted: bool,
+    /// Whether each meta0 has dropped its cached list for a link, and has not been stale since.
+    pub(super) is_list_renewed: bool,
     /// Whether the run carries out a plan.
     pub(super) may_link: bool,
     pub(super) late: LateRequests,
@@ -58,6 +62,12 @@ pub(super) struct State {
     silent: BTreeMap<String, Duration>,
     /// Those of them that have not answered since the start.
     pub(super) dead: Peers,
+    /// Those of them that [hang](super::hanging), and those that a task keeps asking.
+    pub(super) hanging: Peers,
+    pub(super) watched: Peers,
+    /// The mark that meta0 showed last, and the time at which this run stores its own again.
+    pub(super) seen_mark: Option<RunMark>,
+    pub(super) renew_mark_at: Duration,
     /// The time of the request to stop.
     pub(super) stop: Option<Duration>,
     /// The preview, until the caller has taken it.
@@ -78,6 +88,8 @@ pub(super) struct State {
     pub(super) last_event: Duration,
     /// The number of bases since the last success whose requests failed each time.
     pub(super) failures: usize,
+    /// For each base that the run has linked, the number of changes that its replicas were seen with.
+    pub(super) made: BTreeMap<Base, usize>,
     /// The bases that are not as planned, or have old copies.
     pub(super) outcomes: BTreeMap<Base, Outcome>,
     /// What an audit has found so far.
@@ -101,6 +113,8 @@ pub(super) struct Outcome {
     pub(super) old_copies: Vec<(String, Retention)>,
     /// The services of the base that did not answer.
     pub(super) lacked: Peers,
+    /// See [`StuckBase::restart`](super::StuckBase::restart).
+    pub(super) restart: Peers,
 }
 
 impl State {
@@ -114,6 +128,7 @@ impl State {
             silent_meta0: None,
             needs_flush: false,
             is_list_doubted: false,
+            is_list_renewed: false,
             may_link: false,
             late: LateRequests::default(),
             marks: Marks::default(),
@@ -121,6 +136,10 @@ impl State {
             has_direct_loads: true,
             silent: BTreeMap::new(),
             dead: Peers::new(),
+            hanging: Peers::new(),
+            watched: Peers::new(),
+            seen_mark: None,
+            renew_mark_at: Duration::ZERO,
             stop: None,
             preview: None,
             is_confirmed: false,
@@ -131,6 +150,7 @@ impl State {
             linked: BTreeMap::new(),
             last_event: Duration::ZERO,
             failures: 0,
+            made: BTreeMap::new(),
             outcomes: BTreeMap::new(),
             audit: Audit::default(),
             progress: RunProgress::default(),
@@ -178,8 +198,14 @@ impl State {
         self.dead = services;
     }
 
-    /// Records whether a service has answered.
-    pub(super) fn heard(&mut self, service: &str, has_answered: bool, now: Duration) {
+    /// Records the status of a request to a service.
+    pub(super) fn heard(&mut self, service: &str, status: u16, now: Duration) {
+        let has_answered = !is_silence(status);
+        if is_hanging(status) {
+            self.hanging.insert(service.to_owned());
+        } else {
+            self.hanging.remove(service);
+        }
         self.late.heard_service(service, has_answered, now);
         if has_answered {
             self.silent.remove(service);
@@ -197,14 +223,19 @@ impl State {
         self.silent.keys().cloned().collect()
     }
 
-    /// Whether the run still waits for a service that doesn't answer.
+    /// Whether the run still waits for a service that doesn't answer. A stop shortens this.
     pub(super) fn is_awaited(&self, service: &str, now: Duration) -> bool {
-        self.silent.get(service).is_some_and(|&end| self.is_before(end, now))
+        self.silent.get(service).is_some_and(|&end| now < end && self.is_in_grace(now))
     }
 
-    /// Whether there is time left until `end`. A stop shortens it.
+    /// Whether there is time left until `end`. A stop on request doesn't shorten it: an election on a
+    /// busy machine takes as long as without a stop.
     pub(super) fn is_before(&self, end: Duration, now: Duration) -> bool {
-        now < end && self.stop.is_none_or(|stop| now < stop.saturating_add(GRACE))
+        now < end && (self.report.failure.is_none() || self.is_in_grace(now))
+    }
+
+    fn is_in_grace(&self, now: Duration) -> bool {
+        self.stop.is_none_or(|stop| now < stop.saturating_add(GRACE))
     }
 
     /// Stops the run because of a failure that concerns all bases.

@@ -172,7 +172,8 @@ impl Rehearsal {
         mapping: PrefixMapping,
         down: Peers,
     ) -> Self {
-        let options = options.clone().proxies(1).patience(Duration::ZERO);
+        let options = RunOptions { mark: None, ..options.clone() };
+        let options = options.proxies(1).patience(Duration::ZERO);
         let own = agenda.clone();
         let run = Run::with_main(&options, mapping.digits(), |handle| {
             handle.with(|state| {

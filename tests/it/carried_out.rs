@@ -7,6 +7,7 @@
 mod audit;
 mod every_fault;
 mod examples;
+mod finishing;
 mod judge;
 mod operator;
 mod player;

@@ -38,11 +38,19 @@ pub(super) async fn look(
 /// Fails unless the proxy has the same row. A meta0 caches its list apart from the single rows, and
 /// can serve an old one although its file is up to date.
 async fn confirm(replicas: &Replicas, row: &Peers) -> Result<(), Hindrance> {
-    if replicas.row().await? == *row {
+    // The proxy asks each service of the row, so only a link can stand in while one hangs.
+    let is_renewed = replicas.handle.with(|state| {
+        (state.may_link && !state.hanging.is_disjoint(row)).then_some(state.is_list_renewed)
+    });
+    let is_confirmed = match is_renewed {
+        Some(is_renewed) => is_renewed,
+        None => replicas.row().await? == *row,
+    };
+    if is_confirmed {
         return Ok(());
     }
     replicas.handle.with(|state| state.is_list_doubted = true);
-    let message = "meta0 lists other services for the base than it tells the proxy";
+    let message = "the proxy doesn't confirm the services that meta0 lists for the base";
     Err(Hindrance::Failed { message: message.to_owned() })
 }
 

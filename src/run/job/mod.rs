@@ -136,7 +136,19 @@ impl Job {
             }
         }
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
+        let (row, base) = (self.row(), self.replicas.base);
+        let done = self.course.point(&row).unwrap_or_default().done;
+        if self.outcome.hindrance == Some(Hindrance::NoMaster) {
+            let members: Peers =
+                self.course.rows.iter().take(done + 2).flatten().cloned().collect();
+            self.outcome.restart = self.handle().with(|state| {
+                &(&(&members - &row) - &state.silent()) | &(&members & &state.hanging)
+            });
+        }
         self.outcome.lacked = self.handle().with(|state| {
+            if self.outcome.hindrance.is_none() {
+                state.made.entry(base).and_modify(|made| *made = done);
+            }
             state.progress.begun += usize::from(self.parts == PARTS);
             state.progress.done += usize::from(is_change && is_done);
             state.progress.parts_done += self.parts;

@@ -61,6 +61,19 @@ fn repair(namespace: &mut Namespace, options: &RunOptions) -> RunReport {
     play(&mut run, namespace).break_value().unwrap()
 }
 
+#[test]
+fn a_base_without_files_is_destroyed_if_all_others_have_many_containers() {
+    for (containers, is_destroyed) in [(3, false), (20, true)] {
+        let used: Vec<_> = (1..16).flat_map(|index| vec![index; containers]).collect();
+        let mut namespace = namespace(Settings::default(), &used);
+        let mut run = Run::audit(digits(1), SERVICES, &RunOptions::new("NS"));
+        let audit = play(&mut run, &mut namespace).continue_value().unwrap();
+        let mut lists = [audit.destroyed, audit.unused];
+        lists.rotate_left(is_destroyed.into());
+        assert_eq!(lists, [vec![], vec![base(0)]]);
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 1000,
@@ -101,12 +114,19 @@ proptest! {
             namespace.stop(SERVICES[service]);
         }
         namespace.settings.faults = Faults { failed_fetches: 10, ..Faults::default() };
-        let state = |it: &Namespace| digits(1).bases().map(|base| it.describe(base)).collect::<Vec<_>>();
         let before = namespace.clone();
 
         let mut run = Run::audit(digits(1), SERVICES, &RunOptions::new("NS"));
         let audit = play(&mut run, &mut namespace).continue_value().unwrap();
-        prop_assert_eq!(state(&namespace), state(&before));
+        // Beside a base without files, an audit reads bases that have all theirs, as a client does.
+        let is_read = |base: &Base| {
+            !audit.unused.is_empty() && down.is_none_or(|it| it >= 3) && before.holders(*base).has(0)
+                && !audit.differing().contains(base)
+        };
+        for base in digits(1).bases() {
+            prop_assert_eq!(namespace.holders(base), before.holders(base));
+            prop_assert!(is_read(&base) || namespace.describe(base) == before.describe(base));
+        }
         let mut expected = [BTreeMap::<_, Vec<_>>::new(), BTreeMap::new()];
         for base in digits(1).bases() {
             let seen = |service: usize| Some(service) != down && before.holders(base).has(service);
@@ -120,13 +140,14 @@ proptest! {
         }
         prop_assert_eq!([audit.missing.clone(), audit.stray.clone()], expected);
 
+        let surveyed = namespace.clone();
         let report = play(&mut run, &mut namespace).break_value().unwrap();
         for base in digits(1).bases() {
             let found = namespace.describe(base);
             prop_assert_eq!(namespace.lost(base), before.lost(base), "{}", found);
             let is_alone = down.is_some_and(|service| service < 3) || audit.stranded.contains(&base);
             if is_alone || !audit.differing().contains(&base) {
-                prop_assert_eq!(found, before.describe(base));
+                prop_assert_eq!(found, surveyed.describe(base));
             } else if down.is_none() && report.stuck.iter().all(|stuck| stuck.base != base) {
                 prop_assert_eq!(namespace.holders(base), namespace.row(base), "{}", found);
                 let writes = |service| namespace.file(base, service).unwrap().writes.clone();

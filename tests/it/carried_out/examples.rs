@@ -18,7 +18,7 @@ use crate::notation::filled;
 const SERVICES: usize = 6;
 
 /// All bases are on `a`, `b` and `c`, except those of `others`.
-fn mapping(digits: u8, others: &str) -> PrefixMapping {
+pub(super) fn mapping(digits: u8, others: &str) -> PrefixMapping {
     let mut mapping = filled(digits, &ADDRESSES[..3], "");
     for row in others.split_terminator('|') {
         let (base, services) = row.split_once(':').unwrap();
@@ -29,27 +29,27 @@ fn mapping(digits: u8, others: &str) -> PrefixMapping {
     mapping
 }
 
-fn player(before: &PrefixMapping, plan: Plan, settings: Settings) -> Player {
+pub(super) fn player(before: &PrefixMapping, plan: Plan, settings: Settings) -> Player {
     Player::new(Stage::of_plan(SERVICES, before, plan, settings), 0)
 }
 
 /// A player whose plan gives bases of two digits these rows.
-fn moving(rows: &str, settings: Settings) -> Player {
+pub(super) fn moving(rows: &str, settings: Settings) -> Player {
     let before = mapping(2, "");
     player(&before, before.diff(&mapping(2, rows)).unwrap(), settings)
 }
 
-fn options() -> RunOptions {
+pub(super) fn options() -> RunOptions {
     RunOptions::new("NS").proxies(PROXIES)
 }
 
-fn run(player: &mut Player, options: &RunOptions) -> Outcome {
+pub(super) fn run(player: &mut Player, options: &RunOptions) -> Outcome {
     player.play(options, &[]).unwrap().unwrap()
 }
 
 /// Runs a plan to its end, and judges each base.
 #[track_caller]
-fn complete(player: &mut Player, options: RunOptions, ends_back: bool) -> RunReport {
+pub(super) fn complete(player: &mut Player, options: RunOptions, ends_back: bool) -> RunReport {
     let report = run(player, &options.back(ends_back)).unwrap();
     assert!(report.is_complete(), "{report:?}");
     assert!(player.watch.risk.is_none(), "{:?}", player.watch.risk);

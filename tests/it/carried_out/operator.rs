@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::{Run, RunOptions, RunReport};
+use meta0::{Run, RunMark, RunOptions, RunReport};
 
 use super::judge::{self, Breach, Verdict, Way, fail, kind_of};
 use super::player::{Outcome, Player};
@@ -128,7 +128,9 @@ impl<'a> Operator<'a> {
     fn options(&self, is_back: bool) -> RunOptions {
         let Schedule { jobs, batch, allows_changed, .. } = *self.schedule;
         let options = RunOptions::new("NS").proxies(PROXIES).jobs(jobs).batch(batch);
+        let mark = RunMark::new("plan", "here", self.player.stage.namespace.now().as_secs());
         let options = options.back(is_back).allow_changed(allows_changed);
+        let options = if self.schedule.seed % 4 == 0 { options.mark(mark) } else { options };
         options.clients_stopped(self.player.stage.namespace.has_stopped_clients)
     }
 

@@ -3,7 +3,9 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use meta0::{Answer, Base, Call, Next, PrefixMapping, Run, RunError, RunOptions, RunReport};
+use meta0::{
+    Answer, Base, Call, Next, PrefixMapping, Preview, Run, RunError, RunOptions, RunReport,
+};
 
 use super::judge::{Verdict, fail};
 use super::schedule::Incident;
@@ -34,6 +36,8 @@ pub(super) struct Player {
     /// The method, the path and the body of each request after the checks, if a test sets this
     /// to an empty list.
     pub(super) sent: Option<Vec<[String; 3]>>,
+    /// The latest preview.
+    pub(super) preview: Option<Preview>,
     /// The route of each request of the last run.
     pub(super) routes: Vec<String>,
     /// The services that incidents have stopped or frozen, in this order.
@@ -86,6 +90,7 @@ impl Player {
             silent_proxy: None,
             intact_lists: usize::MAX,
             sent: None,
+            preview: None,
             routes: Vec::new(),
             down: VecDeque::new(),
             restarts: 0,
@@ -137,6 +142,7 @@ impl Player {
                 Next::Confirm(preview) => {
                     self.note(|| format!("the checks pass: {preview:?}"));
                     self.watch.see_preview(number, &preview);
+                    self.preview = Some(preview);
                     if let Some(sent) = &mut self.sent {
                         sent.clear();
                     }

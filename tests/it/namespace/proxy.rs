@@ -164,19 +164,23 @@ impl Namespace {
 
     /// A proxy doesn't even try a service that it takes for down.
     fn connect(&mut self, service: Id, request: Request<'_>) -> Result<(), Said> {
-        let bypasses = || {
-            self.settings.release == Release::Master
-                && request.path.contains("bypass_service_down=")
-        };
+        let bypasses = self.settings.release == Release::Master
+            && request.path.contains("bypass_service_down=");
         let is_frozen = self.sleeps(Sleeper::Service(service));
         if !self.up.has(service) && !is_frozen {
             Err(Said::status(2, "[errno=111] Connection refused"))
-        } else if !self.seems_up(service) && !bypasses() {
+        } else if !self.seems_up(service) && !bypasses {
             Err(Said::status(8, "Request avoided, service probably down"))
         } else if is_frozen {
-            let timeout = self.settings.copy_timeout * if bypasses() { 2 } else { 1 };
+            let timeout = self.settings.copy_timeout * if bypasses { 2 } else { 1 };
             self.hold(Sleeper::Service(service), request, timeout);
-            Err(Said::status(7, "Read timeout"))
+            // After its own deadline, the proxy names no service and asks no other.
+            let is_over = bypasses && request.route() == "admin/has";
+            Err(if is_over {
+                Said::status(503, "Deadline reached")
+            } else {
+                Said::status(7, "Read timeout")
+            })
         } else {
             Ok(())
         }

@@ -1,0 +1,141 @@
+//! Runs that finish although something hangs, fails or stops them, and what they tell others.
+
+use std::time::Duration;
+
+use meta0::{Hindrance, Run, RunError, RunMark};
+
+use super::examples::{complete, mapping, moving, options, player, run};
+use super::player::Player;
+use super::schedule::Incident;
+use super::stage::Stage;
+use crate::namespace::{Release, Settings};
+
+const LONG: Duration = Duration::from_hours(1);
+
+/// A player whose plan moves all 16 bases from `a` to `d`.
+fn draining(release: Release) -> Player {
+    let before = mapping(1, "");
+    let rows: Vec<_> = (0..16).map(|base| format!("{base:X}: b c d")).collect();
+    let plan = before.diff(&mapping(1, &rows.join("|"))).unwrap();
+    player(&before, plan, Settings { release, ..Settings::default() })
+}
+
+#[test]
+fn a_service_that_hangs_is_drained_almost_as_fast_as_a_live_one() {
+    for release in Release::SUPPORTED {
+        let [live, frozen] = [false, true].map(|is_frozen| {
+            let mut player = draining(release);
+            if is_frozen {
+                player.stage.namespace.freeze(0, LONG);
+            }
+            let start = player.stage.namespace.now();
+            assert_eq!(complete(&mut player, options().jobs(1), false).done, 16);
+            player.stage.namespace.now().saturating_sub(start)
+        });
+        assert!(frozen < live + Duration::from_secs(15), "{release:?}: {frozen:?}, {live:?}");
+    }
+}
+
+#[test]
+fn a_service_that_begins_to_hang_is_awaited_once() {
+    for requests in [30, 60, 120] {
+        let mut player = draining(Release::Master);
+        player.most_down = 1;
+        let incidents = [(requests, Incident::Freeze(0, 255))];
+        let report = player.play(&options().batch(4), &incidents).unwrap().unwrap().unwrap();
+        assert!(report.is_complete(), "{report:?}");
+        assert!(player.stage.namespace.now() < Duration::from_secs(250), "after {requests}");
+    }
+}
+
+#[test]
+fn the_old_copies_of_a_service_that_continues_are_removed_in_the_same_run() {
+    let mut player = draining(Release::Master);
+    player.stage.namespace.freeze(0, Duration::from_secs(25));
+    let report = run(&mut player, &options().batch(1)).unwrap();
+    assert!(report.is_complete() && report.old_copies.is_empty(), "{report:?}");
+}
+
+#[test]
+fn a_stop_leaves_a_change_that_has_begun_all_its_patience() {
+    let mut player = moving("12: b c d", Settings::default());
+    run(&mut player, &options()).unwrap();
+    let copy = player.routes.iter().position(|route| route == "admin/copy").unwrap();
+    let mut incidents = vec![(copy + 15, Incident::Stop)];
+    incidents.extend([(1, Incident::PageInstead(503)); 24]);
+    let mut player = moving("12: b c d", Settings::default());
+    let report = player.play(&options(), &incidents).unwrap().unwrap().unwrap();
+    assert_eq!((report.done, &report.stuck, &report.failure), (1, &Vec::new(), &None));
+}
+
+#[test]
+fn a_service_whose_orphan_node_blocks_the_election_is_named_or_made_to_join() {
+    let mut player = moving("12: b c d", Settings::default());
+    player.stage.namespace.settings.faults.orphans = 100;
+    player.stage.namespace.freeze(0, LONG);
+    let report = run(&mut player, &options()).unwrap();
+    let [stuck] = &report.stuck[..] else { panic!("{report:?}") };
+    assert_eq!((&stuck.reason, &stuck.restart[..]), (&Hindrance::NoMaster, &["a:1".into()][..]));
+    player.stage.namespace.start("a:1");
+    assert!(player.stage.namespace.jamming(stuck.base).has(0));
+    complete(&mut player, options(), false);
+}
+
+#[test]
+fn a_slave_that_follows_a_former_master_is_made_to_leave() {
+    let mut player = moving("12: b c d", Settings::default());
+    let Stage { namespace, subjects, .. } = &mut player.stage;
+    namespace.settings.faults.split_slaves = 100;
+    namespace.freeze(namespace.master(subjects[0].base).unwrap(), Duration::from_secs(1));
+    namespace.pass(Duration::from_secs(2));
+    assert!(!namespace.jamming(subjects[0].base).is_empty());
+    complete(&mut player, options(), false);
+}
+
+#[test]
+fn a_change_is_counted_only_when_the_replicas_have_it() {
+    let mut player = moving("12: b c d", Settings::default());
+    run(&mut player, &options()).unwrap();
+    let last_link = player.routes.iter().rposition(|it| it == "admin/meta0_force").unwrap();
+    let mut incidents = vec![(last_link + 12, Incident::PageInstead(503))];
+    incidents.extend([(1, Incident::PageInstead(503)); 200]);
+    let mut player = moving("12: b c d", Settings::default());
+    let report = player.play(&options(), &incidents).unwrap().unwrap().unwrap();
+    assert!(!player.stage.namespace.row(player.stage.subjects[0].base).has(0));
+    assert_eq!((report.done, report.left), (0, 1), "{report:?}");
+}
+
+/// The mark that the namespace shows.
+fn seen_mark(player: &mut Player) -> Option<RunMark> {
+    player.drive(Run::compare_meta0(&options()), &[]).unwrap();
+    player.preview.take().unwrap().mark
+}
+
+#[test]
+fn a_run_is_refused_beside_the_mark_of_another_until_that_expires() {
+    let mark = |plan, time| options().mark(RunMark::new(plan, "here", time));
+    let killed = || {
+        let mut player = moving("12: b c d", Settings::default());
+        assert!(player.play(&mark("first", 1000), &[(60, Incident::Kill)]).unwrap().is_none());
+        player
+    };
+    let mut player = killed();
+    assert!(seen_mark(&mut player).is_some_and(|it| it.plan == "first" && it.is_running(1100)));
+    assert!(matches!(run(&mut player, &mark("second", 1100)), Err(RunError::Running { .. })));
+    for options in [mark("first", 1100), mark("second", 1400)] {
+        let mut player = killed();
+        complete(&mut player, options, false);
+        assert_eq!(seen_mark(&mut player), None);
+    }
+}
+
+#[test]
+fn a_mark_is_renewed_during_a_long_run() {
+    let mut player = draining(Release::Master);
+    let mut incidents = vec![(20, Incident::Stall(20)); 20];
+    incidents.push((1, Incident::Kill));
+    let options = options().batch(1).mark(RunMark::new("plan", "here", 0));
+    assert!(player.play(&options, &incidents).unwrap().is_none());
+    let now = player.stage.namespace.now().as_secs();
+    assert!(now > 400 && seen_mark(&mut player).unwrap().is_running(now));
+}
