@@ -1,16 +1,15 @@
 //! A running namespace: the arguments that name it, its input, and the upload of its first mapping.
 //! Nothing outside this folder uses the network.
 
+mod conf;
 mod driver;
 mod proxies;
 
-use std::path::PathBuf;
 use std::time::Duration;
-use std::{env, fmt, fs, thread};
+use std::{fmt, thread};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
-use configparser::ini::Ini;
 use meta0::{
     Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Preview, Request, Run, RunOptions,
 };
@@ -65,7 +64,7 @@ impl NamespaceArgs {
             );
         };
         if self.proxy.is_empty() {
-            return Namespace::from_conf(&name);
+            return Ok(Namespace { proxies: conf::proxies(&name)?, name, is_from_conf: true });
         }
         Ok(Namespace { name, proxies: self.proxy.clone(), is_from_conf: false })
     }
@@ -89,40 +88,6 @@ impl fmt::Display for Namespace {
 }
 
 impl Namespace {
-    /// The namespace with the proxy that OpenIO's own tools use. A later file overrides an earlier
-    /// one.
-    fn from_conf(name: &str) -> Result<Self, Failure> {
-        let folder = fs::read_dir("/etc/oio/sds.conf.d").into_iter().flatten().flatten();
-        let mut files: Vec<_> = folder.map(|entry| entry.path()).collect();
-        files.sort();
-        files.insert(0, PathBuf::from("/etc/oio/sds.conf"));
-        files.extend(env::home_dir().map(|home| home.join(".oio/sds.conf")));
-        for path in files.iter().rev().filter(|path| path.is_file()) {
-            let invalid = |reason: &str| {
-                Failure::new(format!("{}: {}", Input::File(path.clone()), escaped(reason)))
-                    .hint("name a proxy with --proxy")
-            };
-            let text = fs::read(path).map_err(|error| invalid(&error.to_string()))?;
-            let text = String::from_utf8_lossy(&text).trim_start_matches('\u{FEFF}').to_owned();
-            let mut conf = Ini::new_cs();
-            conf.read(text).map_err(|error| invalid(&error))?;
-            if let Some(proxy) = conf.get(name, "proxy") {
-                let proxy = proxy.parse().map_err(|it| invalid(&format!("proxy={proxy}: {it}")))?;
-                return Ok(Self {
-                    name: name.to_owned(),
-                    proxies: vec![proxy],
-                    is_from_conf: true,
-                });
-            }
-        }
-        Err(Failure::new(format!(
-            "no proxy of the namespace {} is in /etc/oio/sds.conf, /etc/oio/sds.conf.d or \
-             ~/.oio/sds.conf",
-            escaped(name)
-        ))
-        .hint("name one with --proxy HOST:PORT"))
-    }
-
     pub(crate) fn options(&self) -> RunOptions {
         RunOptions::new(&self.name).proxies(self.proxies.len())
     }

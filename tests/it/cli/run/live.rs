@@ -108,6 +108,19 @@ fn a_namespace_alone_has_the_proxy_of_its_configuration() {
 }
 
 #[test]
+fn the_configuration_can_name_a_fallback() {
+    let lab = Lab::new();
+    fs::create_dir(lab.path().join(".oio")).unwrap();
+    let [first, second] = [0, 1].map(|proxy| lab.server.address(proxy));
+    lab.write(".oio/sds.conf", &format!("[DEFAULT]\nProxy: {first};{second}\n[NS]\n"));
+    lab.server.before_request(|_, request| match request.proxy {
+        0 => Fate::Answered(Reply::page(502)),
+        _ => Fate::Served,
+    });
+    lab.meta0("rebalance --namespace NS").env("HOME", lab.path()).assert().code(0);
+}
+
+#[test]
 fn a_first_mapping_is_uploaded_once() {
     let empty = PrefixMapping::new(digits(1));
     let namespace = Namespace::new(["a:1", "b:1", "c:1", "d:1"], &empty, Settings::default());
