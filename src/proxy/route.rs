@@ -93,6 +93,10 @@ impl Query {
 /// Encodes all characters that a path segment or a query value can't contain (RFC 3986). The colon
 /// of an address is allowed.
 pub(crate) fn percent_encode(text: &str) -> String {
+    // As segments of a path, these would mean the same and the parent folder.
+    if matches!(text, "." | "..") {
+        return "%2E".repeat(text.len());
+    }
     let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {
         match byte {

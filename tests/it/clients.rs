@@ -363,3 +363,12 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_namespace_of_dots_is_no_dot_segment() {
+    let path = |namespace| Request::List { digits: Digits::MAX }.path(namespace);
+    for (namespace, segment) in [(".", "%2E"), ("..", "%2E%2E"), ("../a", "..%2Fa"), ("a.b", "a.b")]
+    {
+        assert_eq!(path(namespace), format!("/v3.0/{segment}/admin/meta0_list"));
+    }
+}

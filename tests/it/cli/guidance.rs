@@ -94,6 +94,24 @@ fn a_plan_shows_new_addresses_and_all_waves_on_request() {
 }
 
 #[test]
+fn the_routes_of_steps_have_no_dot_segments() {
+    let folder = cluster("H.D");
+    for namespace in [".", ".."] {
+        run(
+            &folder,
+            &format!("decommission h1 {INPUT} --plan p.json --steps --namespace {namespace}"),
+        );
+        let plan: Value =
+            serde_json::from_slice(&fs::read(folder.path().join("p.json")).unwrap()).unwrap();
+        let routes =
+            plan["steps"].as_array().unwrap().iter().map(|it| it["route"].as_str().unwrap());
+        let segments: Vec<_> = routes.flat_map(|route| route.split('/')).collect();
+        assert!(segments.contains(&"copy") && !segments.contains(&namespace));
+        answer(meta0(&format!("plan verify p.json {INPUT}")).current_dir(&folder), 0);
+    }
+}
+
+#[test]
 fn a_dash_is_a_stream_except_for_rules() {
     let folder = cluster("H.D");
     let mut command = meta0("rebalance --services - --mapping m.json --digits 1 --plan - -q");
