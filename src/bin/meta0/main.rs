@@ -20,6 +20,7 @@ mod planning;
 mod report;
 mod rounds;
 mod safety;
+mod signals;
 mod stopped;
 mod terminal;
 mod topology;

@@ -9,17 +9,16 @@ use std::fmt;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use meta0::Base;
 use same_file::Handle;
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::flag;
 use tempfile::{Builder, NamedTempFile};
 
 use crate::failure::Failure;
 use crate::input::Input;
+pub(crate) use crate::signals::{interrupt, watch_interrupts};
 use crate::terminal;
 use crate::words::escaped;
 
@@ -203,8 +202,28 @@ pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
         ("standard output", Box::new(anstream::stdout().lock()))
     };
     let result = out.write_all(text.as_bytes()).and_then(|()| out.flush());
-    ignore_closed_pipe(result)
-        .map_err(|error| Failure::because(format_args!("can't write {name}"), &error))
+    match ignore_closed_pipe(result) {
+        // The status has to tell what the command did, even if its reader is gone.
+        Err(error) if !is_closed_terminal(&error, to_stderr) => Err(cant_write(name, &error)),
+        _ => Ok(()),
+    }
+}
+
+/// Whether a write failed because the terminal of the stream was closed.
+#[cfg(unix)]
+fn is_closed_terminal(error: &io::Error, is_stderr: bool) -> bool {
+    use std::os::unix::fs::FileTypeExt;
+
+    const EIO: i32 = 5;
+    // `is_terminal` is false for a closed terminal. A faulty disk gives the same error for a file.
+    let stream = if is_stderr { Handle::stderr() } else { Handle::stdout() };
+    let metadata = stream.and_then(|stream| stream.as_file().metadata());
+    error.raw_os_error() == Some(EIO) && metadata.is_ok_and(|it| it.file_type().is_char_device())
+}
+
+#[cfg(not(unix))]
+const fn is_closed_terminal(_: &io::Error, _: bool) -> bool {
+    false
 }
 
 /// The input that came from a namespace, in words. Every report ends with it.
@@ -218,37 +237,10 @@ fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
     }
 }
 
-/// The number of the signal that was received, or 0.
-///
-/// By default, an interrupt ends the program at once and leaves its temporary files behind. So from
-/// the first temporary file on, an interrupt is only recorded, and no file is renamed after it. A
-/// second interrupt ends the program at once.
-static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(|| {
-    let (signal, is_second) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
-    for (number, value) in [(SIGINT, 2), (SIGTERM, 15)] {
-        // Handlers run in the order of their registration. A signal without handlers still ends the
-        // program.
-        let _ = flag::register_conditional_default(number, Arc::clone(&is_second))
-            .and_then(|_| flag::register(number, Arc::clone(&is_second)))
-            .and_then(|_| flag::register_usize(number, Arc::clone(&signal), value));
-    }
-    signal
-});
-
-/// Records interrupts from here on. Call it before you create a temporary file.
-pub(crate) fn watch_interrupts() {
-    LazyLock::force(&SIGNAL);
-}
-
 /// Fails if there was an interrupt.
 fn fail_if_interrupted() -> Result<(), Failure> {
     let failure = |signal| Failure::interrupted(signal, "interrupted: no file was written");
     interrupt().map(failure).map_or(Ok(()), Err)
-}
-
-/// The number of the signal, if there was an interrupt.
-pub(crate) fn interrupt() -> Option<usize> {
-    Some(SIGNAL.load(Ordering::Relaxed)).filter(|&signal| signal != 0)
 }
 
 /// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty.

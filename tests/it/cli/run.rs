@@ -2,6 +2,7 @@
 //! end.
 
 mod live;
+mod process;
 mod real;
 
 use std::fs;

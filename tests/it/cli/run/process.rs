@@ -1,0 +1,92 @@
+//! A run as a process: its signals and its journal.
+
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{self, Sender};
+use std::thread;
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use super::Lab;
+use crate::cli::terminal::terminal;
+use crate::namespace::Fate;
+
+/// A run whose first copy waits until [`Self::finish`].
+struct Paused {
+    run: Child,
+    resume: Sender<()>,
+}
+
+impl Paused {
+    fn start(lab: &Lab, command: &mut Command) -> Self {
+        let ((arrive, arrived), (resume, resumed)) = (mpsc::channel(), mpsc::channel::<()>());
+        lab.server.before_request(move |_, request| {
+            if request.route() == "admin/copy" {
+                _ = arrive.send(());
+                _ = resumed.recv();
+            }
+            Fate::Served
+        });
+        let run = command.args(["--batch", "1"]).spawn().unwrap();
+        arrived.recv_timeout(Duration::from_mins(1)).unwrap();
+        Self { run, resume }
+    }
+
+    /// Sends a signal, and waits for some milliseconds.
+    fn signal(self, signal: Signal, wait: u64) -> Self {
+        kill_process(Pid::from_child(&self.run), signal).unwrap();
+        thread::sleep(Duration::from_millis(wait));
+        self
+    }
+
+    /// The exit status, or `None` if a signal ended the run.
+    fn finish(mut self) -> Option<i32> {
+        drop(self.resume);
+        self.run.wait().unwrap().code()
+    }
+}
+
+#[track_caller]
+fn assert_clean_stop(lab: &Lab) {
+    assert!(lab.read("plan.json.journal").ends_with("clean\n"));
+    let now = lab.server.namespace().mapping();
+    assert!(now != lab.planned() && now.iter().all(|(_, row)| row.len() == 3));
+    lab.assert_at(&now);
+}
+
+#[test]
+fn hangups_stop_a_run_at_a_clean_point_without_its_terminal() {
+    let lab = Lab::growing();
+    let (person, program) = terminal();
+    let run =
+        Paused::start(&lab, lab.process().stdout(program.try_clone().unwrap()).stderr(program));
+    drop(person);
+    assert_eq!(run.signal(Signal::HUP, 600).signal(Signal::HUP, 0).finish(), Some(129));
+    assert_clean_stop(&lab);
+}
+
+#[test]
+fn a_run_under_nohup_ignores_a_hangup() {
+    let lab = Lab::growing();
+    let (mut nohup, run) = (Command::new("nohup"), lab.process());
+    nohup.arg(run.get_program()).args(run.get_args()).current_dir(lab.path());
+    nohup.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    assert_eq!(Paused::start(&lab, &mut nohup).signal(Signal::HUP, 200).finish(), Some(0));
+    lab.assert_at(&lab.planned());
+}
+
+#[test]
+fn two_signals_at_once_count_as_one() {
+    let lab = Lab::growing();
+    let run = Paused::start(&lab, &mut lab.process());
+    assert_eq!(run.signal(Signal::TERM, 10).signal(Signal::TERM, 200).finish(), Some(143));
+    assert_clean_stop(&lab);
+}
+
+#[test]
+fn a_later_signal_ends_a_run_at_once() {
+    let lab = Lab::growing();
+    let run = Paused::start(&lab, &mut lab.process());
+    assert_eq!(run.signal(Signal::INT, 1500).signal(Signal::INT, 0).finish(), None);
+    assert!(lab.read("plan.json.journal").ends_with("begun\n"));
+}
