@@ -6,7 +6,7 @@
 
 use std::ffi::OsString;
 use std::fmt;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -144,19 +144,31 @@ fn stage_file(
         let mut file = OpenOptions::new().write(true).open(&path)?;
         return ignore_closed_pipe(content(&mut file)).map(|()| None);
     }
-    let (builder, folder) = temporary_beside(&path, 0o666)?;
-    let mut file = builder.tempfile_in(folder)?;
+    let folder = folder_of(&path);
+    let mut file = temporary_in(folder, 0o666)?.tempfile_in(folder)?;
     if let Some(old) = old {
-        file.as_file().set_permissions(old.permissions())?;
+        copy_access(&old, file.as_file())?;
     }
     content(&mut file as &mut NamedTempFile<File>)?;
     Ok(Some((file, path)))
 }
 
-/// Prepares a temporary file or folder in the folder of `path`, which is returned too. The umask
-/// applies to `mode`, as for any new file.
-fn temporary_beside(path: &Path, mode: u32) -> io::Result<(Builder<'static, 'static>, &Path)> {
-    let folder = folder_of(path);
+/// Gives a file the owner, the group and the mode of the one that it replaces.
+fn copy_access(old: &Metadata, new: &File) -> io::Result<()> {
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::{MetadataExt, fchown};
+        // Only root may give a file away. Other users can still keep a group of theirs.
+        let group = Some(old.gid());
+        _ = fchown(new, Some(old.uid()), group).or_else(|_| fchown(new, None, group));
+    }
+    // This comes last, since a change of the owner clears some bits of the mode.
+    new.set_permissions(old.permissions())
+}
+
+/// Prepares a temporary file or folder in `folder`. The umask applies to `mode`, as for any new
+/// file.
+fn temporary_in(folder: &Path, mode: u32) -> io::Result<Builder<'static, 'static>> {
     if !folder.is_dir() {
         let message = format!("there is no folder {}", folder.display());
         return Err(io::Error::new(io::ErrorKind::NotFound, message));
@@ -168,7 +180,7 @@ fn temporary_beside(path: &Path, mode: u32) -> io::Result<(Builder<'static, 'sta
     #[cfg(not(unix))]
     let _ = mode;
     watch_interrupts();
-    Ok((builder, folder))
+    Ok(builder)
 }
 
 fn folder_of(path: &Path) -> &Path {
@@ -244,7 +256,7 @@ fn fail_if_interrupted() -> Result<(), Failure> {
 }
 
 /// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty.
-/// They are written to a temporary folder beside it, which is renamed at the end.
+/// They are written to a temporary folder first, and get their place at the end.
 pub(crate) fn write_folder(
     option: &str,
     dir: &Path,
@@ -252,15 +264,34 @@ pub(crate) fn write_folder(
 ) -> Result<(), Failure> {
     let cant_write = |error| cant_write(dir.display(), &error);
     reject_used(option, dir)?;
-    let (builder, parent) = temporary_beside(dir, 0o777).map_err(cant_write)?;
-    let temporary = builder.tempdir_in(parent).map_err(cant_write)?;
+    // An existing folder is filled and not replaced. So it keeps its owner and its mode, and it can
+    // be the working directory, a link or a mount point.
+    let exists = dir.is_dir();
+    let parent = if exists { dir } else { folder_of(dir) };
+    let temporary = temporary_in(parent, 0o777).and_then(|builder| builder.tempdir_in(parent));
+    let temporary = temporary.map_err(cant_write)?;
     for (name, text) in files {
         fs::write(temporary.path().join(name), text).map_err(cant_write)?;
     }
     fail_if_interrupted()?;
-    // This also replaces an empty folder.
+    if exists {
+        return move_files(files, temporary.path(), dir).map_err(cant_write);
+    }
     fs::rename(temporary.path(), dir).map_err(cant_write)?;
     let _ = temporary.keep();
+    Ok(())
+}
+
+/// Moves files to another folder. After an error, this folder has none of them.
+fn move_files(files: &[(String, String)], from: &Path, to: &Path) -> io::Result<()> {
+    for (moved, (name, _)) in files.iter().enumerate() {
+        if let Err(error) = fs::rename(from.join(name), to.join(name)) {
+            for (name, _) in &files[..moved] {
+                _ = fs::remove_file(to.join(name));
+            }
+            return Err(error);
+        }
+    }
     Ok(())
 }
 

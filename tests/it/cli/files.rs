@@ -104,7 +104,7 @@ fn a_reader_that_leaves_is_no_failure() {
 #[cfg(target_os = "linux")]
 mod linux {
     use std::fs::{self, File};
-    use std::os::unix::fs::{FileTypeExt, PermissionsExt, symlink};
+    use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt, chown, symlink};
     use std::path::Path;
 
     use super::{BOOTSTRAP, THREE, answer, folder_with, meta0, names_in};
@@ -145,6 +145,44 @@ mod linux {
         bootstrap_to(&path);
         assert_eq!(mode(&path), 0o640);
         assert!(fs::read_to_string(&path).unwrap().starts_with(r#"{"0000":["#));
+    }
+
+    /// The owner, the group and the mode.
+    fn access(path: &Path) -> [u32; 3] {
+        let metadata = fs::metadata(path).unwrap();
+        [metadata.uid(), metadata.gid(), metadata.mode()]
+    }
+
+    /// Sets an unusual mode. As root, also sets another owner.
+    fn restrict(path: &Path) -> [u32; 3] {
+        _ = chown(path, Some(1234), Some(5678));
+        fs::set_permissions(path, fs::Permissions::from_mode(0o2750)).unwrap();
+        access(path)
+    }
+
+    #[test]
+    fn an_old_file_keeps_its_owner() {
+        let (_folder, path) = folder_with("mapping.json", "");
+        let before = restrict(&path);
+        bootstrap_to(&path);
+        assert_eq!(access(&path)[..2], before[..2]);
+    }
+
+    #[test]
+    fn an_empty_folder_is_filled_and_keeps_its_owner_and_mode() {
+        let (folder, _) = folder_with("m.json", r#"{"0000": ["a:1"]}"#);
+        let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
+        fs::write(folder.path().join("n.json"), r#"{"0000": ["b:1"]}"#).unwrap();
+        run("diff m.json n.json --digits 0 --plan p.json");
+        symlink("linked", folder.path().join("link")).unwrap();
+        for (name, given) in [("plain", "plain"), ("dot", "dot/."), ("linked", "link")] {
+            let path = folder.path().join(name);
+            fs::create_dir(&path).unwrap();
+            let before = restrict(&path);
+            run(&format!("plan waves p.json --mapping m.json --dir {given}"));
+            assert_eq!(access(&path), before);
+            assert_eq!(names_in(&path), ["wave-0001.json", "wave-0001.rollback.json"]);
+        }
     }
 
     #[test]

@@ -6,7 +6,7 @@ use meta0::PrefixMapping;
 use serde_json::{Value, json};
 
 use super::{GROWTH, LINK_TIME, Lab, before};
-use crate::cli::{answer, complaint};
+use crate::cli::{answer, complaint, names_in};
 use crate::namespace::{Fate, Namespace, Release, Reply, Server, Settings};
 use crate::notation::{base, digits, filled};
 
@@ -68,6 +68,15 @@ fn a_namespace_and_its_dump_give_the_same_answers() {
         });
         assert_eq!(live, saved, "{command}");
     }
+}
+
+#[test]
+fn a_dump_fills_the_working_directory() {
+    let (lab, empty) = (Lab::new(), tempfile::tempdir().unwrap());
+    let dump = format!("dump . --namespace NS --proxy {}", lab.server.address(0));
+    answer(lab.meta0(&dump).current_dir(&empty), 0);
+    assert_eq!(names_in(empty.path()), ["mapping.json", "rules.json", "services.json"]);
+    complaint(lab.meta0(&dump).current_dir(&empty), 2);
 }
 
 #[test]
