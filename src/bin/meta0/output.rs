@@ -110,6 +110,7 @@ impl<'a> Staged<'a> {
         fail_if_interrupted()?;
         for (file, path) in self.files.into_iter().filter_map(|(_, _, temporary)| temporary) {
             file.persist(&path).map_err(|error| cant_write(path.display(), &error.error))?;
+            sync_name(&path);
         }
         Ok(())
     }
@@ -150,7 +151,24 @@ fn stage_file(
         copy_access(&old, file.as_file())?;
     }
     content(&mut file as &mut NamedTempFile<File>)?;
+    // Otherwise a crash of the machine can leave an empty file in place of the old one.
+    sync(file.as_file())?;
     Ok(Some((file, path)))
+}
+
+/// Waits until a file is on its disk, if its file system supports this.
+pub(crate) fn sync(file: &File) -> io::Result<()> {
+    use io::ErrorKind::{InvalidInput, PermissionDenied, ReadOnlyFilesystem, Unsupported};
+    file.sync_all().or_else(|error| match error.kind() {
+        InvalidInput | PermissionDenied | ReadOnlyFilesystem | Unsupported => Ok(()),
+        _ => Err(error),
+    })
+}
+
+/// Waits until the name of a file is on its disk. Errors are ignored, since not every folder can be
+/// opened or synced.
+pub(crate) fn sync_name(path: &Path) {
+    _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
 }
 
 /// Gives a file the owner, the group and the mode of the one that it replaces.

@@ -16,7 +16,7 @@ use serde::Deserialize;
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::notes::Note;
-use crate::output::Output;
+use crate::output::{Output, sync, sync_name};
 use crate::words::quoted_path;
 
 /// The first word of a journal. Its second line is [`BEGUN`] or [`CLEAN`].
@@ -45,6 +45,11 @@ impl Journal {
         let unwritable = |error| cant_write(&path, &error).hint("it has to be beside the plan");
         let digest = digest(plan).map_err(|error| {
             Failure::because(format_args!("can't read {}", plan.display()), &error)
+        })?;
+        // Only the plan can finish half-changed bases, so it has to survive a crash of the machine.
+        // Another program may have just written it.
+        File::open(plan).and_then(|file| sync(&file)).map_err(|error| {
+            Failure::because(format_args!("can't sync {}", plan.display()), &error)
         })?;
         let options =
             File::options().read(true).write(true).create(true).truncate(false).open(&path);
@@ -76,7 +81,10 @@ impl Journal {
 
     /// Records that bases may be half changed from here on.
     pub(crate) fn begin(&mut self) -> Result<(), Failure> {
-        self.write(BEGUN)
+        self.write(BEGUN)?;
+        // The plan is in the same folder.
+        sync_name(&self.path);
+        Ok(())
     }
 
     /// Records the end of a run that left no base half changed. After an interrupted run, the
