@@ -3,14 +3,19 @@
 //! A run finds the state of each base in the namespace. The journal only locks out a second run,
 //! and tells other commands that bases may be half changed. A dump of the mapping doesn't show
 //! this, and only the plan file can finish these bases or take them back.
+//!
+//! The journal is beside the file itself, so all symbolic links to a plan share it. Earlier releases
+//! wrote it beside the link. A run takes such a journal over.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read, Seek, Write};
+use std::iter;
 use std::path::{Path, PathBuf};
 
 use hmac_sha256::Hash;
+use same_file::is_same_file;
 use serde::Deserialize;
 
 use crate::failure::Failure;
@@ -28,6 +33,9 @@ const OLD_FORMAT: &str = "meta0-journal/1";
 const BEGUN: &str = "begun";
 const CLEAN: &str = "clean";
 
+/// The maximum number of symbolic links that lead to a file, as on Linux.
+const LINKS: usize = 40;
+
 /// The locked journal of a run.
 pub(crate) struct Journal {
     file: File,
@@ -36,13 +44,13 @@ pub(crate) struct Journal {
     digest: String,
     /// Whether an earlier run may have left bases half changed.
     was_interrupted: bool,
+    /// The locked journals beside links to the plan.
+    beside_links: Vec<(File, PathBuf)>,
 }
 
 impl Journal {
     /// Locks the journal of a plan. Fails if it belongs to another plan that may be unfinished.
     pub(crate) fn open(plan: &Path) -> Result<Self, Failure> {
-        let path = journal_path(plan);
-        let unwritable = |error| cant_write(&path, &error).hint("it has to be beside the plan");
         let digest = digest(plan).map_err(|error| {
             Failure::because(format_args!("can't read {}", plan.display()), &error)
         })?;
@@ -51,32 +59,22 @@ impl Journal {
         File::open(plan).and_then(|file| sync(&file)).map_err(|error| {
             Failure::because(format_args!("can't sync {}", plan.display()), &error)
         })?;
+        let mut paths = journal_paths(plan);
+        let path = paths.pop().expect("a plan has a journal");
         let options =
             File::options().read(true).write(true).create(true).truncate(false).open(&path);
-        let file = options.map_err(unwritable)?;
-        match file.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::Error(error)) => return Err(unwritable(error)),
-            Err(TryLockError::WouldBlock) => {
-                let path = path.display();
-                return Err(Failure::new(format!(
-                    "another process is carrying out this plan: it has locked {path}"
-                )));
-            }
+        let file = options.map_err(|error| unwritable(&path, &error))?;
+        let mut was_interrupted = lock(&file, &path, &digest)?;
+        let mut beside_links = Vec::new();
+        // The lock of the journal itself is already taken.
+        paths.retain(|other| is_same_file(other, &path).is_ok_and(|is_same| !is_same));
+        for path in paths {
+            let options = File::options().read(true).write(true).open(&path);
+            let file = options.map_err(|error| unwritable(&path, &error))?;
+            was_interrupted |= lock(&file, &path, &digest)?;
+            beside_links.push((file, path));
         }
-        let mut start = Vec::new();
-        (&file).take(200).read_to_end(&mut start).map_err(unwritable)?;
-        let start = String::from_utf8_lossy(&start);
-        let words: Vec<_> = start.split_whitespace().collect();
-        let was_interrupted = words.get(2).is_some_and(|&state| state != CLEAN);
-        if was_interrupted && words[1] != digest {
-            let text = format!("the journal {} belongs to another plan", path.display());
-            return Err(Failure::new(text).hint(
-                "if that plan is finished or taken back, remove the journal. If not, rename one of \
-                 the two plans",
-            ));
-        }
-        Ok(Self { file, path, digest, was_interrupted })
+        Ok(Self { file, path, digest, was_interrupted, beside_links })
     }
 
     /// Records that bases may be half changed from here on.
@@ -84,6 +82,10 @@ impl Journal {
         self.write(BEGUN)?;
         // The plan is in the same folder.
         sync_name(&self.path);
+        // This journal has their state now. One that stays only causes a needless warning.
+        for (_, path) in &self.beside_links {
+            _ = fs::remove_file(path);
+        }
         Ok(())
     }
 
@@ -105,12 +107,48 @@ impl Journal {
     }
 }
 
+/// Locks a journal, and returns whether its run was interrupted. Fails if that run was of a plan
+/// with another digest.
+fn lock(file: &File, path: &Path, digest: &str) -> Result<bool, Failure> {
+    match file.try_lock() {
+        Ok(()) => {}
+        Err(TryLockError::Error(error)) => return Err(unwritable(path, &error)),
+        Err(TryLockError::WouldBlock) => {
+            let path = path.display();
+            return Err(Failure::new(format!(
+                "another process is carrying out this plan: it has locked {path}"
+            )));
+        }
+    }
+    let mut start = Vec::new();
+    file.take(200).read_to_end(&mut start).map_err(|error| unwritable(path, &error))?;
+    let start = String::from_utf8_lossy(&start);
+    let words: Vec<_> = start.split_whitespace().collect();
+    let was_interrupted = words.get(2).is_some_and(|&state| state != CLEAN);
+    if was_interrupted && words[1] != digest {
+        let text = format!("the journal {} belongs to another plan", path.display());
+        return Err(Failure::new(text).hint(
+            "if that plan is finished or taken back, remove the journal. If not, rename one of the \
+             two plans",
+        ));
+    }
+    Ok(was_interrupted)
+}
+
+fn unwritable(path: &Path, error: &io::Error) -> Failure {
+    cant_write(path, error).hint("it has to be beside the plan")
+}
+
 fn cant_write(path: &Path, error: &io::Error) -> Failure {
     Failure::because(format_args!("can't write the journal {}", path.display()), error)
 }
 
-fn journal_path(plan: &Path) -> PathBuf {
-    plan.with_added_extension("journal")
+/// The places for a journal: beside each symbolic link that leads to a plan, and last beside the
+/// file itself.
+fn journal_paths(plan: &Path) -> Vec<PathBuf> {
+    let target = |link: &PathBuf| Some(link.parent()?.join(fs::read_link(link).ok()?));
+    let paths = iter::successors(Some(plan.to_owned()), target).take(LINKS + 1);
+    paths.map(|path| path.with_added_extension("journal")).collect()
 }
 
 /// The SHA-256 hash of a file, in hex.
@@ -139,8 +177,12 @@ pub(super) fn replaced_plan_note(plan: &Output) -> Option<Note> {
 
 /// The note for an interrupted plan. Its hint begins with `first`.
 fn journal_note(path: &Path, first: &str) -> Option<Note> {
-    let journal = journal_path(path);
-    let text = fs::read_to_string(&journal).ok()?;
+    journal_paths(path).iter().rev().find_map(|journal| note_of(journal, path, first))
+}
+
+/// Like [`journal_note`], for one journal of the plan.
+fn note_of(journal: &Path, path: &Path, first: &str) -> Option<Note> {
+    let text = fs::read_to_string(journal).ok()?;
     let mut lines = text.lines();
     let (format, plan_digest) = lines.next()?.split_once(' ')?;
     if plan_digest != digest(path).ok()? {
@@ -160,7 +202,7 @@ fn journal_note(path: &Path, first: &str) -> Option<Note> {
         "{first}finish them with `meta0 plan run {} --settle`, or take them back with --back too. \
          If the bases are all right, remove {}",
         quoted_path(path),
-        quoted_path(&journal)
+        quoted_path(journal)
     );
     Some(Note::with_hint("interrupted", text, hint))
 }

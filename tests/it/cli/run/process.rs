@@ -1,5 +1,7 @@
 //! A run as a process: its signals and its journal.
 
+use std::fs;
+use std::os::unix::fs::symlink;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Sender};
 use std::thread;
@@ -7,8 +9,9 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::Lab;
+use super::{GROWTH, Lab};
 use crate::cli::terminal::terminal;
+use crate::cli::{answer, complaint};
 use crate::namespace::Fate;
 
 /// A run whose first copy waits until [`Self::finish`].
@@ -89,4 +92,48 @@ fn a_later_signal_ends_a_run_at_once() {
     let run = Paused::start(&lab, &mut lab.process());
     assert_eq!(run.signal(Signal::INT, 1500).signal(Signal::INT, 0).finish(), None);
     assert!(lab.read("plan.json.journal").ends_with("begun\n"));
+}
+
+/// Moves the plan to `plans/real.json`, and leaves a symbolic link in its place.
+fn link_plan(lab: &Lab) {
+    fs::create_dir(lab.path().join("plans")).unwrap();
+    fs::rename(lab.path().join("plan.json"), lab.path().join("plans/real.json")).unwrap();
+    symlink("real.json", lab.path().join("plans/latest")).unwrap();
+    symlink("plans/latest", lab.path().join("plan.json")).unwrap();
+}
+
+#[test]
+fn a_plan_and_its_links_have_one_journal_and_lock() {
+    let lab = Lab::growing();
+    link_plan(&lab);
+    let first = lab.hang_at("admin/copy");
+    let second = format!("plan run {}", lab.arguments("")).replace("plan.json", "plans/real.json");
+    let text = complaint(&mut lab.meta0(&second), 2);
+    assert!(text.contains("locked plans/real.json.journal"), "{text}");
+    drop(first);
+    for name in ["plan.json", "plans/latest", "plans/real.json"] {
+        let text = complaint(&mut lab.meta0(&GROWTH.replace("plan.json", name)), 2);
+        assert!(text.contains("plans/real.json.journal"), "{text}");
+    }
+}
+
+#[test]
+fn a_journal_beside_a_link_is_noticed_and_taken_over() {
+    let lab = Lab::growing();
+    lab.report("--wave 1", 0);
+    lab.write("plan.json.journal", &lab.read("plan.json.journal").replace("clean", "begun"));
+    link_plan(&lab);
+    let locked = fs::File::open(lab.path().join("plan.json.journal")).unwrap();
+    locked.lock().unwrap();
+    assert!(complaint(&mut lab.run(""), 2).contains("locked plan.json.journal"));
+    locked.unlock().unwrap();
+    assert!(complaint(&mut lab.meta0(GROWTH), 2).contains("plan.json.journal"));
+
+    // A run of one wave doesn't see all bases, so the plan stays interrupted.
+    lab.report("--wave 2", 0);
+    assert!(!lab.path().join("plan.json.journal").exists());
+    assert!(lab.read("plans/real.json.journal").ends_with("begun\n"));
+    lab.report("", 0);
+    lab.assert_at(&lab.planned());
+    answer(&mut lab.meta0(GROWTH), 0);
 }
