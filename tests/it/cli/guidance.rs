@@ -94,6 +94,33 @@ fn a_plan_shows_new_addresses_and_all_waves_on_request() {
 }
 
 #[test]
+fn a_plan_shows_what_services_give_and_get_and_each_change_on_request() {
+    let folder = cluster("H.D");
+    fs::write(
+        folder.path().join("a.json"),
+        r#"{"0000": ["a"], "1000": ["a", "b"], "2000": ["b"]}"#,
+    )
+    .unwrap();
+    fs::write(
+        folder.path().join("b.json"),
+        r#"{"0000": ["b"], "1000": ["b"], "2000": ["b", "c"]}"#,
+    )
+    .unwrap();
+    let diff = "diff a.json b.json --digits 1 --missing place --max-per-wave 2 --plan p.json";
+    run(&folder, diff);
+    let text = |more: &str| run(&folder, &format!("plan show p.json {more}"));
+    let words = |more| text(more).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(words("").ends_with("service gives gets a 2 0 b 0 1 c 0 1"), "{}", text(""));
+    assert!(words("--all").ends_with("1 0000 a b 1 1000 a - 2 2000 - c"), "{}", text("--all"));
+
+    let [short, all] = ["--format json", "--format json --all"]
+        .map(|more| serde_json::from_str::<Value>(&text(more)).unwrap());
+    assert_eq!(short["services"][0], json!({"addr": "a", "gives": 2, "gets": 0}));
+    assert_eq!(short.get("changes"), None);
+    assert_eq!(all["changes"][2], json!({"wave": 2, "base": "2000", "from": null, "to": "c"}));
+}
+
+#[test]
 fn the_routes_of_steps_have_no_dot_segments() {
     let folder = cluster("H.D");
     for namespace in [".", ".."] {

@@ -62,8 +62,10 @@ fn a_plan_is_shown() {
     let text = answer(&mut plan(&folder, "show plan.json"), 0);
     let plan = Plan::from_json(read(&folder, "plan.json")).unwrap();
     let (before, after) = (plan.digest(), plan.digest_afterwards());
+    let (facts, services) = text.rsplit_once("\n\n").unwrap();
+    assert!(services.starts_with("service  gives  gets\n"), "{text}");
     assert_eq!(
-        text,
+        facts,
         format!(
             "8 moves of 8 bases in 2 waves\n\
              claim: no plan has fewer moves\n\
@@ -75,7 +77,7 @@ fn a_plan_is_shown() {
              rules      2 replicas, min_dist 1, level volume\n\
              tolerance  0\n\
              wave 1     4 changes\n\
-             wave 2     4 changes\n"
+             wave 2     4 changes"
         )
     );
 }

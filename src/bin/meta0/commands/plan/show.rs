@@ -1,16 +1,18 @@
 //! `meta0 plan show`: the goal, the changes and the claims of a plan.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use clap::{Args, ValueHint};
-use meta0::{Base, Goal, Plan};
+use meta0::{Base, Change, Goal, Plan};
+use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, ListArgs, RuleArgs};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::report::{Report, Verdict, minimum};
-use crate::words::{agree, first_n, if_any, plural};
+use crate::report::{Cell, Report, Table, Verdict, WIDE, minimum};
+use crate::words::{agree, first_n, if_any, natural_key, plural};
 
 const HELP: &str = "\
 Example:
@@ -35,7 +37,7 @@ pub(crate) struct ShowArgs {
     #[command(flatten)]
     report: FormatArgs,
 
-    /// Show all services, bases and waves
+    /// Show all services, bases and waves, and list each change
     #[arg(long, help_heading = "Output")]
     all: bool,
 }
@@ -45,11 +47,86 @@ const SHOWN: usize = 16;
 
 const MORE: &str = " (--all shows them)";
 
+#[derive(Serialize)]
+struct Json<'a, S> {
+    plan: S,
+    services: &'a [Transfers<'a>],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes: Option<&'a [WaveChange<'a>]>,
+}
+
+/// The number of replicas that a service loses and receives.
+#[derive(Default, Serialize)]
+struct Transfers<'a> {
+    addr: &'a str,
+    gives: usize,
+    gets: usize,
+}
+
+#[derive(Serialize)]
+struct WaveChange<'a> {
+    /// Counted from 1, as by `plan run --wave`.
+    wave: usize,
+    #[serde(flatten)]
+    change: Change<'a>,
+}
+
 pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
     let plan = args.plan.read_plan()?;
-    let text = text(&plan, if args.all { usize::MAX } else { SHOWN });
-    let json = BTreeMap::from([("plan", plan.summary())]);
+    let (services, changes) = (transfers(&plan), args.all.then(|| changes(&plan)));
+    let mut text = text(&plan, if args.all { usize::MAX } else { SHOWN });
+    if !plan.is_empty() {
+        text += &service_table(&services, if args.all { usize::MAX } else { WIDE });
+        text += &changes.as_deref().map(change_table).unwrap_or_default();
+    }
+    let json = Json { plan: plan.summary(), services: &services, changes: changes.as_deref() };
     Report::new("plan show", Verdict::DONE, text).print(&json, args.report.format, false)
+}
+
+/// The services that the plan changes, in ascending order.
+fn transfers(plan: &Plan) -> Vec<Transfers<'_>> {
+    let mut services = BTreeMap::<_, Transfers<'_>>::new();
+    for Change { from, to, .. } in plan.changes() {
+        if let Some(name) = from {
+            services.entry(name).or_default().gives += 1;
+        }
+        if let Some(name) = to {
+            services.entry(name).or_default().gets += 1;
+        }
+    }
+    let mut services: Vec<_> =
+        services.into_iter().map(|(addr, it)| Transfers { addr, ..it }).collect();
+    services.sort_by_cached_key(|service| natural_key(service.addr));
+    services
+}
+
+fn changes(plan: &Plan) -> Vec<WaveChange<'_>> {
+    let waves = plan.waves().zip(1..);
+    waves
+        .flat_map(|(it, wave)| it.changes().map(move |change| WaveChange { wave, change }))
+        .collect()
+}
+
+/// A table of up to `most` services. If there are more, it has those with the most changes.
+fn service_table(services: &[Transfers<'_>], most: usize) -> String {
+    let mut shown: Vec<_> = services.iter().collect();
+    if shown.len() > most {
+        shown.sort_by_key(|service| Reverse(service.gives + service.gets));
+        shown.truncate(most);
+    }
+    let rows = shown.iter().map(|it| [Cell::new(it.addr), Cell::new(it.gives), Cell::new(it.gets)]);
+    let table = Table::new(["service", ">gives", ">gets"]).rows(rows);
+    let more = services.len() - shown.len();
+    let more = if_any(more, |more| format!("and {}{MORE}\n", plural(more, "more service")));
+    format!("\n{table}{more}")
+}
+
+fn change_table(changes: &[WaveChange<'_>]) -> String {
+    let rows = changes.iter().map(|WaveChange { wave, change }| {
+        let [from, to] = [change.from, change.to].map(|name| Cell::new(name.unwrap_or("-")));
+        [Cell::new(wave), Cell::new(change.base.first_prefix()), from, to]
+    });
+    format!("\n{}", Table::new([">wave", "base", "from", "to"]).rows(rows))
 }
 
 fn text(plan: &Plan, most: usize) -> String {
