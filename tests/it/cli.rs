@@ -30,6 +30,7 @@ mod rebalance;
 mod reports;
 mod rest_undo;
 mod restrictions;
+mod retired;
 mod rules;
 #[cfg(unix)]
 mod run;

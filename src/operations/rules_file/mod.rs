@@ -1,5 +1,6 @@
 //! The rules file, and how it is applied to a list of services and a mapping.
 
+mod gone;
 mod naming;
 
 pub use naming::Naming;
@@ -244,14 +245,9 @@ impl RulesFile {
         let cluster = &read_cluster(services)?;
         let mapping = self.read_mapping(mapping, cluster)?;
         let naming = Naming { cluster, mapping: Some(&mapping) };
-        let names =
-            self.drained.iter().chain(&self.held).cloned().chain(self.weights().into_keys());
-        let gone: Vec<_> = names.filter(|name| naming.is_gone(name)).collect();
-        let mut file = self.clone();
-        file.weight.retain(|name, _| !gone.contains(name));
-        file.decimal_weight.retain(|name, _| !gone.contains(name));
+        let (gone, mut file) = (self.gone(naming), self.clone());
+        file.remove_names(&gone);
         for (key, names) in [("drained", &mut file.drained), ("held", &mut file.held)] {
-            names.retain(|name| !gone.contains(name));
             *names = naming.all(key, names)?;
         }
         let topology = naming.weigh(&file, services, None)?;

@@ -353,7 +353,8 @@ impl Scenario {
     /// already. `list` is the JSON of the cluster. Without a mapping, a bootstrap makes one.
     ///
     /// The rules also apply to the services that join. If the cluster has a planned service at a
-    /// location that a round adds, this service joins in that round.
+    /// location that a round adds, this service joins in that round. Names in the rules that are
+    /// [gone](RulesFile::gone) have no effect.
     ///
     /// # Errors
     ///
@@ -372,6 +373,9 @@ impl Scenario {
         let all =
             cluster.imagine(lacking).map_err(|error| InputError::new(error).under("rounds"))?;
         let naming = Naming { cluster: &all, mapping: mapping.as_ref() };
+        let (gone, mut rules) = (rules.gone(naming), rules.clone());
+        rules.remove_names(&gone);
+        let rules = &rules;
         let in_rules = |error: InputError| error.under("rules");
         let weighted = naming.weigh(rules, list, None).map_err(in_rules)?;
         let drained = addresses(naming, "drained", &rules.drained).map_err(in_rules)?;

@@ -70,6 +70,16 @@ impl InputArgs {
         let inspection = inspect(self.confirm, &self.rules, &cluster.topology, &mapping, leavers)?;
         Ok((cluster, mapping, inspection))
     }
+
+    /// Like [`Self::inspect`], for a report without notes about the services. Its warnings include
+    /// the obsolete names of the rules file.
+    pub(crate) fn inspect_for_question(
+        &self,
+    ) -> Result<(Cluster, PrefixMapping, Inspection), Failure> {
+        let (cluster, mapping, mut inspection) = self.inspect(&[])?;
+        inspection.warnings.extend(cluster.obsolete.clone());
+        Ok((cluster, mapping, inspection))
+    }
 }
 
 #[derive(Debug, Args)]

@@ -1,6 +1,6 @@
 //! The rules of a mapping, from options and a rules file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::{env, fmt};
 
@@ -16,9 +16,10 @@ use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
 use crate::notes::Note;
+use crate::notes::services::gone_note;
 use crate::output::{Named, SOURCE};
 use crate::topology::{find_service, with_changed};
-use crate::words::{escaped, first_names, if_any, quoted_option, quoted_path};
+use crate::words::{escaped, if_any, quoted_option, quoted_path};
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Rules")]
@@ -145,27 +146,19 @@ impl RuleArgs {
         option: &'static str,
         names: &[String],
     ) -> Result<Vec<String>, Failure> {
-        let names: Vec<_> =
-            names.iter().filter(|it| !self.is_obsolete(naming, it)).cloned().collect();
+        let obsolete = self.obsolete(naming);
+        let names: Vec<_> = names.iter().filter(|it| !obsolete.contains(it)).cloned().collect();
         Ok(naming.all(&self.origin(option), &names)?)
     }
 
-    /// Whether a name is in the rules file only, and no longer in the cluster. Such a name is
-    /// ignored, so that a removed host doesn't block the repair of its bases.
-    fn is_obsolete(&self, naming: Naming<'_>, name: &str) -> bool {
-        naming.mapping.is_some()
-            && self.loaded.as_ref().is_some_and(|loaded| loaded.names.contains(name))
-            && naming.is_gone(name)
+    /// The names that are in the rules file only, and no longer in the cluster. They are ignored.
+    pub(crate) fn obsolete(&self, naming: Naming<'_>) -> Vec<String> {
+        self.loaded.as_ref().map(|loaded| loaded.untyped.gone(naming)).unwrap_or_default()
     }
 
     /// A note about the obsolete names in the rules file.
     pub(crate) fn obsolete_note(&self, naming: Naming<'_>) -> Option<Note> {
-        let RulesSource { file, names, .. } = self.loaded.as_ref()?;
-        let obsolete: Vec<_> = names.iter().filter(|name| self.is_obsolete(naming, name)).collect();
-        let text =
-            format!("{file} names {}, which the list of services lacks", first_names(&obsolete));
-        let hint = "such a name has no effect. Remove it from the file if it has gone for good";
-        (!obsolete.is_empty()).then(|| Note::with_hint("gone", text, hint))
+        gone_note(&self.loaded.as_ref()?.file, &self.obsolete(naming), naming)
     }
 
     /// The bases of `--hold-base`, in ascending order.
@@ -225,6 +218,9 @@ impl RuleArgs {
     /// are added to those of the file.
     fn add(&mut self, file: &Input) -> Result<(), Failure> {
         let loaded: RulesFile = file.read_object(FileKind::RULES)?;
+        let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
+        let mut untyped = loaded.clone();
+        untyped.remove_names(&typed.cloned().collect::<Vec<_>>());
         let whole = loaded.weight.into_iter().map(|(name, weight)| (name, weight.into()));
         let weights: BTreeMap<_, _> = whole.chain(loaded.decimal_weight).collect();
         let cluster_level = loaded.cluster_level.then_some(LoadLevel::Cluster);
@@ -240,10 +236,6 @@ impl RuleArgs {
             _ => (option, format!("{option} or {file}")),
         });
         let origins = origins.collect();
-        let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
-        let names: BTreeSet<_> =
-            loaded.drained.iter().chain(&loaded.held).chain(weights.keys()).cloned().collect();
-        let names = &names - &typed.cloned().collect::<BTreeSet<_>>();
         // If the command line names another namespace, the proxies of the file don't apply.
         let namespace = fill("namespace", &mut self.live.namespace, loaded.namespace);
         let has_proxies = namespace.is_none() && self.live.proxy.is_empty();
@@ -273,7 +265,7 @@ impl RuleArgs {
         self.hold.extend(loaded.held);
         self.hold_base.extend(loaded.held_bases);
         let file = file.to_string();
-        self.loaded = Some(RulesSource { file, overridden, origins, names, has_proxies });
+        self.loaded = Some(RulesSource { file, overridden, origins, untyped, has_proxies });
         Ok(())
     }
 
@@ -347,9 +339,6 @@ impl RuleArgs {
     /// The rules file with these arguments, without obsolete names.
     pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
         let mut rules = self.clone();
-        rules.drain.retain(|name| !self.is_obsolete(naming, name));
-        rules.hold.retain(|name| !self.is_obsolete(naming, name));
-        rules.weight.retain(|(name, _)| !self.is_obsolete(naming, name));
         // A service can have one weight by ID and one by address. The last counts, but a file has
         // no order, so both get the same key.
         for (name, _) in &mut rules.weight {
@@ -358,7 +347,9 @@ impl RuleArgs {
                 service.address().clone_into(name);
             }
         }
-        rules.to_file()
+        let mut file = rules.to_file();
+        file.remove_names(&self.obsolete(naming));
+        file
     }
 
     /// Contacts the namespace, and takes its digits.
@@ -433,9 +424,9 @@ pub(crate) struct RulesSource {
     /// The result of [`RuleArgs::origin`] for each option that has names in the file.
     #[serde(skip)]
     origins: Vec<(&'static str, String)>,
-    /// The services and locations that the file names, and the command line doesn't.
+    /// The file without the services and locations that the command line names too.
     #[serde(skip)]
-    names: BTreeSet<String>,
+    untyped: RulesFile,
     /// Whether the proxies are those of the file.
     #[serde(skip)]
     has_proxies: bool,

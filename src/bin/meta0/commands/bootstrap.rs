@@ -1,7 +1,7 @@
 //! `meta0 bootstrap`: a new mapping.
 
 use clap::{Args, ValueHint};
-use meta0::{BootstrapOptions, CheckOptions, CheckReport, PrefixMapping, Rules};
+use meta0::{BootstrapOptions, CheckOptions, CheckReport, Naming, PrefixMapping, Rules};
 
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::failure::Failure;
@@ -75,7 +75,8 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
     args.rules.fetch(Some(args.cluster.services_mut()), None)?;
     let cluster = args.cluster.read()?;
-    let cluster = Cluster { topology: args.rules.weigh(&cluster, None)?, ..cluster };
+    let obsolete = args.rules.obsolete_note(Naming { cluster: &cluster.topology, mapping: None });
+    let cluster = Cluster { topology: args.rules.weigh(&cluster, None)?, obsolete, ..cluster };
     let topology = &args.rules.restrict(&cluster.topology, None)?;
     let rules = args.rules.to_rules()?;
     let options = BootstrapOptions::new(rules).seed(args.seed);

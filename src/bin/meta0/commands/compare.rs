@@ -1,10 +1,12 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
 use clap::{Args, ValueHint};
-use meta0::{Band, CheckReport, Comparison, Level, Outlook, Plan, Rules, ServiceLoad, Topology};
+use meta0::{
+    Band, CheckReport, Comparison, Level, Naming, Outlook, Plan, Rules, ServiceLoad, Topology,
+};
 use serde::Serialize;
 
-use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, order};
+use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, inspect, order};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::notes::Note;
@@ -71,7 +73,16 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     // The cluster is read without the new weights, which the old rules must not get.
     let to = args.input.rules.clone();
     (args.input.rules.weight, args.input.rules.weight_from) = (Vec::new(), None);
-    let (cluster, mapping, mut inspection) = args.input.inspect(&from.drain)?;
+    let (cluster, mapping) = args.input.read()?;
+    let naming = Naming { cluster: &cluster.topology, mapping: Some(&mapping) };
+    let InputArgs { confirm, rules: unweighted, .. } = &args.input;
+    let mut inspection =
+        inspect(*confirm, unweighted, naming.cluster, &mapping, &from.drained(naming)?)?;
+    inspection
+        .warnings
+        .extend(from.obsolete_note(naming).into_iter().chain(cluster.obsolete.clone()));
+    // Both sets of rules can be from one file.
+    inspection.warnings.dedup_by(|one, other| one.text == other.text);
     let (old_cluster, new_cluster) =
         (&from.weigh(&cluster, Some(&mapping))?, &to.weigh(&cluster, Some(&mapping))?);
     let old = from.options(rules[0], (&mapping, old_cluster), &inspection.kept)?;

@@ -70,7 +70,7 @@ const ID_DIGITS: usize = 64;
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     let rule_args = &args.input.rules;
-    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
+    let (cluster, mapping, inspection) = args.input.inspect_for_question()?;
     let topology = &cluster.topology;
     let options =
         rule_args.options(rule_args.to_rules()?, (&mapping, topology), &inspection.kept)?;

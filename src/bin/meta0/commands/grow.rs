@@ -60,7 +60,9 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
         (round.name, round.add, round.rebalance) = (name, add, Some(RoundRebalance::All(true)));
         round
     });
-    let file = rules.to_file_for(Naming { cluster: &cluster.topology, mapping: Some(&mapping) });
+    let naming = Naming { cluster: &cluster.topology, mapping: Some(&mapping) };
+    warnings.extend(rules.obsolete_note(naming));
+    let file = rules.to_file_for(naming);
     let (mut scenario, rounds) =
         prepare(&file, &rounds.collect::<Vec<_>>(), &cluster, Some(mapping), confirm.dead)?;
     let played = play(&mut scenario, rounds)?;

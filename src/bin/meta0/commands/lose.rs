@@ -108,7 +108,7 @@ struct Json<'a> {
 pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
-    let (cluster, mapping, Inspection { warnings, .. }) = args.input.inspect(&[])?;
+    let (cluster, mapping, Inspection { warnings, .. }) = args.input.inspect_for_question()?;
     let placement = (&mapping, &args.input.rules.restrict(&cluster.topology, Some(&mapping))?);
     match args.any {
         Some(count) => args.lose_any(placement, &warnings, count),

@@ -48,7 +48,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
     let rules = rule_args.to_rules()?;
-    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
+    let (cluster, mapping, inspection) = args.input.inspect_for_question()?;
     let cluster = &cluster.topology;
     require_level(cluster, level)?;
     let options = rule_args.options(rules, (&mapping, cluster), &inspection.kept)?;

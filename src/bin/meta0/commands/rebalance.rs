@@ -72,20 +72,24 @@ pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
     if args.curve {
         let curve = mapping.rebalance_curve(topology, &context.options);
         let curve = curve.map_err(|error| context.refused(error.into()))?;
-        return report_curve(&curve, context.is_restricted(), &args.plan);
+        return report_curve(&curve, &context, &args.plan);
     }
     context.plan("rebalance", |options| Ok(mapping.rebalance(topology, &options)?))
 }
 
-/// Reports the result for each number of moves. `is_held` says whether services or bases are held.
-fn report_curve(curve: &Curve, is_held: bool, args: &PlanArgs) -> Result<Verdict, Failure> {
+/// Reports the result for each number of moves.
+fn report_curve(
+    curve: &Curve,
+    context: &PlanContext<'_>,
+    args: &PlanArgs,
+) -> Result<Verdict, Failure> {
     #[derive(Serialize)]
     struct Json<'a> {
         moves: usize,
         #[serde(flatten)]
         curve: &'a Curve,
     }
-    let moves = curve.moves();
+    let (moves, is_held) = (curve.moves(), context.is_restricted());
     let head = match moves {
         0 if is_held => "no move improves the mapping".to_owned(),
         0 => "no move is needed".to_owned(),
@@ -99,7 +103,8 @@ fn report_curve(curve: &Curve, is_held: bool, args: &PlanArgs) -> Result<Verdict
     };
     let full_head = format!("{STRONG}{head}{STRONG:#}\n{claim}\n");
     let head = if moves == 0 { head + "\n" } else { full_head.clone() };
-    let mut report = Report::new("rebalance", Verdict::DONE, head);
+    let mut report =
+        Report::new("rebalance", Verdict::DONE, head).warnings(context.cluster.obsolete.as_slice());
     report.page_head = Some(full_head);
     report.sections.push(curve_section(curve));
     report.publish(&Json { moves, curve }, args.report.format, &args.page)

@@ -86,7 +86,8 @@ fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     let pairs = pairs.iter().map(|[old, new]| addresses(&before, old, new));
     let pairs = pairs.collect::<Result<Vec<_>, _>>()?.concat();
     reject_absent(&pairs, &cluster.topology)?;
-    let warnings: Vec<_> = still_up(&pairs, &cluster.topology).into_iter().collect();
+    let warnings = still_up(&pairs, &cluster.topology).into_iter().chain(cluster.obsolete);
+    let warnings: Vec<_> = warnings.collect();
     let plan = before.readdress(pairs).map_err(|error| {
         let failure = Failure::because("no plan", &error);
         match error {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
-use meta0::{FilePart, RulesFile, Scenario, ScenarioFile};
+use meta0::{FilePart, Naming, RulesFile, Scenario, ScenarioFile};
 
 use crate::args::{
     ConfirmArgs, FormatArgs, Hidden, Inspection, LocationArgs, PageArgs, RuleArgs, ServicesArgs,
@@ -73,13 +73,16 @@ pub(crate) struct ScenarioArgs {
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let (mut scenario, rounds, inspection) = read(args)?;
+    let Story { mut scenario, rounds, rules, inspection } = read(args)?;
     if args.plans.is_some() {
         inspection.reject_warnings()?;
     }
     let mut warnings = inspection.warnings;
     warnings.extend(args.unused_options_note());
     let played = play(&mut scenario, rounds)?;
+    // The rules can name services that join in a round.
+    let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
+    warnings.extend(rules.obsolete_note(naming));
     if let Some(dir) = &args.plans {
         write_folder("--plans", dir, &plan_files(&played))?;
     }
@@ -114,9 +117,17 @@ fn plan_files(played: &PlayedRounds) -> Vec<(String, String)> {
     files
 }
 
-/// Reads a scenario, its rounds, and the files that it names. Also returns what looks like a
-/// mistake in its mapping.
-fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Inspection), Failure> {
+/// The content of a scenario file.
+struct Story {
+    scenario: Scenario,
+    rounds: Vec<NamedRound>,
+    rules: RuleArgs,
+    /// What looks like a mistake in the mapping.
+    inspection: Inspection,
+}
+
+/// Reads a scenario and the files that it names.
+fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     let (input, without_location) = (&args.file, args.location.missing());
     let file: ScenarioFile = input.read_object(FileKind::SCENARIO)?;
     let folder = match input {
@@ -146,5 +157,5 @@ fn read(args: &ScenarioArgs) -> Result<(Scenario, Vec<NamedRound>, Inspection), 
             .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
     let inspect = || inspect(args.confirm, &rules, scenario.topology(), scenario.mapping(), &[]);
     let inspection = has_mapping.then(inspect).transpose()?.unwrap_or_default();
-    Ok((scenario, rounds, inspection))
+    Ok(Story { scenario, rounds, rules, inspection })
 }

@@ -189,7 +189,8 @@ pub(crate) fn weight_note(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option
         return Ok(None);
     }
     let services = naming.services("", slice::from_ref(new))?;
-    for (name, _) in &rules.weight {
+    let obsolete = rules.obsolete(naming);
+    for (name, _) in rules.weight.iter().filter(|(name, _)| !obsolete.contains(name)) {
         let weighted = naming.services("--weight", slice::from_ref(name))?;
         if services.iter().any(|service| weighted.contains(service)) {
             return Ok(None);

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU16;
+use std::slice;
 
-use meta0::{CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Shares, Topology};
+use meta0::{
+    CheckReport, Digits, Level, Naming, Ratio, Rules, Service, ServiceIndex, Shares, Topology,
+};
 
 use crate::input::Cluster;
 use crate::notes::Note;
@@ -35,6 +38,19 @@ pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     notes.extend(mistakes.map(|text| Note::new("location", text)));
     notes.extend(unequal_loads(&cluster.topology, rules));
     notes
+}
+
+/// A note about the names in a rules file that the cluster no longer has.
+pub(crate) fn gone_note(file: &str, gone: &[String], naming: Naming<'_>) -> Option<Note> {
+    gone.first()?;
+    let similar = gone.iter().find_map(|name| {
+        let similar = naming.all("", slice::from_ref(name)).err()?.similar;
+        (!similar.is_empty()).then(|| format!("; {name} resembles {}", similar.join(", ")))
+    });
+    let (names, similar) = (first_names(gone), similar.unwrap_or_default());
+    let text = format!("{file} names {names}, which the list of services lacks{similar}");
+    let hint = "such a name has no effect. Remove it from the file if it has gone for good";
+    Some(Note::with_hint("gone", text, hint))
 }
 
 /// A note about services that hold replicas and are missing from the list. Those in `expected` are

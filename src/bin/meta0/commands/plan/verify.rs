@@ -1,7 +1,7 @@
 //! `meta0 plan verify`: whether the claims of a plan are true.
 
 use clap::{Arg, Args};
-use meta0::{Goal, Verified, VerifyError};
+use meta0::{Goal, Naming, Verified, VerifyError};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};
@@ -65,6 +65,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let (plan, text) = args.file.plan.read_plan_and_text()?;
     let (cluster, mapping) = args.cluster.read_with(args.file.mapping()?, plan.digits())?;
     let cluster = &rules.weigh(&cluster, Some(&mapping))?;
+    let obsolete = rules.obsolete_note(Naming { cluster, mapping: Some(&mapping) });
     let names = cluster.services().iter().flat_map(|it| it.id().into_iter().chain([it.address()]));
     if let (_, Some(file)) = services {
         reject_other_cluster(&plan, file, names)?;
@@ -107,7 +108,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     report.head += &report.if_quiet;
     let json =
         Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
-    report.print(&json, args.report.format, false)
+    report.warnings(obsolete.as_slice()).print(&json, args.report.format, false)
 }
 
 #[derive(Debug, Serialize)]

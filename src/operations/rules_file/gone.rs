@@ -1,0 +1,56 @@
+//! The names in a rules file whose services have left the cluster.
+
+use std::collections::BTreeSet;
+
+use super::{Naming, RulesFile};
+
+impl RulesFile {
+    /// The names in the file that the cluster no longer has, in ascending order. They have no
+    /// effect, so that a removed host doesn't block the repair of its bases.
+    ///
+    /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
+    /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
+    /// a name, or [doesn't look misspelled](Naming::is_gone).
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Naming, RulesFile, Service, Topology};
+    ///
+    /// let cluster = &Topology::new([Service::new("10.0.0.2:6001", "r1.stor-b.d1".parse()?)])?;
+    /// let mut file: RulesFile = serde_json::from_str(r#"{"drained": ["r1.stor-a", "r1.stor-b"]}"#)?;
+    /// let gone = file.gone(Naming { cluster, mapping: None });
+    /// assert_eq!(gone, ["r1.stor-a"]);
+    ///
+    /// file.remove_names(&gone);
+    /// assert_eq!(file.drained, ["r1.stor-b"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn gone(&self, naming: Naming<'_>) -> Vec<String> {
+        let is_unknown = |name: &&String| naming.find(name).is_ok_and(|found| found.is_empty());
+        let retired: Vec<_> = self.drained.iter().filter(is_unknown).collect();
+        let is_gone = |name: &&String| {
+            retired.iter().any(|other| overlap(name, other)) || naming.is_gone(name)
+        };
+        let others = self.held.iter().chain(self.weight.keys()).chain(self.decimal_weight.keys());
+        let others = others.filter(is_unknown).filter(is_gone);
+        let gone: BTreeSet<_> = retired.iter().copied().chain(others).collect();
+        gone.into_iter().cloned().collect()
+    }
+
+    /// Removes names from `drained`, `held` and the weights. They have to be spelled as in the
+    /// file. [`RulesFile::gone`] has an example.
+    pub fn remove_names(&mut self, names: &[String]) {
+        self.drained.retain(|name| !names.contains(name));
+        self.held.retain(|name| !names.contains(name));
+        self.weight.retain(|name, _| !names.contains(name));
+        self.decimal_weight.retain(|name, _| !names.contains(name));
+    }
+}
+
+/// Whether one name has all parts of the other, as `r1.h1.d1` has those of `h1`.
+fn overlap(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(|name| format!(".{name}."));
+    one.contains(&other) || other.contains(&one)
+}
