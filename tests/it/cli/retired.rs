@@ -88,3 +88,26 @@ fn the_note_names_a_location_that_may_be_meant() {
     let report = answer(meta0(&format!("check {INPUT}")).current_dir(&folder), 0);
     assert!(report.contains("r1.sotr-b resembles r1.stor-b"), "{report}");
 }
+
+#[test]
+fn a_name_is_removed_from_all_keys_before_options_are_added() {
+    let folder = cluster(json!({
+        "drained": ["a", "b", "a"], "held": ["c"], "weight": {"a": 2, "c": 1.5, "d": 3},
+        "held_bases": ["0000"],
+    }));
+    let rules = |options: &str| {
+        let mut command = meta0(&format!("rules {options}"));
+        command.current_dir(&folder);
+        command
+    };
+    let read = || fs::read_to_string(folder.path().join("r.json")).unwrap();
+    answer(&mut rules("--rules r.json --remove a --remove c --remove 0000 --drain c -o r.json"), 0);
+    let mut left: Value = serde_json::from_str(&read()).unwrap();
+    left["drained"].as_array_mut().unwrap().sort_by_key(Value::to_string);
+    assert_eq!(left, json!({"digits": 0, "drained": ["b", "c"], "weight": {"d": 3}}));
+
+    let before = read();
+    complaint(&mut rules("--rules r.json --remove b --remove a -o r.json"), 2);
+    complaint(&mut rules("--remove b -o r.json"), 2);
+    assert_eq!(read(), before);
+}

@@ -210,14 +210,14 @@ impl RuleArgs {
     /// The rules of a file.
     pub(crate) fn read(file: &Input) -> Result<Self, Failure> {
         let mut rules = Self::default();
-        rules.add(file)?;
+        rules.add(file, &[])?;
         Ok(rules)
     }
 
     /// Adds the rules of a file. An option overrides the same key of the file. Services and bases
-    /// are added to those of the file.
-    fn add(&mut self, file: &Input) -> Result<(), Failure> {
-        let loaded: RulesFile = file.read_object(FileKind::RULES)?;
+    /// are added to those of the file, except the `removed` ones.
+    fn add(&mut self, file: &Input, removed: &[String]) -> Result<(), Failure> {
+        let loaded = read_without(file, removed)?;
         let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
         let mut untyped = loaded.clone();
         untyped.remove_names(&typed.cloned().collect::<Vec<_>>());
@@ -271,9 +271,14 @@ impl RuleArgs {
 
     /// Adds the rules of the file of `--rules`, or else of `META0_RULES`.
     pub(crate) fn read_file(&mut self) -> Result<(), Failure> {
+        self.read_file_without(&[])
+    }
+
+    /// Like [`Self::read_file`], but leaves out some names of the file.
+    pub(crate) fn read_file_without(&mut self, removed: &[String]) -> Result<(), Failure> {
         self.file = self.file.take().or_else(|| default_file().map(Input::File));
         self.typed_level = self.level.and_then(LoadLevel::domains);
-        self.file.clone().map_or(Ok(()), |file| self.add(&file))
+        self.file.clone().map_or(Ok(()), |file| self.add(&file, removed))
     }
 
     /// The options that give another command the same proxies, each after a space. `None` if there
@@ -407,6 +412,20 @@ pub(crate) fn reject_held_and_drained(
     };
     let address = cluster.services()[both.index()].address();
     Err(Failure::new(format!("service {address} can't be both held and drained: choose one")))
+}
+
+/// Reads a rules file, and removes services and bases from it. Fails if it lacks one of them.
+fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> {
+    let mut rules: RulesFile = file.read_object(FileKind::RULES)?;
+    let weighted = rules.weight.keys().chain(rules.decimal_weight.keys());
+    let names = rules.drained.iter().chain(&rules.held).chain(weighted).chain(&rules.held_bases);
+    if let Some(name) = removed.iter().find(|&name| names.clone().all(|it| it != name)) {
+        return Err(Failure::new(format!("--remove: {file} doesn't name {name:?}"))
+            .hint("spell the name as in the file"));
+    }
+    rules.remove_names(removed);
+    rules.held_bases.retain(|base| !removed.contains(base));
+    Ok(rules)
 }
 
 /// The rules file that the environment names.

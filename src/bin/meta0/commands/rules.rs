@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueHint};
 
-use crate::args::{Hidden, ListArgs, RuleArgs, order};
+use crate::args::{Hidden, ListArgs, RuleArgs, name, order};
 use crate::failure::Failure;
 use crate::output::{Output, Staged};
 use crate::report::Verdict;
@@ -16,7 +16,10 @@ Example: keep the rules of a namespace with a drained rack, then use them:
   meta0 rebalance --services services.json --mapping mapping.json --rules rules.json
 
 Example: add a drained host to that file:
-  meta0 rules --rules rules.json --drain par1.r02.h01 -o rules.json";
+  meta0 rules --rules rules.json --drain par1.r02.h01 -o rules.json
+
+Example: take it out, after it has left the namespace:
+  meta0 rules --rules rules.json --remove par1.r02.h01 -o rules.json";
 
 /// Print a rules file, which other commands read with --rules.
 ///
@@ -31,6 +34,10 @@ pub(crate) struct RulesArgs {
     #[command(flatten)]
     _services: Hidden<ListArgs>,
 
+    /// Take a drained, held or weighted name out of the file of --rules. Can be repeated
+    #[arg(long, value_name = "NAME", value_parser = name())]
+    remove: Vec<String>,
+
     /// Write the file instead of printing it. It can be that of --rules
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, default_value = "-")]
     #[arg(hide_default_value = true)]
@@ -38,7 +45,10 @@ pub(crate) struct RulesArgs {
 }
 
 pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
-    args.rules.read_file()?;
+    args.rules.read_file_without(&args.remove)?;
+    if !args.remove.is_empty() && args.rules.file.is_none() {
+        return Err(Failure::new("--remove needs a rules file").hint("add --rules FILE"));
+    }
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;

@@ -14,7 +14,7 @@ use crate::notes::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, location_mistakes,
 };
 use crate::topology::{has_level, take_domains, with_changed};
-use crate::words::{agree, caps_text, first_names, plural, sorted_names};
+use crate::words::{agree, caps_text, first_names, plural, quoted_option, sorted_names};
 
 /// The notes about a list of services.
 pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
@@ -42,14 +42,16 @@ pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
 
 /// A note about the names in a rules file that the cluster no longer has.
 pub(crate) fn gone_note(file: &str, gone: &[String], naming: Naming<'_>) -> Option<Note> {
-    gone.first()?;
+    let remove = quoted_option("--remove", gone.first()?);
     let similar = gone.iter().find_map(|name| {
         let similar = naming.all("", slice::from_ref(name)).err()?.similar;
         (!similar.is_empty()).then(|| format!("; {name} resembles {}", similar.join(", ")))
     });
     let (names, similar) = (first_names(gone), similar.unwrap_or_default());
     let text = format!("{file} names {names}, which the list of services lacks{similar}");
-    let hint = "such a name has no effect. Remove it from the file if it has gone for good";
+    let hint = format!(
+        "such a name has no effect. `meta0 rules --rules FILE {remove} -o FILE` takes it out"
+    );
     Some(Note::with_hint("gone", text, hint))
 }
 
