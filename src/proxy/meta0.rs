@@ -41,6 +41,12 @@ pub enum Meta0Request {
         /// What to do with a service that has no location.
         without_location: MissingLocation,
     },
+    /// Like [`Services`](Self::Services), with statistics such as `stat.space` among the tags of
+    /// the body. A proxy can't answer this from its cache.
+    ServicesWithStats {
+        /// What to do with a service that has no location.
+        without_location: MissingLocation,
+    },
 }
 
 impl Meta0Request {
@@ -48,7 +54,7 @@ impl Meta0Request {
         match *self {
             Self::List { digits } => Route::get("admin/meta0_list", Form::Mapping(digits)),
             Self::Force { .. } => Route::post("admin/meta0_force", Form::Done),
-            Self::Services { without_location } => {
+            Self::Services { without_location } | Self::ServicesWithStats { without_location } => {
                 Route::get("conscience/list", Form::Services(without_location))
             }
         }
@@ -58,13 +64,16 @@ impl Meta0Request {
         match self {
             Self::List { .. } | Self::Force { .. } => Query::default(),
             Self::Services { .. } => Query::default().with("type", "meta1"),
+            Self::ServicesWithStats { .. } => {
+                Query::default().with("type", "meta1").flag("full", true)
+            }
         }
     }
 
     pub(super) fn body(&self) -> Option<String> {
         match self {
             Self::Force { mapping } => Some(mapping.to_json()),
-            Self::List { .. } | Self::Services { .. } => None,
+            Self::List { .. } | Self::Services { .. } | Self::ServicesWithStats { .. } => None,
         }
     }
 }

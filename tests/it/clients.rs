@@ -97,6 +97,7 @@ fn requests(text: &str) -> Vec<Request> {
         Meta0::List { digits: Digits::try_from(1).unwrap() },
         Meta0::Force { mapping: PrefixMapping::new(Digits::try_from(1).unwrap()) },
         Meta0::Services { without_location: MissingLocation::Refuse },
+        Meta0::ServicesWithStats { without_location: MissingLocation::Refuse },
     ];
     let admin = admin_requests(text).into_iter().map(Request::from);
     let directory = directory_requests(text, true).into_iter().map(Request::from);
@@ -140,7 +141,8 @@ POST /v3.0/NS/reference/renew?acct=x&ref=x&type=x
 POST /v3.0/NS/reference/force?acct=x&ref=x&type=x&replace=1&autocreate=1 {"args":"","host":"x","seq":1,"type":"x"}
 GET /v3.0/NS/admin/meta0_list
 POST /v3.0/NS/admin/meta0_force {}
-GET /v3.0/NS/conscience/list?type=meta1"#;
+GET /v3.0/NS/conscience/list?type=meta1
+GET /v3.0/NS/conscience/list?type=meta1&full=1"#;
 
 #[test]
 fn each_request_has_its_method_path_and_body() {

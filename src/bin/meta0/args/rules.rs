@@ -107,6 +107,10 @@ pub(crate) struct RuleArgs {
     /// The old and the new service of `meta0 replace`. The new one gets the weight of the old one.
     #[arg(skip)]
     pub(crate) replaced: Option<[String; 2]>,
+
+    /// Whether other rules need the statistics in the list of services.
+    #[arg(skip)]
+    pub(crate) wants_stats: bool,
 }
 
 impl RuleArgs {
@@ -120,6 +124,11 @@ impl RuleArgs {
 
     pub(crate) fn tolerance(&self) -> Tolerance {
         self.tolerance.unwrap_or_default()
+    }
+
+    /// Whether the weights are statistics, which the conscience lists only on request.
+    pub(crate) fn weighs_by_stats(&self) -> bool {
+        self.weight_from.as_ref().is_some_and(|tag| tag.starts_with("stat."))
     }
 
     /// The origin of the names of an option, for errors: the option, the rules file, or both.
@@ -304,6 +313,7 @@ impl RuleArgs {
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
             spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _, replaced: _,
+            wants_stats: _,
         } = self.clone();
         let mut file = RulesFile::default();
         (file.replicas, file.digits, file.min_dist, file.spread) =
@@ -389,7 +399,9 @@ impl RuleArgs {
         };
         let namespace = self.connect("this command")?;
         if let Some(services) = services {
-            *services = Some(namespace.services()?);
+            let has_stats = self.wants_stats || self.weighs_by_stats();
+            let read = if has_stats { Namespace::services_with_stats } else { Namespace::services };
+            *services = Some(read(&namespace)?);
         }
         if let Some(mapping) = mapping {
             let missing =

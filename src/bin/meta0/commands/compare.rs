@@ -60,6 +60,7 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
         )));
     }
     to.digits = to.digits.or(from.digits);
+    to.wants_stats = from.weighs_by_stats();
     Ok(from)
 }
 

@@ -80,6 +80,28 @@ fn a_dump_fills_the_working_directory() {
 }
 
 #[test]
+fn statistics_are_requested_only_for_weights() {
+    let lab = Lab::new();
+    let mut list: Vec<Value> = serde_json::from_str(&lab.read("services.json")).unwrap();
+    for service in &mut list {
+        service["tags"]["stat.space"] = json!(if service["addr"] == "a:1" { 80.5 } else { 40.25 });
+    }
+    lab.server.before_request(move |_, request| match request.parameter("full").as_deref() {
+        Some("1") => Fate::Answered(Reply::new(200, json!(list).to_string())),
+        _ => Fate::Served,
+    });
+    lab.json("rebalance --weight-from stat.space --plan plan.json", 0);
+    let plan: Value = serde_json::from_str(&lab.read("plan.json")).unwrap();
+    assert_eq!(plan["weight"], json!({"a:1": 2}));
+    lab.json("plan verify plan.json --weight-from stat.space", 0);
+    lab.write("old.json", r#"{"weight_from": "stat.space"}"#);
+    lab.json("compare --from-rules old.json", 0);
+
+    lab.live("dump saved").assert().code(0);
+    assert!(!lab.read("saved/services.json").contains("stat.space"));
+}
+
+#[test]
 fn files_keep_a_command_from_contacting_anything() {
     let lab = Lab::new();
     lab.live(GROWTH).assert().code(0);
