@@ -180,8 +180,12 @@ impl Course {
         if can_elect(row) {
             only_if(Method::Move, self.rows[done + 1..].iter().all(can_elect))?;
             // A peer that misses a whole change can elect a second master with the dropped service.
-            let begins = *row == self.rows[done] && row != self.last();
-            let absent = row.intersection(self.last()).find(|service| begins && !is_up(service));
+            let after = self.rows.get(done + 1).filter(|_| *row == self.rows[done]);
+            let absent = after.and_then(|after| {
+                let drops_live = row.difference(after).any(|service| is_up(service));
+                let is_needed = |service: &String| drops_live || self.last().contains(service);
+                row.intersection(after).find(|service| !is_up(service) && is_needed(service))
+            });
             return absent
                 .cloned()
                 .map_or(Ok(Method::Move), |service| Err(WithoutSteps::PeerDown { service }));

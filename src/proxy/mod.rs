@@ -43,6 +43,8 @@ pub(crate) mod status {
     pub(crate) const REFUSED: u16 = 2;
     /// A service got a request, and did not answer in time.
     pub(crate) const READ_TIMEOUT: u16 = 7;
+    /// A proxy takes a service for down, and has not asked it.
+    pub(crate) const AVOIDED: u16 = 8;
     /// Done. In an election: the master.
     pub(crate) const OK: u16 = 200;
     /// A slave. The message is the address of its master.

@@ -254,7 +254,7 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
         return None;
     }
     if !handle.with(|state| state.outcomes.is_empty()) {
-        let silent = handle.with(|state| &state.silent() - &state.watched);
+        let silent = handle.with(|state| &state.silent() - &state.hanging);
         hanging::probe(handle, &Vec::from_iter(silent)).await;
     }
     meta0::list(handle).await.ok()?;

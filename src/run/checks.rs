@@ -6,7 +6,7 @@ use super::state::{Handle, pause};
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
-use crate::proxy::status::{BAD_REQUEST, is_hanging, is_silence};
+use crate::proxy::status::{AVOIDED, BAD_REQUEST, is_hanging, is_silence};
 use crate::proxy::{Answer, Request};
 
 /// The number of times that a check is sent if it fails.
@@ -16,7 +16,7 @@ const ATTEMPTS: u32 = 3;
 const PROBES: usize = 8;
 
 /// Checks the proxies and the services of a plan. Records the mapping, the services that are down,
-/// and what their version can do. Returns a preview with the state of meta0.
+/// and what their version can do. Returns a preview with the state of meta0, and the services that hang.
 pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunError> {
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.mapping.clone());
@@ -31,7 +31,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
             services.insert(service.to_owned());
         }
     }
-    let down = check_services(handle, &services).await?;
+    let (down, hanging) = check_services(handle, &services).await?;
     check_keys(handle, &mapping).await?;
     if let (Some(base), Some(service)) =
         (plan.changed_bases().next(), services.difference(&down).next())
@@ -42,7 +42,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
         handle.with(|state| state.has_direct_loads = is_direct);
     }
-    Ok(checked)
+    Ok(Preview { hanging, ..checked })
 }
 
 /// Checks the proxies, `services`, and the services of the mapping. Returns all these services, and
@@ -200,11 +200,14 @@ async fn check_keys(handle: &Handle, mapping: &PrefixMapping) -> Result<(), RunE
 }
 
 /// Checks the replication and the version of each service that answers. Records and returns the
-/// others.
-async fn check_services(handle: &Handle, services: &Peers) -> Result<Peers, RunError> {
+/// others, and those of them for which the proxy has waited.
+async fn check_services(
+    handle: &Handle,
+    services: &Peers,
+) -> Result<(Peers, Vec<String>), RunError> {
     let info = |service: &String| Request::Info { service: service.clone() };
     let answers = handle.send_all(services.iter().map(|it| (Some(0), info(it))).collect()).await;
-    let mut down = Peers::new();
+    let (mut down, mut awaited) = (Peers::new(), Vec::new());
     for (service, mut answer) in services.iter().cloned().zip(answers) {
         if is_inconclusive(&answer) && !is_down(&answer) {
             answer = ask(handle, 0, &info(&service)).await;
@@ -221,6 +224,9 @@ async fn check_services(handle: &Handle, services: &Peers) -> Result<Peers, RunE
                 if answer.error().is_some_and(is_hanging) {
                     handle.with(|state| state.hanging.insert(service.clone()));
                 }
+                if answer.error().is_some_and(|it| is_hanging(it) && it != AVOIDED) {
+                    awaited.push(service.clone());
+                }
                 down.insert(service);
                 continue;
             }
@@ -232,7 +238,7 @@ async fn check_services(handle: &Handle, services: &Peers) -> Result<Peers, RunE
         handle.with(|state| state.has_vacuum &= !matches!(numbers(&version)[..], [4, _, ..]));
     }
     handle.lock(|exchange, state| state.set_dead(down.clone(), exchange.now));
-    Ok(down)
+    Ok((down, awaited))
 }
 
 /// Whether a proxy says that it can't reach a service.

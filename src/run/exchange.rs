@@ -148,8 +148,9 @@ impl Exchange {
         self.alarms.first().map(|(time, _)| time.saturating_sub(self.now))
     }
 
+    /// Whether a request waits for its turn among the jobs.
     pub(super) fn has_unsent(&self) -> bool {
-        !self.unsent.is_empty()
+        self.unsent.last_key_value().is_some_and(|((urgency, ..), _)| *urgency > Urgency::Aside)
     }
 
     /// Takes the next request, if it may be sent now.

@@ -1,11 +1,12 @@
 //! Services that hang, or whose host is off.
 //!
 //! A proxy waits up to a minute for such a service, and asks no other meanwhile. So the requests of
-//! jobs leave it out, and it counts as silent. One task of its own keeps asking it.
+//! jobs leave it out, and it counts as silent. Tasks of its own keep asking it.
 
 use std::time::Duration;
 
 use super::state::Handle;
+use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{OK, is_silence};
 use crate::proxy::{Answer, Request};
@@ -16,34 +17,44 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// The time after which a request that failed has probably waited for a service.
 const LONG: Duration = Duration::from_secs(10);
 
-/// Returns the services that a job may ask, and watches the others.
-pub(super) fn askable(handle: &Handle, services: &Peers) -> Vec<String> {
+/// Returns the services that a job may ask about a base, and watches the others.
+pub(super) fn askable(handle: &Handle, base: Base, services: &Peers) -> Vec<String> {
     let hanging = handle.with(|state| &state.hanging & services);
-    for service in hanging.iter().cloned() {
-        if handle.with(|state| state.watched.insert(service.clone())) {
-            handle.start(0, |handle| Box::pin(watch(handle, service)));
+    for service in hanging.iter().filter(|it| !handle.with(|state| state.watched.contains_key(*it)))
+    {
+        // A proxy gives the first up after 5 s. Only the second reaches a service that it takes for down.
+        let requests = [info(service), Request::Has { base, services: vec![service.clone()] }];
+        let since = handle.now();
+        handle.with(|state| state.watched.insert(service.clone(), since));
+        for request in requests {
+            handle.start(0, |handle| Box::pin(watch(handle, service.clone(), request, since)));
         }
     }
     services.difference(&hanging).cloned().collect()
 }
 
-/// Asks a service until it hangs no more. A proxy gives this request up after 5 s.
-async fn watch(handle: Handle, service: String) {
-    while handle.with(|state| state.hanging.contains(&service)) {
-        note(&handle, &service, &handle.send_aside(info(&service)).await);
+/// Repeats a request until its service hangs no more. `since` is the time at which this watch began.
+async fn watch(handle: Handle, service: String, request: Request, since: Duration) {
+    let is_due = || handle.with(|state| state.watched.get(&service) == Some(&since));
+    while is_due() {
+        let answer = handle.send_aside(request.clone()).await;
+        // The other request may have had a later answer.
+        if is_due() {
+            note(&handle, &service, &answer);
+        }
         handle.sleep(PAUSE).await;
     }
-    handle.with(|state| state.watched.remove(&service));
 }
 
 fn info(service: &str) -> Request {
     Request::Info { service: service.to_owned() }
 }
 
-/// Records what the answer to [`info`] shows of a service.
+/// Records what an answer shows of the only service that was asked.
 fn note(handle: &Handle, service: &str, answer: &Answer) {
     let status = match *answer {
         Answer::Info { .. } => OK,
+        Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => peer.status,
         Answer::Error { status, .. } if is_silence(status) => status,
         _ => return,
     };

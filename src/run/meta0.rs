@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::report::Hindrance;
-use super::running;
+use super::run_mark;
 use super::state::{Handle, pause};
 use crate::cluster::Digits;
 use crate::mapping::PrefixMapping;
@@ -161,7 +161,7 @@ fn note_mark(handle: &Handle, answers: &[Answer]) {
         _ => None,
     });
     let newest = all.max_by_key(|it| it.get("version:main.admin").and_then(|it| version_in(it)));
-    let mark = newest.and_then(|system| serde_json::from_str(system.get(running::KEY)?).ok());
+    let mark = newest.and_then(|system| serde_json::from_str(system.get(run_mark::KEY)?).ok());
     handle.with(|state| state.seen_mark = mark);
 }
 

@@ -10,7 +10,7 @@
 //! | `job/`, `replicas.rs` | the work on one base: look, decide, act |
 //! | `late.rs` | the requests that may still take effect |
 //! | `hanging.rs` | the services that jobs don't ask, since a proxy would wait for them |
-//! | `running.rs` | the mark that tells others of a run |
+//! | `run_mark.rs`, `running.rs` | the mark that tells others of a run |
 //! | `marks.rs` | what meta0 records for bases without a master |
 //! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
 //! | `options.rs`, `report.rs` | the input and the results of a run |
@@ -33,6 +33,7 @@ mod meta0;
 mod options;
 mod replicas;
 mod report;
+mod run_mark;
 mod running;
 mod state;
 mod steps;
@@ -49,7 +50,7 @@ pub use options::RunOptions;
 pub use report::{
     Audit, Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
 };
-pub use running::RunMark;
+pub use run_mark::RunMark;
 use state::{Handle, State};
 
 use crate::cluster::Digits;
@@ -113,6 +114,7 @@ pub struct Run {
 /// What the caller of a [`Run`], which has an example, has to do next.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[must_use]
+#[expect(clippy::large_enum_variant, reason = "the variants are released")]
 pub enum Next {
     /// Send this request once, and pass the result to [`Run::answer`], even if there is no answer.
     /// You can ask for the next request before that.
@@ -230,7 +232,10 @@ impl Run {
     fn poll(&mut self) {
         let context = &mut Context::from_waker(Waker::noop());
         while self.ending.is_none() {
-            while let Some(task) = self.handle.lock(|exchange, _| exchange.woken.pop_first()) {
+            while let Some(task) = self.handle.lock(|exchange, _| {
+                self.jobs.extend(exchange.started.drain(..));
+                exchange.woken.pop_first()
+            }) {
                 if self.jobs.get_mut(&task).is_some_and(|job| job.as_mut().poll(context).is_ready())
                 {
                     self.jobs.remove(&task);
@@ -239,11 +244,7 @@ impl Run {
             if let Poll::Ready(ending) = self.main.as_mut().poll(context) {
                 self.ending = Some(ending);
             }
-            let is_idle = self.handle.lock(|exchange, _| {
-                self.jobs.extend(exchange.started.drain(..));
-                exchange.woken.is_empty()
-            });
-            if is_idle {
+            if self.handle.lock(|exchange, _| exchange.woken.is_empty()) {
                 return;
             }
         }
@@ -287,7 +288,8 @@ impl Run {
 
 /// The main task of a run with a plan.
 async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
-    let Preview { stale_meta0, meta0_failure, mark, .. } = checks::check(handle, &plan).await?;
+    let Preview { stale_meta0, meta0_failure, mark, hanging, .. } =
+        checks::check(handle, &plan).await?;
     running::check(handle)?;
     let prepare = |state: &mut State| {
         let agenda = Agenda::new(plan.clone(), state)?;
@@ -302,7 +304,7 @@ async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     let mut abandoned = [&preview.restored[..], &preview.starting_empty].concat();
     abandoned.sort_unstable();
     handle.with(|state| state.abandoned = Some(abandoned));
-    state::confirm(handle, Preview { stale_meta0, meta0_failure, mark, ..preview }).await;
+    state::confirm(handle, Preview { stale_meta0, meta0_failure, mark, hanging, ..preview }).await;
     if !handle.with(|state| state.is_mapping_known || state.stop.is_some())
         && meta0::list(handle).await.is_ok()
     {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::running::RunMark;
+use super::run_mark::RunMark;
 
 /// The options of a [`Run`](crate::Run), which has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,7 +49,7 @@ impl RunOptions {
         Self { proxies: proxies.clamp(1, u16::MAX.into()), ..self }
     }
 
-    /// The maximum number of requests at the same time, besides one link, and one request for each
+    /// The maximum number of requests at the same time, besides one link, and two requests for each
     /// service that hangs. The default is 8, and 0 counts as 1.
     #[must_use]
     pub fn jobs(self, jobs: usize) -> Self {

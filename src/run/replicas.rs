@@ -61,7 +61,7 @@ pub(super) struct Replicas {
 
 impl Replicas {
     fn askable(&self, services: &Peers) -> Vec<String> {
-        hanging::askable(&self.handle, services)
+        hanging::askable(&self.handle, self.base, services)
     }
 
     /// The answers of the services that answer.

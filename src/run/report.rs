@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::running::RunMark;
+use super::run_mark::RunMark;
 use crate::cluster::{Base, Digits};
 use crate::plan::WithoutSteps;
 use crate::proxy::{Answer, Request};
@@ -24,6 +24,10 @@ pub struct Preview {
     pub done_before: usize,
     /// The services of the plan that don't answer.
     pub down: Vec<String>,
+    /// Those of them that hang, although the conscience doesn't list them as down. OpenIO then makes
+    /// each write to their bases wait, also those of the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hanging: Vec<String>,
     /// The bases without a quorum. Each is restored from a replica that may lack the latest writes.
     pub restored: Vec<Base>,
     /// The dead bases that start empty.

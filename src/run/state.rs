@@ -9,7 +9,7 @@ use super::late::LateRequests;
 use super::marks::Marks;
 use super::options::RunOptions;
 use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport};
-use super::running::RunMark;
+use super::run_mark::RunMark;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
@@ -62,9 +62,9 @@ pub(super) struct State {
     silent: BTreeMap<String, Duration>,
     /// Those of them that have not answered since the start.
     pub(super) dead: Peers,
-    /// Those of them that [hang](super::hanging), and those that a task keeps asking.
+    /// Those of them that [hang](super::hanging), and the time since which tasks keep asking each.
     pub(super) hanging: Peers,
-    pub(super) watched: Peers,
+    pub(super) watched: BTreeMap<String, Duration>,
     /// The mark that meta0 showed last, and the time at which this run stores its own again.
     pub(super) seen_mark: Option<RunMark>,
     pub(super) renew_mark_at: Duration,
@@ -137,7 +137,7 @@ impl State {
             silent: BTreeMap::new(),
             dead: Peers::new(),
             hanging: Peers::new(),
-            watched: Peers::new(),
+            watched: BTreeMap::new(),
             seen_mark: None,
             renew_mark_at: Duration::ZERO,
             stop: None,
@@ -205,6 +205,7 @@ impl State {
             self.hanging.insert(service.to_owned());
         } else {
             self.hanging.remove(service);
+            self.watched.remove(service);
         }
         self.late.heard_service(service, has_answered, now);
         if has_answered {

@@ -30,6 +30,7 @@ fn a_service_that_hangs_is_drained_almost_as_fast_as_a_live_one() {
             }
             let start = player.stage.namespace.now();
             assert_eq!(complete(&mut player, options().jobs(1), false).done, 16);
+            assert_eq!(player.preview.unwrap().hanging.len(), usize::from(is_frozen));
             player.stage.namespace.now().saturating_sub(start)
         });
         assert!(frozen < live + Duration::from_secs(15), "{release:?}: {frozen:?}, {live:?}");

@@ -89,7 +89,11 @@ pub(super) fn stuck(
         // The manual's limit for dead peers that return.
         "no_master" => watch.is_split(namespace, base),
         // A peer that stays would miss the whole change.
-        "down" => !((row & if way.ends_back { old } else { new }) - namespace.up()).is_empty(),
+        "down" => {
+            let leaving = row - if way.ends_back { old } else { new };
+            let down = row - namespace.up();
+            !(down - leaving).is_empty() || !down.is_empty() && !(leaving - down).is_empty()
+        }
         "last_replica" => kind == Kind::Missing && !row.is_empty(),
         "returned" => kind == Kind::Dead && survivors > 0,
         "no_old_copy" => kind == Kind::Dead && (!was_used || is_gone_on_request),

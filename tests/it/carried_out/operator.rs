@@ -130,7 +130,8 @@ impl<'a> Operator<'a> {
         let options = RunOptions::new("NS").proxies(PROXIES).jobs(jobs).batch(batch);
         let mark = RunMark::new("plan", "here", self.player.stage.namespace.now().as_secs());
         let options = options.back(is_back).allow_changed(allows_changed);
-        let options = if self.schedule.seed % 4 == 0 { options.mark(mark) } else { options };
+        let options =
+            if self.schedule.seed.is_multiple_of(4) { options.mark(mark) } else { options };
         options.clients_stopped(self.player.stage.namespace.has_stopped_clients)
     }
 

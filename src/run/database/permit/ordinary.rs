@@ -94,12 +94,14 @@ fn check_change(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
 fn check_unseen_peers(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
     let row = row(facts)?;
     let after = goal.course.point(row).and_then(|point| goal.course.rows.get(point.done + 1));
-    for service in &(row & next) & after.unwrap_or(row) {
+    let staying = after.map_or_else(|| row.clone(), |after| row & after);
+    // Of two dead peers, one has to be replaced first.
+    let drops_live = (row - &staying).iter().any(|service| facts.is_up(service));
+    for service in &staying & next {
         let lists = facts.memory.lists.get(&service);
         let is_near = facts.lists_of(&service).is_some()
             || lists.is_some_and(|lists| lists.iter().all(|list| is_adjacent(list, next)));
-        // Of two dead peers, one has to be replaced first.
-        if !is_near && !facts.is_given_up(&service, goal.course.last()) {
+        if !is_near && (drops_live || !facts.is_given_up(&service, goal.course.last())) {
             let is_up = facts.is_up(&service);
             return Err(if is_up {
                 Hindrance::Behind { service }

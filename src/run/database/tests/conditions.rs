@@ -89,7 +89,9 @@ impl World<'_> {
         let joined = self.rows.windows(2).rfind(|it| {
             self.row == it[0] || self.row == it[0] | it[1] && !self.rows.contains(&self.row)
         });
-        let unseen = unseen & joined.map_or(self.row, |change| change[1]);
+        let staying = joined.map_or(self.row, |change| change[1]);
+        let unseen = unseen & staying;
+        let given_up = if self.row & !staying & self.up() == 0 { given_up } else { 0 };
         let is_known = self.also.last_seen.is_some_and(|list| is_near(list, new));
         self.is_quiet_for_step(new)
             && (unseen & !given_up == 0 || is_known || lists.contains(&new))

@@ -1,0 +1,65 @@
+//! The mark by which a namespace knows that a plan is running.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::util::Shown;
+
+/// The property of meta0 that has the mark, as JSON.
+pub(super) const KEY: &str = "sys.meta0.run";
+
+/// The number of seconds for which a mark holds. A link can delay a renewal, and clocks differ.
+const LIFETIME: u64 = 300;
+
+/// Says that a plan is running on a namespace, or was interrupted. Prints as its plan and machine.
+///
+/// A run with [`RunOptions::mark`](crate::RunOptions::mark) stores one in meta0, renews it each
+/// minute, and removes it unless bases may be half changed.
+///
+/// # Examples
+///
+/// ```
+/// let mark = meta0::RunMark::new("/srv/plan.json", "admin1", 1_000);
+/// assert_eq!(mark.to_string(), "/srv/plan.json on admin1");
+/// assert!(mark.is_running(1_200) && !mark.is_running(1_400));
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RunMark {
+    /// The name of the plan, such as the path of its file.
+    pub plan: String,
+    /// The machine that carries it out.
+    pub machine: String,
+    /// The time of the latest renewal, in seconds since 1970.
+    pub time: u64,
+    /// Whether the run has ended, and may have left bases half changed.
+    pub has_ended: bool,
+}
+
+impl RunMark {
+    /// The mark of a run that begins at this time, in seconds since 1970.
+    #[must_use]
+    pub fn new(plan: impl Into<String>, machine: impl Into<String>, time: u64) -> Self {
+        Self { plan: plan.into(), machine: machine.into(), time, has_ended: false }
+    }
+
+    /// Whether the run has not ended, and renewed its mark within five minutes of this time. If not,
+    /// it was interrupted.
+    #[must_use]
+    pub const fn is_running(&self, now: u64) -> bool {
+        !self.has_ended && self.time.abs_diff(now) <= LIFETIME
+    }
+
+    /// Whether both are marks of one plan on one machine.
+    #[must_use]
+    pub fn is_same_plan(&self, other: &Self) -> bool {
+        (&self.plan, &self.machine) == (&other.plan, &other.machine)
+    }
+}
+
+impl fmt::Display for RunMark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} on {}", Shown(&self.plan), Shown(&self.machine))
+    }
+}
