@@ -13,6 +13,7 @@ mod failure;
 mod hints;
 mod input;
 mod live;
+mod monitor;
 mod notes;
 mod output;
 mod parallel;
@@ -35,7 +36,9 @@ use crate::commands::Cli;
 use crate::failure::Failure;
 use crate::hints::{name_hint, usage_hint};
 use crate::output::be_quiet;
+use crate::report::Verdict;
 use crate::terminal::STRONG;
+use crate::words::escaped;
 
 fn main() -> ExitCode {
     let arguments = arguments();
@@ -67,7 +70,10 @@ fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
     // For a plugin of Nagios, status 2 would mean that data is at risk.
     let is_plugin = |word: &OsString| word == "nagios" || word == "--format=nagios";
     if error.use_stderr() && arguments.iter().any(is_plugin) {
-        return ExitCode::from(commands::UNKNOWN);
+        let text = error.to_string();
+        let reason = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
+        let verdict = monitor::print_unknown(&escaped(reason));
+        return verdict.map_or_else(|failure| failure.print(), Verdict::status);
     }
     u8::try_from(error.exit_code()).map_or(ExitCode::FAILURE, ExitCode::from)
 }

@@ -18,7 +18,7 @@ use tempfile::{Builder, NamedTempFile};
 
 use crate::failure::Failure;
 use crate::input::Input;
-pub(crate) use crate::signals::{interrupt, watch_interrupts};
+use crate::signals::{interrupt, watch_interrupts};
 use crate::terminal;
 use crate::words::escaped;
 

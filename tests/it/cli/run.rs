@@ -4,6 +4,7 @@
 mod live;
 mod process;
 mod real;
+mod watching;
 
 use std::fs;
 use std::io::Write;
@@ -240,7 +241,9 @@ fn a_second_run_is_locked_out() {
 fn a_dry_run_prints_the_requests_and_changes_nothing() {
     let lab = Lab::growing();
     let files = names_in(lab.path());
-    let text = answer(&mut lab.run("--dry-run"), 0);
+    let short = answer(&mut lab.run("--dry-run"), 0);
+    assert!(short.matches("/admin/copy?").count() == 18 && short.len() < 18 * 1000, "{short}");
+    let text = answer(&mut lab.run("--dry-run --all"), 0);
     let requests = text.lines().filter(|it| it.starts_with("GET ") || it.starts_with("POST "));
     let requests = requests.collect_vec();
     assert_eq!(requests.iter().filter(|line| line.contains("/admin/copy?")).count(), 18);

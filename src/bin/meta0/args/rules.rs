@@ -369,8 +369,7 @@ impl RuleArgs {
 
     /// Contacts the namespace, and takes its digits.
     pub(crate) fn connect(&mut self, needed_by: &str) -> Result<Namespace, Failure> {
-        let namespace = self.live.find(needed_by)?;
-        let digits = namespace.digits()?;
+        let (namespace, digits) = self.live.contact(needed_by)?;
         if let Some(given) = self.digits.filter(|&given| given != digits) {
             let name = escaped(&namespace.name);
             let text = format!("the namespace {name} has {digits} digits, not {given}");
@@ -399,14 +398,13 @@ impl RuleArgs {
         };
         let namespace = self.connect("this command")?;
         if let Some(services) = services {
-            let has_stats = self.wants_stats || self.weighs_by_stats();
-            let read = if has_stats { Namespace::services_with_stats } else { Namespace::services };
-            *services = Some(read(&namespace)?);
+            *services = Some(namespace.services(self.wants_stats || self.weighs_by_stats())?);
         }
         if let Some(mapping) = mapping {
             let missing =
                 || namespace.without_mapping().hint("`meta0 bootstrap --upload` gives it one");
             *mapping = Some(namespace.mapping()?.ok_or_else(missing)?);
+            self.live.has_given_mapping = true;
         }
         SOURCE.get_or_init(|| format!("{what} and digits of the namespace {namespace}"));
         Ok(())

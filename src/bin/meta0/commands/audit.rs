@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 
 use clap::{Args, value_parser};
-use meta0::{Audit, Preview, Run, RunError, RunReport, Service};
+use meta0::{Audit, Base, Preview, Run, RunError, RunReport, Service};
 use serde::Serialize;
 
-use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
+use crate::args::{Format, Hidden, LocationArgs, RuleArgs, order};
 use crate::failure::Failure;
 use crate::live::{
-    Driver, Event, Namespace, ProgressBar, TIMEOUT, confirm, leftover_notes, stuck_notes,
+    Driver, Event, Namespace, ProgressBar, confirm, leftover_notes, stuck_notes, unix_time,
 };
+use crate::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::notes::meta0::{stale_meta0_note, unseen_meta0_note};
+use crate::notes::running::{mark_note, proxy_notes};
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
@@ -19,12 +21,14 @@ use crate::terminal::{self, wrap};
 use crate::words::{agree, escaped, first_bases, first_names, grouped, plural, some_bases};
 
 const HELP: &str = "\
-Without --repair, nothing is changed. Don't repair while a plan runs.
+Without --repair, nothing is changed.
 
 Exit status:
   0  all files are where the mapping says, or were repaired
-  1  files are missing or stray, a meta0 service is out of date, or some services did not answer
-  2  the namespace can't be read";
+  1  files are missing or stray, a base is destroyed, a meta0 service is out of date, or some
+     services or proxies did not answer
+  2  the namespace can't be read
+--format nagios and prometheus have the statuses of `meta0 check`.";
 
 /// The maximum number of services that get a line of their own.
 const LINES: usize = 10;
@@ -34,7 +38,7 @@ const UNCOMPARED: &str = "OpenIO doesn't show what a stray file contains. If the
 
 /// Compare the mapping of a running namespace with the files that its services have.
 ///
-/// The report lists missing files, files on services outside the mapping, and unused bases.
+/// The report lists missing files, files on services outside the mapping, and destroyed or unused bases.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "namespace proxy rules repair yes")))]
@@ -63,8 +67,9 @@ pub(crate) struct AuditArgs {
     #[arg(value_parser = value_parser!(u16).range(1..=9999))]
     jobs: u16,
 
-    #[command(flatten)]
-    report: FormatArgs,
+    /// Format of the report
+    #[arg(long, value_enum, default_value_t, help_heading = "Output")]
+    format: MonitorFormat,
 }
 
 fn hide_rules(option: clap::Arg) -> clap::Arg {
@@ -83,22 +88,33 @@ struct Json<'a> {
     repair: Option<&'a RunReport>,
 }
 
+const OK: Gauge = Gauge("audit_ok", "1 if the audit finds no problem.");
+
 pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
+    let result = audit(&mut args);
+    result.or_else(|it| args.format.fail(it, (OK, args.rules.live.namespace.as_deref())))
+}
+
+fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
+    if args.repair && matches!(args.format, MonitorFormat::Nagios | MonitorFormat::Prometheus) {
+        return Err(Failure::new("--repair needs --format text or json"));
+    }
     args.rules.read_file()?;
     let namespace = args.rules.connect("audit")?;
-    let services = namespace.services()?.read_topology()?;
+    let services = namespace.services(false)?.read_topology()?;
     let options = namespace.options().jobs(args.jobs.into()).remove_kept(args.remove_kept);
     let services = services.services().iter().map(Service::address);
     let run = Run::audit(args.rules.digits(), services, &options);
-    let mut driver = Driver::new(run, &namespace.proxies, args.jobs, TIMEOUT);
+    let mut driver = Driver::new(run, &namespace, args.jobs);
     let preview = survey(&mut driver, &namespace)?;
     let meta0 = stale_meta0_note(&preview.stale_meta0).or_else(|| unseen_meta0_note(&preview));
-    let Preview { audit, down, changes, stale_meta0, .. } = preview;
+    let Preview { audit, down, changes, stale_meta0, mark, .. } = preview;
     let audit = audit.unwrap_or_default();
-    let findings: Vec<_> = meta0.into_iter().chain(findings(&audit, &down)).collect();
+    let findings =
+        [findings(&audit, &down), Vec::from_iter(meta0), proxy_notes(&namespace)].concat();
+    let (summary, run) = (summary(&audit, &namespace.name), mark.as_ref().map(mark_note));
     let problems: String = findings.iter().map(|note| note.labelled("problem")).collect();
-    let summary = summary(&audit, &namespace.name);
-    let format = args.report.format;
+    let problems = problems + &to_text(&run);
     let json = Json {
         namespace: &namespace.name,
         down: &down,
@@ -108,10 +124,24 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
     };
     if !args.repair || changes == 0 && stale_meta0.is_empty() {
         let verdict = Verdict::ok_if(findings.is_empty());
-        let next = (changes > audit.stranded.len())
+        let next = (changes > audit.stranded.len() && run.is_none())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
         let text = format!("{verdict}: {summary}\n{problems}{}", next.unwrap_or_default());
-        return Report::new("audit", verdict, text).notes(findings).print(&json, format, false);
+        let notes: Vec<_> = findings.into_iter().chain(run).collect();
+        return match args.format {
+            MonitorFormat::Nagios => plugin_status(&audit, verdict, summary, &notes).print(false),
+            MonitorFormat::Prometheus => metrics(&json, verdict).print(verdict, false),
+            format => {
+                Report::new("audit", verdict, text).notes(notes).print(&json, format.plain(), false)
+            }
+        };
+    }
+    if let Some(Note { text, hint, .. }) =
+        run.filter(|_| mark.is_some_and(|it| it.is_running(unix_time())))
+    {
+        return Err(
+            Failure::new(format!("{text}. Nothing was changed")).hint(hint.unwrap_or_default())
+        );
     }
     confirm(args.yes, |asks| {
         let warning = (!audit.stray.is_empty()).then(|| Note::new("stray", UNCOMPARED));
@@ -119,20 +149,71 @@ pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
         if asks || !is_quiet() { print_text(&wrap(text, true), true) } else { Ok(()) }
     })?;
     let report = driver.carry_out(None).map_err(|error| refusal(&error, &namespace))?;
+    print_repair(&Json { repair: Some(&report), ..json }, &report, changes, args.format.plain())
+}
+
+/// Prints the result of a repair that was to change this number of bases.
+fn print_repair(
+    json: &Json<'_>,
+    report: &RunReport,
+    changes: usize,
+    format: Format,
+) -> Result<Verdict, Failure> {
+    let Json { audit, stale_meta0, .. } = json;
     let verdict = match () {
+        () if !audit.destroyed.is_empty() => Verdict::NOT_OK,
         () if report.is_complete() && audit.unseen.is_empty() => Verdict::DONE,
         () if report.stopped && !report.has_problems() => Verdict::OPEN,
         () => Verdict::NOT_OK,
     };
     let failure = report.failure.iter().map(|it| Note::new("failure", format!("gave up: {it}")));
-    let notes: Vec<_> =
-        failure.chain(stuck_notes(&report)).chain(leftover_notes(&report)).collect();
+    let notes = failure.chain(destroyed_note(audit)).chain(stuck_notes(report));
+    let notes: Vec<_> = notes.chain(leftover_notes(report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
     let is_updated = !stale_meta0.is_empty() && report.failure.is_none() && !report.stopped;
     let updated = if is_updated { "; meta0 is up to date" } else { "" };
     let text = format!("{verdict}: {done} of {all} repaired{updated}\n{}", to_text(&notes));
-    let json = Json { repair: Some(&report), ..json };
-    Report::new("audit", verdict, text).notes(notes).print(&json, format, false)
+    Report::new("audit", verdict, text).notes(notes).print(json, format, false)
+}
+
+fn file_count(files: &BTreeMap<String, Vec<Base>>) -> usize {
+    files.values().map(Vec::len).sum()
+}
+
+/// The number of bases in each state that an audit reports.
+fn states(audit: &Audit) -> [(&'static str, usize); 5] {
+    [
+        ("destroyed", audit.destroyed.len()),
+        ("stranded", audit.stranded.len()),
+        ("endangered", audit.endangered.len()),
+        ("unseen", audit.unseen.len()),
+        ("unused", audit.unused.len()),
+    ]
+}
+
+fn plugin_status(audit: &Audit, verdict: Verdict, summary: String, notes: &[Note]) -> PluginStatus {
+    let files = [("missing", file_count(&audit.missing)), ("stray", file_count(&audit.stray))];
+    let figures = states(audit).into_iter().chain(files).map(|(key, it)| format!("{key}={it};;;0"));
+    let lost = [&audit.destroyed, &audit.stranded, &audit.endangered];
+    PluginStatus {
+        verdict,
+        is_critical: lost.iter().any(|bases| !bases.is_empty()),
+        lines: notes.iter().map(|note| escaped(&note.text)).chain([summary]).collect(),
+        figures: figures.collect::<Vec<_>>().join(" "),
+    }
+}
+
+fn metrics<'a>(json: &Json<'a>, verdict: Verdict) -> Metrics<'a> {
+    let mut metrics = Metrics::new(Some(json.namespace));
+    metrics.gauge(OK).sample(&[], u8::from(verdict.is_ok()));
+    metrics.gauge(Gauge("audit_bases", "Bases that lack files or were not seen, by state."));
+    for (state, bases) in states(json.audit) {
+        metrics.sample(&[("state", state)], bases);
+    }
+    metrics.gauge(Gauge("audit_files", "Files that are missing or stray."));
+    metrics.sample(&[("kind", "missing")], file_count(&json.audit.missing));
+    metrics.sample(&[("kind", "stray")], file_count(&json.audit.stray));
+    metrics
 }
 
 /// Reads the state of all bases, and shows the progress.
@@ -158,20 +239,30 @@ fn refusal(error: &RunError, namespace: &Namespace) -> Failure {
 }
 
 fn summary(audit: &Audit, namespace: &str) -> String {
-    let count = |files: &BTreeMap<_, Vec<_>>| files.values().map(Vec::len).sum::<usize>();
+    let empty = match audit.destroyed.len() {
+        0 => agree(audit.unused.len(), "base was", "bases were") + " never used",
+        bases => agree(bases, "base has", "bases have") + " no file",
+    };
     format!(
-        "{} and {} in the {} of {}; {} never used",
-        plural(count(&audit.missing), "missing file"),
-        plural(count(&audit.stray), "stray file"),
+        "{} and {} in the {} of {}; {empty}",
+        plural(file_count(&audit.missing), "missing file"),
+        plural(file_count(&audit.stray), "stray file"),
         plural(audit.bases, "base"),
         escaped(namespace),
-        agree(audit.unused.len(), "base was", "bases were"),
     )
+}
+
+fn destroyed_note(audit: &Audit) -> Option<Note> {
+    let bases = some_bases(&audit.destroyed, "base has no file", "bases have no file")?;
+    let text =
+        format!("{bases}, although the others have too many containers for this to be chance");
+    let hint = "restore the files from a backup, before a client creates such a base anew";
+    Some(Note::with_hint("destroyed", text, hint))
 }
 
 /// The problems, the worst first.
 fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
-    let mut notes = Vec::new();
+    let mut notes = Vec::from_iter(destroyed_note(audit));
     let (one, several) =
         ("base has files only outside the mapping", "bases have files only outside the mapping");
     let hint = "save these files: clients don't reach their data. A repair leaves them alone";

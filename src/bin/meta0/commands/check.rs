@@ -1,27 +1,29 @@
 //! `meta0 check`: the problems of a mapping.
 
 use std::collections::BTreeSet;
-use std::fmt::{Display, Write as _};
 
-use anstream::adapter::strip_str;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::{
-    Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, Preview, ServiceLoad, Topology,
+    Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, PrefixMapping, ServiceLoad,
+    Topology,
 };
 use serde::Serialize;
 
 use crate::args::{Format, InputArgs, PageArgs, Unknown, hide, order};
 use crate::failure::Failure;
+use crate::live::unix_time;
+use crate::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::notes::meta0::unseen_meta0_note;
+use crate::notes::running::{proxy_notes, run_note};
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::notes::to_text;
-use crate::output::{Staged, is_quiet, print_text, reject_overwrites};
+use crate::output::{Staged, print_text, reject_overwrites};
 use crate::planning::EXAMPLES;
 use crate::report::{Assessment, ReducedBases, Report, Snapshot, Verdict, to_line};
 use crate::safety::Spreads;
 use crate::topology::named_levels;
-use crate::words::{escaped, if_any};
+use crate::words::escaped;
 
 const HELP: &str = "\
 Example: can the cluster lose any site?
@@ -39,10 +41,10 @@ Example: a line for cron, which prints nothing while all replicas are up and val
   meta0 check --services services.json --mapping mapping.json --min-dist 2 \\
     --cron --fail-on rules
 
-The exit status is 1 if a base is invalid, a load is outside its band, or a meta0 service of a
-running namespace is out of date. --fail-on chooses other conditions. With --format nagios, it is
-2 if a base has no quorum, and 3 after any error. With --format prometheus, it is 0 whenever the
-metrics are printed.";
+The exit status is 1 if a base is invalid, a load is outside its band, a meta0 service of a
+running namespace is out of date, or a proxy fails. --fail-on chooses other conditions. With
+--format nagios, it is 2 if a base has no quorum, and 3 after any error. With --format prometheus,
+it is 0 unless there is an error.";
 
 /// Check whether a mapping is valid and balanced.
 ///
@@ -77,32 +79,17 @@ pub(crate) struct CheckArgs {
 
     /// Format of the report
     #[arg(long, value_enum, default_value_t, help_heading = "Output")]
-    format: CheckFormat,
+    format: MonitorFormat,
 
     /// Show all services and domains in the tables
     #[arg(long, help_heading = "Output")]
     all: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-enum CheckFormat {
-    /// Text for people
-    #[default]
-    Text,
-    /// One JSON object for programs
-    Json,
-    /// Metrics for the text file collector of Prometheus
-    Prometheus,
-    /// The lines and the exit status of a Nagios plugin
-    Nagios,
-}
-
 impl CheckArgs {
-    /// Whether there is a problem that gives status 1.
-    fn is_failed(&self, state: &CheckReport, is_stale: bool) -> bool {
-        let all = Finding::value_variants();
-        let counted = if self.fail_on.is_empty() { all } else { &self.fail_on };
-        counted.iter().any(|finding| finding.is_in(state, is_stale))
+    /// Whether one of these problems gives status 1.
+    fn is_failed(&self, found: &[Finding]) -> bool {
+        found.iter().any(|finding| self.fail_on.is_empty() || self.fail_on.contains(finding))
     }
 
     /// The kinds to list, in the order of a report.
@@ -136,42 +123,46 @@ enum Finding {
     /// A meta0 service that is out of date
     #[value(name = "stale_meta0", alias = "stale-meta0")]
     StaleMeta0,
+    /// A proxy that doesn't answer
+    Proxy,
 }
 
-impl Finding {
-    fn is_in(self, state: &CheckReport, is_stale: bool) -> bool {
-        let has = |kind| state.count(kind) > 0;
-        match self {
-            Self::Dead => has(BreachKind::Dead) || has(BreachKind::Missing),
-            Self::WithoutQuorum => has(BreachKind::WithoutQuorum) || has(BreachKind::Missing),
-            Self::Rules => !state.is_valid() || state.unsatisfiable().is_some(),
-            Self::Loads => [state.outside_band(), state.domains_outside_band()]
-                .into_iter()
-                .flatten()
-                .any(|replicas| replicas > 0),
-            Self::StaleMeta0 => is_stale,
-        }
-    }
+/// The problems of a mapping. `is_changing` says that a run explains its loads, and its invalid bases.
+fn findings(state: &CheckReport, is_changing: bool) -> Vec<Finding> {
+    let has = |kind| state.count(kind) > 0 || state.count(BreachKind::Missing) > 0;
+    let is_uneven =
+        [state.outside_band(), state.domains_outside_band()].iter().any(|it| *it > Some(0));
+    let all = [
+        (Finding::Dead, has(BreachKind::Dead)),
+        (Finding::WithoutQuorum, has(BreachKind::WithoutQuorum)),
+        (Finding::Rules, !state.is_valid() && !is_changing || state.unsatisfiable().is_some()),
+        (Finding::Loads, is_uneven && !is_changing),
+    ];
+    all.into_iter().filter_map(|(finding, is_found)| is_found.then_some(finding)).collect()
 }
 
-pub(crate) fn run(args: CheckArgs) -> Result<Verdict, Failure> {
-    match args.format {
-        CheckFormat::Nagios => check(args).or_else(|failure| print_unknown(&failure)),
-        _ => check(args),
-    }
+/// Whether each breach is caused by the extra replica that a base has during a move. `all` has every
+/// breach as an example.
+fn are_moving(all: &CheckReport, mapping: &PrefixMapping, replicas: u16) -> bool {
+    use BreachKind::{Crowded, Degradation, Excess, TooClose};
+    BreachKind::ALL.into_iter().flat_map(|kind| all.examples(kind)).all(|breach| {
+        matches!(breach.kind(), Excess | TooClose | Crowded | Degradation)
+            && mapping.services_of(breach.base()).len() == usize::from(replicas) + 1
+    })
 }
 
-fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
-    let format = if args.format == CheckFormat::Json { Format::Json } else { Format::Text };
-    let has_file = args.input.mapping().is_ok();
+const OK: Gauge = Gauge("ok", "1 if the check passes.");
+
+pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
+    let result = check(&mut args);
+    result.or_else(|it| args.format.fail(it, (OK, args.input.rules.live.namespace.as_deref())))
+}
+
+fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
+    let format = args.format.plain();
     args.input.open()?;
-    let is_live = !has_file && args.input.rules.live.is_given();
-    let meta0 = if is_live {
-        args.input.rules.live.find("check")?.compare_meta0()
-    } else {
-        Preview::default()
-    };
-    let is_stale = !meta0.stale_meta0.is_empty();
+    let meta0 = args.input.rules.live.compare_meta0();
+    let proxies = args.input.rules.live.contacted().map(proxy_notes).unwrap_or_default();
     // These rules have no effect on a check, so the report leaves them out.
     (args.input.rules.hold, args.input.rules.hold_base) = (Vec::new(), Vec::new());
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
@@ -181,8 +172,13 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let rules = rule_args.to_rules()?;
     let options = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
     let state = mapping.check(topology, &options);
-    let verdict = match state.is_clean() && !is_stale {
-        false if !args.is_failed(&state, is_stale) => Verdict::OK_BUT,
+    let all = || mapping.check(topology, &options.examples(usize::MAX));
+    let is_running = meta0.mark.as_ref().is_some_and(|mark| mark.is_running(unix_time()));
+    let mut found = findings(&state, is_running && are_moving(&all(), &mapping, rules.replicas()));
+    found.extend((!meta0.stale_meta0.is_empty()).then_some(Finding::StaleMeta0));
+    found.extend((!proxies.is_empty()).then_some(Finding::Proxy));
+    let verdict = match state.is_clean() && found.is_empty() {
+        false if !args.is_failed(&found) => Verdict::OK_BUT,
         is_clean => Verdict::ok_if(is_clean),
     };
     let subject = Snapshot::new("now", &state, (&mapping, topology));
@@ -201,6 +197,8 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
             .chain(unseen_meta0_note(&meta0))
             .collect(),
         stale_meta0: &meta0.stale_meta0,
+        proxies,
+        run: run_note(meta0.mark.as_ref(), &mapping, rules.replicas()),
         ..Assessment::new("check", verdict, subject, rule_args, rules)
     };
     let (mut report, mut files) = (assessment.report(args.all), Staged::default());
@@ -209,15 +207,15 @@ fn check(mut args: CheckArgs) -> Result<Verdict, Failure> {
     let kinds = args.listed_kinds();
     let to_stderr = !kinds.is_empty() || files.use_stdout();
     let verdict = match args.format {
-        CheckFormat::Prometheus => print_metrics(&assessment, to_stderr)?,
-        CheckFormat::Nagios => print_status(&assessment, to_stderr)?,
+        MonitorFormat::Prometheus => metrics(&assessment, is_running).print(verdict, to_stderr)?,
+        MonitorFormat::Nagios => plugin_status(&assessment).print(to_stderr)?,
         _ if args.cron && verdict.is_ok() => verdict,
         _ if args.cron => cron_report(&assessment).print(&assessment.json(), format, to_stderr)?,
         _ => report.print(&assessment.json(), format, to_stderr)?,
     };
     files.commit()?;
     if !kinds.is_empty() {
-        let all = mapping.check(topology, &options.examples(usize::MAX));
+        let all = all();
         let breaches = kinds.iter().flat_map(|&kind| all.examples(kind));
         let lines = breaches.map(|breach| Line::new(breach, topology, rules.get_level()));
         let lines = lines.map(|line| match format {
@@ -271,109 +269,72 @@ fn cron_report<'a>(assessment: &Assessment<'_>) -> Report<'a> {
     // The problems already include the breaches, so warnings about them are left out.
     let is_found = |kind| assessment.subject.check.count(kind) > 0;
     let others = assessment.warnings.iter().filter(|it| !it.about.parse().is_ok_and(is_found));
-    let mut text = assessment.problems().join("\n") + "\n" + &to_text(others);
+    let mut text = lines(assessment).join("\n") + "\n" + &to_text(others);
     text.extend(assessment.hints().iter().map(|hint| format!("hint: {hint}\n")));
-    let notes = [assessment.warnings, &assessment.notes].concat();
+    let notes = [assessment.warnings, &assessment.all_notes()].concat();
     Report::new("check", assessment.verdict, text).notes(notes)
 }
 
-/// The exit status of a Nagios plugin that could not check.
-pub(crate) const UNKNOWN: u8 = 3;
-
-fn print(text: &str, to_stderr: bool) -> Result<(), Failure> {
-    if is_quiet() { Ok(()) } else { print_text(text, to_stderr) }
+/// The problems, and the run that may explain them.
+fn lines(assessment: &Assessment<'_>) -> Vec<String> {
+    let run = assessment.run.iter().map(|note| escaped(&note.text));
+    assessment.problems().into_iter().chain(run).collect()
 }
 
-/// Removes colours, and the `|` that Nagios takes for the start of the performance data.
-fn plain(text: &str) -> String {
-    strip_str(text).to_string().replace('|', "/")
-}
-
-fn print_unknown(failure: &Failure) -> Result<Verdict, Failure> {
-    print(&format!("META0 UNKNOWN - {}\n", plain(&failure.reason())), false)?;
-    Ok(Verdict::NOT_OK.with_status(UNKNOWN))
-}
-
-/// Prints the lines of a Nagios plugin. Returns a verdict with the plugin's exit status.
-fn print_status(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
+fn plugin_status(assessment: &Assessment<'_>) -> PluginStatus {
     let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
-    let (word, status) = match () {
-        () if stopped > 0 => ("CRITICAL", 2),
-        () if !assessment.verdict.is_ok() => ("WARNING", 1),
-        () => ("OK", 0),
-    };
-    let lines = plain(&assessment.problems().join("\n"));
-    let (first, more) = lines.split_once('\n').unwrap_or((&lines, ""));
     let figures = format!(
         "without_quorum={stopped};;0;0 dead={};;0;0 unavailable={};;;0 outside_band={};;;0",
         state.dead(),
         state.count(BreachKind::Unavailable),
         state.outside_band().unwrap_or(0),
     );
-    let text = format!("META0 {word} - {first} | {figures}\n{more}");
-    print(&format!("{}\n", text.trim_end()), to_stderr)?;
-    Ok(assessment.verdict.with_status(status))
+    let mut lines = lines(assessment);
+    lines.extend(assessment.run.iter().filter_map(|note| note.hint.as_deref().map(escaped)));
+    PluginStatus { verdict: assessment.verdict, is_critical: stopped > 0, lines, figures }
 }
 
-/// Gauges in the text format of Prometheus.
-struct Metrics<'a> {
-    namespace: Option<&'a str>,
-    text: String,
-    /// The name of the last gauge.
-    name: &'static str,
-}
-
-impl Metrics<'_> {
-    /// Begins a gauge.
-    fn gauge(&mut self, name: &'static str, help: &str) -> &mut Self {
-        self.name = name;
-        _ = writeln!(self.text, "# HELP meta0_{name} {help}\n# TYPE meta0_{name} gauge");
-        self
-    }
-
-    /// Adds a sample to the last gauge, unless its value is unknown.
-    fn sample(&mut self, labels: &[(&str, &str)], value: Option<impl Display>) {
-        let Some(value) = value else { return };
-        let escape = |it: &str| it.replace('\\', r"\\").replace('"', r#"\""#).replace('\n', r"\n");
-        let namespace = self.namespace.map(|name| ("oio_namespace", name));
-        let labels =
-            namespace.iter().chain(labels).map(|(key, it)| format!("{key}=\"{}\"", escape(it)));
-        let labels = labels.collect::<Vec<_>>().join(",");
-        let labels = if_any(labels.len(), |_| format!("{{{labels}}}"));
-        _ = writeln!(self.text, "meta0_{}{labels} {value}", self.name);
-    }
-}
-
-/// Prints the metrics. The verdict has status 0, so that a script always publishes them.
-fn print_metrics(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
+/// Each gauge always has its samples: an alert doesn't fire for one that is absent.
+fn metrics<'a>(assessment: &Assessment<'a>, is_running: bool) -> Metrics<'a> {
     let Snapshot { check, placement: (mapping, topology), .. } = assessment.subject;
-    let namespace = assessment.rule_args.live.namespace.as_deref();
-    let mut metrics = Metrics { namespace, text: String::new(), name: "" };
-    let is_ok = u8::from(assessment.verdict.is_ok());
-    metrics.gauge("ok", "1 if the check passes.").sample(&[], Some(is_ok));
-    metrics.gauge("bases", "Bases of the namespace.").sample(&[], Some(mapping.digits().count()));
-    metrics.gauge("crowded_bases", "Bases that are less spread than possible.");
-    metrics.sample(&[], assessment.spreads.map(|spreads| spreads.now.crowded().len()));
-    metrics.gauge("replicas_outside_band", "Replicas above or below fair loads.");
-    metrics.sample(&[], check.outside_band());
-    metrics.gauge("breaches", "Breaches of the rules, by kind.");
+    let live = &assessment.rule_args.live;
+    let mut metrics = Metrics::new(live.namespace.as_deref());
+    metrics.gauge(OK).sample(&[], u8::from(assessment.verdict.is_ok()));
+    metrics.gauge(Gauge("bases", "Bases of the namespace.")).sample(&[], mapping.digits().count());
+    metrics.gauge(Gauge("crowded_bases", "Bases that are less spread than possible."));
+    metrics.sample(&[], assessment.spreads.map_or(0, |spreads| spreads.now.crowded().len()));
+    metrics.gauge(Gauge("replicas_outside_band", "Replicas above or below fair loads."));
+    metrics.sample(&[], check.outside_band().map_or("NaN".to_owned(), |it| it.to_string()));
+    metrics.gauge(Gauge("breaches", "Breaches of the rules, by kind."));
     for kind in BreachKind::ALL {
-        metrics.sample(&[("kind", kind.name())], Some(check.count(kind)));
+        metrics.sample(&[("kind", kind.name())], check.count(kind));
     }
-    metrics.gauge("tolerated_losses", "Domains that can fail while every base keeps its quorum.");
+    metrics.gauge(Gauge(
+        "tolerated_losses",
+        "Domains that can fail while every base keeps its quorum.",
+    ));
     for level in named_levels(topology) {
-        metrics.sample(&[("level", &level.to_string())], check.tolerated(level));
+        metrics.sample(&[("level", &level.to_string())], check.tolerated(level).unwrap_or(0));
     }
-    let mut per_service = |name, help, value: fn(&ServiceLoad) -> u64| {
-        metrics.gauge(name, help);
+    let mut per_service = |gauge, value: fn(&ServiceLoad) -> u64| {
+        metrics.gauge(gauge);
         for load in check.loads() {
             let location = load.location().map(ToString::to_string).unwrap_or_default();
-            metrics.sample(&[("service", load.name()), ("location", &location)], Some(value(load)));
+            metrics.sample(&[("service", load.name()), ("location", &location)], value(load));
         }
     };
-    per_service("service_replicas", "Replicas on a service.", ServiceLoad::load);
-    per_service("service_up", "1 if a service is listed and up.", |load| load.is_up().into());
-    print(&metrics.text, to_stderr)?;
-    Ok(assessment.verdict.with_status(0))
+    per_service(Gauge("service_replicas", "Replicas on a service."), ServiceLoad::load);
+    per_service(Gauge("service_up", "1 if a service is listed and up."), |it| it.is_up().into());
+    if let Some(namespace) = live.contacted() {
+        metrics
+            .gauge(Gauge("running", "1 if a plan is running."))
+            .sample(&[], u8::from(is_running));
+        metrics.gauge(Gauge("proxy_up", "1 if a proxy answers."));
+        let silent = namespace.silent.iter().map(|it| (&it.proxy, 0));
+        for (proxy, is_up) in namespace.proxies.iter().map(|proxy| (proxy, 1)).chain(silent) {
+            metrics.sample(&[("proxy", &proxy.to_string())], is_up);
+        }
+    }
+    metrics
 }

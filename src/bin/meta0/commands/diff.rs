@@ -69,7 +69,7 @@ fn hide_rules(option: Arg) -> Arg {
     let is_used = matches!(option.get_long(), Some("rules" | "digits"));
     match option.get_long() {
         Some("namespace") => option.help("Namespace to name in the file of --plan"),
-        Some("proxy") => option.hide(true),
+        Some("proxy" | "timeout") => option.hide(true),
         _ if option.get_help_heading() == Some("Rules") && !is_used => option.hide(true),
         _ => option,
     }

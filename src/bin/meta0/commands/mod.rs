@@ -24,7 +24,6 @@ use std::ffi::OsString;
 use clap::builder::Styles;
 use clap::{ArgMatches, Args, Command, CommandFactory, Error, FromArgMatches, Parser};
 
-pub(crate) use self::check::UNKNOWN;
 use crate::failure::Failure;
 use crate::report::Verdict;
 use crate::terminal::{BAD, STRONG};

@@ -7,11 +7,9 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, iter};
 
 use configparser::ini::{Ini, IniDefault};
-use meta0::{Meta0Request, MissingLocation};
 
-use super::{Namespace, Proxy};
+use super::Proxy;
 use crate::failure::Failure;
-use crate::input::Input;
 use crate::words::escaped;
 
 const HINT: &str = "name a proxy with --proxy HOST:PORT";
@@ -116,15 +114,6 @@ fn parse(value: &str) -> Result<Vec<Proxy>, String> {
         }
     }
     Ok(proxies)
-}
-
-impl Namespace {
-    /// The list of services with their statistics, such as `stat.space`.
-    pub(crate) fn services_with_stats(&self) -> Result<Input, Failure> {
-        let request =
-            Meta0Request::ServicesWithStats { without_location: MissingLocation::UseHost };
-        self.input("list of services", &request.into())
-    }
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //! shows the progress, and describes what is left.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
@@ -11,11 +11,13 @@ use meta0::{
 };
 
 use crate::failure::Failure;
-use crate::live::proxies::{Proxies, Proxy};
+use crate::live::Namespace;
+use crate::live::proxies::Proxies;
 use crate::notes::Note;
-use crate::output::{interrupt, is_quiet, print_text, watch_interrupts};
+use crate::output::{is_quiet, print_text};
+use crate::signals::{interrupt, watch_interrupts};
 use crate::terminal;
-use crate::words::{agree, first_bases, first_names, grouped, plural};
+use crate::words::{agree, first_bases, first_names, grouped, if_any, plural};
 
 /// The maximum time between two checks for an interrupt.
 const TICK: Duration = Duration::from_millis(100);
@@ -33,8 +35,9 @@ pub(crate) enum Event {
 }
 
 impl Driver {
-    pub(crate) fn new(run: Run, proxies: &[Proxy], jobs: u16, timeout: Duration) -> Self {
-        Self { run, proxies: Proxies::new(proxies, jobs.into(), timeout), start: Instant::now() }
+    pub(crate) fn new(run: Run, namespace: &Namespace, jobs: u16) -> Self {
+        let proxies = Proxies::new(&namespace.proxies, jobs.into(), namespace.timeout);
+        Self { run, proxies, start: Instant::now() }
     }
 
     /// Sends requests until the run has a preview or ends. Calls `watch` whenever it waits.
@@ -128,8 +131,7 @@ impl ProgressBar {
         let text =
             line(progress, self.unit, Some(self.start.elapsed()).filter(|_| !self.is_stopping));
         if self.is_terminal {
-            let full = (BAR * progress.parts_done / progress.parts.max(1)).min(BAR);
-            self.write(&format!("[{}{}] {text}", "#".repeat(full), "-".repeat(BAR - full)));
+            self.write(&format!("[{}] {text}", bar(progress)));
         } else {
             self.write(&format!("{text}\n"));
         }
@@ -159,10 +161,20 @@ impl Drop for ProgressBar {
     }
 }
 
+/// A `#` for the changes that are done, and a `+` for the work on those that are under way.
+fn bar(RunProgress { changes, done, parts, parts_done, .. }: RunProgress) -> String {
+    let part = |some: usize, all: usize| (BAR * some / all.max(1)).min(BAR);
+    let done = part(done, changes);
+    let begun = part(parts_done, parts).max(done);
+    "#".repeat(done) + &"+".repeat(begun - done) + &"-".repeat(BAR - begun)
+}
+
 /// The progress in words. If `elapsed` is given, the remaining time is estimated too.
 fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String {
-    let RunProgress { changes, done, parts, parts_done, waiting, .. } = progress;
-    let done = format!("{} of {} done", grouped(done.min(changes)), plural(changes, unit));
+    let RunProgress { changes, begun, done, parts, parts_done, waiting, .. } = progress;
+    let begun =
+        if_any(begun.saturating_sub(done), |more| format!(", {} more begun", grouped(more)));
+    let done = format!("{} of {} done{begun}", grouped(done.min(changes)), plural(changes, unit));
     if waiting > 0 {
         let wait = agree(waiting, "base waits", "bases wait");
         return format!("{done}; {wait} up to 65 s for requests that may still arrive");
@@ -201,7 +213,12 @@ pub(crate) fn stuck_notes(report: &RunReport) -> Vec<Note> {
     let (shown, rest) = by_reason.split_at(by_reason.len().min(10));
     let notes = shown.iter().map(|(reason, bases)| {
         let text = format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(bases));
-        Note::with_hint("stuck", text, advice(reason))
+        let stuck = report.stuck.iter().filter(|stuck| stuck.reason == **reason);
+        let restart: BTreeSet<_> = stuck.flat_map(|stuck| &stuck.restart).collect();
+        let first = if_any(restart.len(), |_| {
+            format!("restart {}, which can block the election. Otherwise ", first_names(&restart))
+        });
+        Note::with_hint("stuck", text, first + advice(reason))
     });
     let more: usize = rest.iter().map(|(_, bases)| bases.len()).sum();
     let text = agree(more, "more base is", "more bases are") + " stuck for other reasons";
@@ -292,5 +309,14 @@ mod tests {
             line(progress, "change", minute),
             "10 of 2,000 changes done, about 1 h 14 min left"
         );
+    }
+
+    #[test]
+    fn the_bar_tells_done_changes_from_those_under_way() {
+        let mut progress = RunProgress::default();
+        (progress.changes, progress.begun, progress.done) = (100, 80, 10);
+        (progress.parts, progress.parts_done) = (300, 150);
+        assert_eq!(bar(progress), "##++++++++----------");
+        assert_eq!(line(progress, "change", None), "10 of 100 changes done, 70 more begun");
     }
 }

@@ -4,22 +4,22 @@
 mod conf;
 mod driver;
 mod proxies;
+mod reading;
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{fmt, thread};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
-use meta0::{
-    Answer, Digits, Meta0Request, MissingLocation, PrefixMapping, Preview, Request, Run, RunOptions,
-};
+use meta0::{Answer, Digits, PrefixMapping, Preview, Request, Run, RunOptions};
 
 pub(crate) use self::driver::{
     Driver, Event, ProgressBar, confirm, leftover_notes, rounded, stuck_notes,
 };
-pub(crate) use self::proxies::{Proxy, TIMEOUT};
+pub(crate) use self::proxies::Proxy;
+use self::proxies::TIMEOUT;
+use self::reading::SilentProxy;
 use crate::failure::Failure;
-use crate::input::Input;
 use crate::words::escaped;
 
 /// The maximum number of attempts to upload a first mapping.
@@ -39,6 +39,30 @@ pub(crate) struct NamespaceArgs {
     /// Proxy of the namespace, as HOST:PORT or its URL. Can be repeated [default: that of sds.conf]
     #[arg(long, value_name = "URL", value_delimiter = ',', help_heading = "Input")]
     pub(crate) proxy: Vec<Proxy>,
+
+    /// Maximum time of one request to a proxy [default: 70s]
+    #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "Input")]
+    timeout: Option<Duration>,
+
+    /// The namespace and its digits, after the first contact.
+    #[arg(skip)]
+    contacted: Option<(Namespace, Digits)>,
+
+    /// Whether the mapping was read from the namespace.
+    #[arg(skip)]
+    pub(crate) has_given_mapping: bool,
+}
+
+/// Parses a time with units, or a number of seconds.
+pub(crate) fn duration(text: &str) -> Result<Duration, &'static str> {
+    let time = text.parse().map(Duration::from_secs).or_else(|_| humantime::parse_duration(text));
+    let time = time.ok().filter(|time| !time.is_zero() && *time <= Duration::from_hours(24 * 28));
+    time.ok_or("expected a time above 0 and up to 28 days, such as 90s, 30m or 2h")
+}
+
+/// The time in seconds since 1970.
+pub(crate) fn unix_time() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_secs())
 }
 
 impl NamespaceArgs {
@@ -63,10 +87,37 @@ impl NamespaceArgs {
                 Failure::new("a proxy is named, but no namespace").hint("add --namespace NS")
             );
         };
-        if self.proxy.is_empty() {
-            return Ok(Namespace { proxies: conf::proxies(&name)?, name, is_from_conf: true });
+        let is_from_conf = self.proxy.is_empty();
+        let proxies = if is_from_conf { conf::proxies(&name)? } else { self.proxy.clone() };
+        let timeout = self.timeout.unwrap_or(TIMEOUT);
+        Ok(Namespace { name, proxies, silent: Vec::new(), is_from_conf, timeout })
+    }
+
+    /// The namespace with the proxies that answer, and its digits.
+    pub(crate) fn contact(&mut self, needed_by: &str) -> Result<(Namespace, Digits), Failure> {
+        if let Some(contacted) = &self.contacted {
+            return Ok(contacted.clone());
         }
-        Ok(Namespace { name, proxies: self.proxy.clone(), is_from_conf: false })
+        let mut namespace = self.find(needed_by)?;
+        let digits = namespace.contact()?;
+        Ok(self.contacted.insert((namespace, digits)).clone())
+    }
+
+    /// The namespace, if it was contacted.
+    pub(crate) fn contacted(&self) -> Option<&Namespace> {
+        self.contacted.as_ref().map(|(namespace, _)| namespace)
+    }
+
+    /// The state of the meta0 services, if the mapping is theirs.
+    pub(crate) fn compare_meta0(&self) -> Preview {
+        let Some(namespace) = self.contacted().filter(|_| self.has_given_mapping) else {
+            return Preview::default();
+        };
+        let run = Run::compare_meta0(&namespace.options());
+        match Driver::new(run, namespace, 8).until_event(|_| {}) {
+            Event::Preview(preview) => *preview,
+            Event::End(_) => Preview::default(),
+        }
     }
 }
 
@@ -75,76 +126,26 @@ pub(crate) struct Namespace {
     pub(crate) name: String,
     /// There is at least one.
     pub(crate) proxies: Vec<Proxy>,
-    /// Whether the proxy is that of `sds.conf`.
+    /// The proxies that were left out, since they did not answer at the first contact.
+    pub(crate) silent: Vec<SilentProxy>,
+    /// Whether the proxies are those of `sds.conf`.
     pub(crate) is_from_conf: bool,
+    /// The maximum time of a request.
+    timeout: Duration,
 }
 
 impl fmt::Display for Namespace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let proxies: Vec<_> = self.proxies.iter().map(ToString::to_string).collect();
         let conf = if self.is_from_conf { " (from sds.conf)" } else { "" };
-        write!(f, "{}, through {}{conf}", escaped(&self.name), proxies.join(", "))
+        write!(f, "{}, through {}{conf}", escaped(&self.name), proxies.join(", "))?;
+        self.silent.iter().try_for_each(|it| write!(f, "; {} fails", it.proxy))
     }
 }
 
 impl Namespace {
     pub(crate) fn options(&self) -> RunOptions {
         RunOptions::new(&self.name).proxies(self.proxies.len())
-    }
-
-    /// Sends a read-only request to each proxy in turn, until one succeeds. Returns the body of the
-    /// answer.
-    fn read(&self, what: &str, request: &Request) -> Result<Vec<u8>, Failure> {
-        let mut reasons = Vec::new();
-        for proxy in &self.proxies {
-            let answer = match proxy.ask(request, &self.name) {
-                Ok((200, body)) => return Ok(body),
-                Ok((status, body)) => request.answer(status, &body),
-                Err(error) => Answer::none(error),
-            };
-            reasons.push(format!("{proxy}: {answer}"));
-        }
-        let name = escaped(&self.name);
-        Err(Failure::new(format!("can't read the {what} of {name}: {}", reasons.join("; ")))
-            .hint(format!("check that this is a proxy of the namespace {name}")))
-    }
-
-    /// The text of an answer, in place of a file.
-    fn input(&self, what: &str, request: &Request) -> Result<Input, Failure> {
-        let text = String::from_utf8_lossy(&self.read(what, request)?).into_owned();
-        Ok(Input::Text { name: format!("the {what} of {}", escaped(&self.name)), text })
-    }
-
-    pub(crate) fn digits(&self) -> Result<Digits, Failure> {
-        let digits = match Request::Config.answer(200, &self.read("settings", &Request::Config)?) {
-            Answer::Properties(settings) => settings.get("ns.meta1_digits").map(|it| it.parse()),
-            _ => None,
-        };
-        digits.and_then(Result::ok).ok_or_else(|| {
-            Failure::new("the settings of the proxy have no valid ns.meta1_digits")
-                .hint("check that this is a proxy of OpenIO SDS")
-        })
-    }
-
-    pub(crate) fn services(&self) -> Result<Input, Failure> {
-        let request = Meta0Request::Services { without_location: MissingLocation::UseHost };
-        self.input("list of services", &request.into())
-    }
-
-    /// The mapping. `None` if the namespace has none yet.
-    pub(crate) fn mapping(&self) -> Result<Option<Input>, Failure> {
-        let input = self.input("mapping", &Request::List { digits: Digits::MAX })?;
-        let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
-        Ok(Some(input).filter(|it| !matches!(it, Input::Text { text, .. } if is_empty(text))))
-    }
-
-    /// The state of the meta0 services.
-    pub(crate) fn compare_meta0(&self) -> Preview {
-        let run = Run::compare_meta0(&self.options());
-        match Driver::new(run, &self.proxies, 8, TIMEOUT).until_event(|_| {}) {
-            Event::Preview(preview) => *preview,
-            Event::End(_) => Preview::default(),
-        }
     }
 
     /// The failure for a namespace that lacks the mapping that a command needs.
@@ -165,7 +166,7 @@ impl Namespace {
         self.reject_mapping()?;
         let (link, mut reason) = (Request::Link { rows: mapping.clone() }, String::new());
         for proxy in self.proxies.iter().cycle().take(UPLOADS) {
-            let answer = proxy.ask(&link, &self.name);
+            let answer = proxy.ask(&link, &self.name, self.timeout);
             let answer = answer.map_or_else(Answer::none, |(status, it)| link.answer(status, &it));
             reason = match answer {
                 Answer::Done => "meta0 doesn't list it".to_owned(),
@@ -179,7 +180,9 @@ impl Namespace {
                 if listed.transpose()?.is_some_and(|listed| listed == *mapping) {
                     // Errors are harmless: a proxy that misses the flush asks meta0 after its next
                     // failed request.
-                    self.proxies.iter().for_each(|it| _ = it.ask(&Request::Flush, &self.name));
+                    for proxy in &self.proxies {
+                        _ = proxy.ask(&Request::Flush, &self.name, self.timeout);
+                    }
                     return Ok(());
                 }
             }

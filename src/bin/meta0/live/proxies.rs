@@ -19,7 +19,11 @@ const CONNECT_TIME: Duration = Duration::from_secs(5);
 /// The usual maximum time of a request. A proxy gives up after 60 s.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(70);
 
-/// The host and the port of a proxy. Prints as a URL.
+/// The maximum time of a request that a proxy answers by itself. Otherwise each link would wait long
+/// for the flush of a proxy that hangs.
+const LOCAL_TIME: Duration = Duration::from_secs(8);
+
+/// The URL of a proxy: its scheme, its host and its port.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Proxy(String);
 
@@ -28,23 +32,24 @@ impl FromStr for Proxy {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let text = text.trim().to_ascii_lowercase();
-        if text.starts_with("https://") {
-            return Err("a proxy of OpenIO speaks plain HTTP: expected http://HOST:PORT");
-        }
-        let address = text.strip_prefix("http://").unwrap_or(&text);
+        let (scheme, address) = match text.strip_prefix("https://") {
+            Some(address) if cfg!(feature = "tls") => ("https", address),
+            Some(_) => return Err("https:// needs a meta0 that is built with the feature tls"),
+            None => ("http", text.strip_prefix("http://").unwrap_or(&text)),
+        };
         let address = address.strip_suffix('/').unwrap_or(address);
         let uri = format!("http://{address}").parse::<Uri>().ok();
         let parts = uri.as_ref().and_then(|uri| uri.host().zip(uri.port()));
         let is_whole = parts.is_some_and(|(host, port)| {
             !host.is_empty() && port.as_u16() > 0 && address == format!("{host}:{}", port.as_str())
         });
-        is_whole.then(|| Self(address.to_owned())).ok_or("expected http://HOST:PORT")
+        is_whole.then(|| Self(format!("{scheme}://{address}"))).ok_or("expected http://HOST:PORT")
     }
 }
 
 impl fmt::Display for Proxy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "http://{}", self.0)
+        f.write_str(&self.0)
     }
 }
 
@@ -118,13 +123,23 @@ fn agent(connections: usize, timeout: Duration) -> Agent {
         .timeout_connect(Some(CONNECT_TIME))
         .max_idle_connections(connections)
         .max_idle_connections_per_host(connections);
+    #[cfg(feature = "tls")]
+    let config = {
+        use ureq::tls::{RootCerts, TlsConfig};
+        config.tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
+    };
     config.build().into()
 }
 
 impl Proxy {
     /// Sends one request. Returns the HTTP status and the body.
-    pub(crate) fn ask(&self, request: &Request, namespace: &str) -> Result<(u16, Vec<u8>), Error> {
-        let mut response = self.send(&agent(0, TIMEOUT), request, &request.path(namespace))?;
+    pub(crate) fn ask(
+        &self,
+        request: &Request,
+        namespace: &str,
+        timeout: Duration,
+    ) -> Result<(u16, Vec<u8>), Error> {
+        let mut response = self.send(&agent(0, timeout), request, &request.path(namespace))?;
         let body = response.body_mut().with_config().limit(MAPPING_SIZE).read_to_vec()?;
         Ok((response.status().as_u16(), body))
     }
@@ -135,10 +150,15 @@ impl Proxy {
             .uri(format!("{self}{path}"))
             // Otherwise the proxy closes each connection.
             .header("Connection", "Keep-Alive");
+        let mut timeout = agent.config().timeouts().global;
+        if matches!(request, Request::Flush | Request::Config) {
+            timeout = timeout.min(Some(LOCAL_TIME));
+        }
         if request.method() == "GET" {
-            agent.run(head.body(())?)
+            agent.run(agent.configure_request(head.body(())?).timeout_global(timeout).build())
         } else {
-            agent.run(head.body(request.body().unwrap_or_default())?)
+            let request = head.body(request.body().unwrap_or_default())?;
+            agent.run(agent.configure_request(request).timeout_global(timeout).build())
         }
     }
 }
@@ -169,8 +189,12 @@ mod tests {
             assert_eq!(text.parse::<Proxy>().unwrap().to_string(), "http://p1:6006");
         }
         assert!("[::1]:6006".parse::<Proxy>().is_ok());
+        match "https://p1:443".parse::<Proxy>() {
+            Ok(proxy) => assert!(cfg!(feature = "tls") && proxy.to_string() == "https://p1:443"),
+            Err(reason) => assert!(!cfg!(feature = "tls") && reason.contains("feature tls")),
+        }
         for text in
-            ["", "p1", ":1", "p1:0", "p1:65536", "https://p1:1", "p1:1/v3.0", "p1:1@p2:2", "p1:1?a"]
+            ["", "p1", ":1", "p1:0", "p1:65536", "ftp://p1:1", "p1:1/v3.0", "p1:1@p2:2", "p1:1?a"]
         {
             assert!(text.parse::<Proxy>().is_err(), "{text}");
         }

@@ -35,11 +35,13 @@ pub(crate) fn plan_notes(
 }
 
 /// A note if a plan removes replicas. `was` is the check before it. A user who is adding replicas
-/// and forgets `--replicas` would remove them again, so the note then has a hint.
+/// and forgets `--replicas` would remove them again, so the note then has a hint, unless
+/// the namespace `has_run` that explains them.
 pub(crate) fn removals_note(
     transition: &Transition<'_>,
     was: &CheckReport,
     rule_args: &RuleArgs,
+    has_run: bool,
 ) -> Option<Note> {
     let removals = Some(transition.plan.removals()).filter(|&removals| removals > 0)?;
     let text = format!("this plan removes {}", plural(removals, "replica"));
@@ -48,7 +50,7 @@ pub(crate) fn removals_note(
         return Some(Note::new(REMOVALS, text));
     }
     let text = format!("{text}: {} more than {wanted}", agree(excess, "base has", "bases have"));
-    if rule_args.replicas.is_some() {
+    if rule_args.replicas.is_some() || has_run {
         return Some(Note::new(REMOVALS, text));
     }
     let most = transition.before.0.iter().map(|(_, services)| services.len()).max()?;

@@ -23,6 +23,7 @@ use crate::notes::Note;
 use crate::notes::plan::{
     limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
 };
+use crate::notes::running::run_note;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
 use crate::parallel::both;
@@ -171,10 +172,14 @@ impl<'a> PlanContext<'a> {
         let is_unconfirmed = self.input.confirm.unknown == Unknown::Refuse;
         notes.extend(unknown_services_note(&was, &drained).filter(|_| is_unconfirmed));
         notes.extend(missing_note(&plan, &after).into_iter().chain(known));
-        notes.extend(removals_note(&transition, &was, &self.input.rules));
+        let mark = self.input.rules.live.compare_meta0().mark;
+        let run = run_note(mark.as_ref(), mapping, rules.replicas());
+        notes.extend(removals_note(&transition, &was, &self.input.rules, mark.is_some()));
         notes.extend(plan_notes(&transition, &self.stopped, [&was, &is]));
-        let verdict =
-            self.verdict(&plan, &is, losses.is_some() || crowding.is_some(), is_restricted);
+        // A user who names the replicas may be removing them step by step.
+        let is_early = mark.is_some() || run.is_some() && self.input.rules.replicas.is_none();
+        let has_drawback = losses.is_some() || crowding.is_some() || is_early;
+        let verdict = self.verdict(&plan, &is, has_drawback, is_restricted);
         let subject = Snapshot::new("after", &is, (&after, topology));
         let assessment = Assessment {
             before: Some(Snapshot::new("before", &was, before)),
@@ -186,16 +191,19 @@ impl<'a> PlanContext<'a> {
             spreads: Some(&spreads),
             repair: self.repair_command(&transition, &is, options),
             notes,
+            run,
             ..Assessment::new(command, verdict, subject, &self.input.rules, rules)
         };
-        self.publish(&assessment, staged?)
+        let mut staged = staged?;
+        staged.iter_mut().filter(|_| is_early).for_each(|staged| staged.next = None);
+        self.publish(&assessment, staged)
     }
 
     fn verdict(
         &self,
         plan: &Plan,
         after: &CheckReport,
-        is_less_safe: bool,
+        has_drawback: bool,
         is_restricted: bool,
     ) -> Verdict {
         let mut leavers = self.leavers.iter().flat_map(|name| self.cluster.topology.select(name));
@@ -204,7 +212,7 @@ impl<'a> PlanContext<'a> {
         let verdict = if is_restricted && leavers.any(has_replicas) {
             Verdict::PARTLY
         } else {
-            Verdict::for_plan(plan, after, is_less_safe, is_restricted)
+            Verdict::for_plan(plan, after, has_drawback, is_restricted)
         };
         if self.args.strict { verdict.strict() } else { verdict }
     }

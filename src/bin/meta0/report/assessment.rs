@@ -46,6 +46,9 @@ pub(crate) struct Assessment<'a> {
     pub(crate) notes: Vec<Note>,
     /// The meta0 services that are out of date.
     pub(crate) stale_meta0: &'a [String],
+    /// The notes about proxies that fail, and about a run that is under way or was interrupted.
+    pub(crate) proxies: Vec<Note>,
+    pub(crate) run: Option<Note>,
 }
 
 impl<'a> Assessment<'a> {
@@ -74,6 +77,8 @@ impl<'a> Assessment<'a> {
             warnings: &[],
             notes: Vec::new(),
             stale_meta0: &[],
+            proxies: Vec::new(),
+            run: None,
         }
     }
 
@@ -91,7 +96,12 @@ impl<'a> Assessment<'a> {
         let drawbacks: Vec<_> = self.drawbacks().iter().map(|line| Note::new("", line)).collect();
         let unconfirmed = self.removals().filter(|note| note.hint.is_some());
         report.if_quiet = to_text(unconfirmed.into_iter().chain(&drawbacks));
-        report.warnings(self.warnings).notes(self.notes.clone())
+        report.warnings(self.warnings).notes(self.all_notes())
+    }
+
+    /// All notes, also those that are among the first lines of the text.
+    pub(crate) fn all_notes(&self) -> Vec<Note> {
+        self.run.iter().chain(&self.proxies).chain(&self.notes).cloned().collect()
     }
 
     /// The keys of the JSON.
@@ -129,11 +139,12 @@ impl<'a> Assessment<'a> {
     fn head(&self) -> Vec<String> {
         let Self { verdict, plan, .. } = *self;
         let state = self.checks().state;
-        let mut lines = if state.is_clean() && self.stale_meta0.is_empty() {
-            vec!["every base is valid, every load is in its band".to_owned()]
-        } else {
-            self.problems()
-        };
+        let mut lines =
+            if state.is_clean() && self.stale_meta0.is_empty() && self.proxies.is_empty() {
+                vec!["every base is valid, every load is in its band".to_owned()]
+            } else {
+                self.problems()
+            };
         let prefix = match plan {
             None => String::new(),
             Some(plan) if !plan.is_empty() => format!("after {plan}, "),
@@ -152,6 +163,7 @@ impl<'a> Assessment<'a> {
         lines.splice(place..place, drawbacks);
         lines.splice(0..0, self.removals().map(|note| note.text.clone()));
         lines[0].insert_str(0, &format!("{verdict}{} ", if are_first { "" } else { ":" }));
+        lines.splice(1..1, self.run.iter().map(|note| escaped(&note.text)));
         lines.extend(self.notes.iter().filter(|note| note.about == LAST_COPIES).map(|note| {
             let hint = note.hint.iter().map(|hint| format!(": {hint}"));
             note.text.clone() + &hint.collect::<String>()
@@ -173,7 +185,10 @@ impl<'a> Assessment<'a> {
 
     /// Commands and options that would help.
     pub(crate) fn hints(&self) -> Vec<String> {
-        let mut hints = Vec::from_iter(self.removals().and_then(|note| note.hint.clone()));
+        let notes = self.run.iter().chain(&self.proxies).chain(self.removals());
+        let mut hints: Vec<_> =
+            notes.filter_map(|note| note.hint.as_deref().map(escaped)).collect();
+        hints.dedup();
         hints.extend(stale_meta0_note(self.stale_meta0).and_then(|note| note.hint));
         hints.extend(self.outage().map(|outage| outage.hint(self.checks().state, self.warnings)));
         hints.extend(self.losses.into_iter().flat_map(Losses::hints));
@@ -197,6 +212,7 @@ impl<'a> Assessment<'a> {
         let lines = groups.iter().filter(|group| !group.is_empty()).map(|group| group.join(", "));
         let mut lines: Vec<_> = lines.collect();
         lines.splice(0..0, stale_meta0_note(self.stale_meta0).map(|note| escaped(&note.text)));
+        lines.splice(0..0, self.proxies.iter().map(|note| escaped(&note.text)));
         if lines.is_empty() {
             lines.push(plural(state.breaches(), "problem"));
         }

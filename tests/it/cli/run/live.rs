@@ -12,7 +12,7 @@ use crate::notation::{base, digits, filled};
 
 impl Lab {
     /// A command whose rules file, named by the environment, has the namespace and its proxies.
-    fn live(&self, arguments: &str) -> assert_cmd::Command {
+    pub(super) fn live(&self, arguments: &str) -> assert_cmd::Command {
         let proxies = [0, 1].map(|proxy| self.server.address(proxy));
         let rules = json!({"namespace": "NS", "proxies": proxies, "min_dist": 2});
         self.write("rules.json", &rules.to_string());
@@ -22,12 +22,12 @@ impl Lab {
     }
 
     #[track_caller]
-    fn json(&self, arguments: &str, status: i32) -> Value {
+    pub(super) fn json(&self, arguments: &str, status: i32) -> Value {
         let output = self.live(&format!("{arguments} --format json")).assert().code(status);
         serde_json::from_slice(&output.get_output().stdout).unwrap()
     }
 
-    fn stdout(&self, arguments: &str, status: i32) -> String {
+    pub(super) fn stdout(&self, arguments: &str, status: i32) -> String {
         let output = self.live(arguments).assert().code(status);
         String::from_utf8(output.get_output().stdout.clone()).unwrap()
     }
@@ -284,7 +284,7 @@ fn a_single_replica_on_openio_4_moves_only_with_a_confirmation() {
     let report = lab.report("--namespace NS", 1);
     assert_eq!(report["single"], json!(["0000"]));
     assert_eq!(report["stuck"][0]["reason"]["kind"], "single_replica");
-    lab.assert_no_changing_request();
+    assert_eq!(["admin/copy", "admin/meta0_force"].map(|it| lab.server.requests(it)), [0, 0]);
 
     lab.report("--namespace NS --clients-stopped", 0);
     lab.assert_at(&with("0: b:1"));

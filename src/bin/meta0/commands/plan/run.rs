@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint, value_parser};
-use meta0::{Plan, Preview, Run, RunError, RunOptions, RunReport, Step, StepKind};
+use gethostname::gethostname;
+use meta0::{Plan, Preview, Run, RunError, RunMark, RunOptions, RunReport, Step, StepKind};
 use percent_encoding::percent_decode_str;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};
@@ -14,15 +15,18 @@ use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, RuleArgs, at_least, fil
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::{
-    Driver, Event, Namespace, NamespaceArgs, confirm, leftover_notes, rounded, stuck_notes,
+    Driver, Event, Namespace, NamespaceArgs, confirm, duration, leftover_notes, rounded,
+    stuck_notes, unix_time,
 };
 use crate::notes::meta0::{stale_meta0_note, unseen_meta0_note};
+use crate::notes::running::mark_note;
 use crate::notes::{LAST_COPIES, Note, to_text};
-use crate::output::{interrupt, is_quiet, print_text, print_with};
+use crate::output::{is_quiet, print_text, print_with};
 use crate::planning::Journal;
 use crate::report::{Report, Verdict};
+use crate::signals::interrupt;
 use crate::terminal::wrap;
-use crate::words::{agree, escaped, first_names, grouped, if_any, plural, some_bases};
+use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural, some_bases};
 
 const HELP: &str = "\
 Example: look at what it would do, then do it:
@@ -35,7 +39,7 @@ Exit status:
   0    done
   1    changes are left: the time is up, or bases are stuck
   2    not started: nothing was changed
-  130  interrupted";
+  130  interrupted; 129 and 143 for the other signals";
 
 const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each \
                      has a cache to flush";
@@ -51,6 +55,7 @@ const NAMESPACE: &str =
 #[command(after_long_help = HELP)]
 #[command(mut_arg("proxy", |it| it.help(PROXY).help_heading(None)))]
 #[command(mut_arg("namespace", |it| it.help(NAMESPACE).help_heading(None)))]
+#[command(mut_arg("timeout", |it| it.help_heading("Pace")))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct RunArgs {
     /// Plan file. It needs no steps
@@ -64,9 +69,13 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
     rules: Option<Input>,
 
-    /// Check the namespace, print the requests, and change nothing
+    /// Check the namespace, print the requests that would change it, and change nothing
     #[arg(long)]
     dry_run: bool,
+
+    /// With --dry-run, print all requests, and all prefixes of each link
+    #[arg(long, requires = "dry_run", hide_short_help = true)]
+    all: bool,
 
     /// Don't ask before the first change
     #[arg(short, long)]
@@ -115,20 +124,8 @@ pub(crate) struct RunArgs {
     #[arg(value_parser = duration)]
     patience: Duration,
 
-    /// Maximum time of one request
-    #[arg(long, value_name = "TIME", default_value = "70s", help_heading = "Pace")]
-    #[arg(value_parser = duration)]
-    timeout: Duration,
-
     #[command(flatten)]
     report: FormatArgs,
-}
-
-/// Parses a time with units, or a number of seconds.
-fn duration(text: &str) -> Result<Duration, &'static str> {
-    let time = text.parse().map(Duration::from_secs).or_else(|_| humantime::parse_duration(text));
-    let time = time.ok().filter(|time| !time.is_zero() && *time <= Duration::from_hours(24 * 28));
-    time.ok_or("expected a time above 0 and up to 28 days, such as 90s, 30m or 2h")
 }
 
 pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
@@ -143,14 +140,14 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     if args.rules.is_some() || args.live.proxy.is_empty() {
         rules.read_file()?;
     }
-    let live = rules.live;
+    let mut live = rules.live;
     // The user has to name the namespace or a proxy. A plan file alone never causes a request.
     live.require("plan run")?;
-    let name = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
-    let namespace = NamespaceArgs { namespace: name, ..live }.find("plan run")?;
-    let subject = Reporter { args, namespace: &namespace, waves: plan.waves().len() };
-    let run = Run::new(&plan, &args.options(&namespace));
-    let mut driver = Driver::new(run, &namespace.proxies, args.jobs, args.timeout);
+    live.namespace = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
+    let (namespace, mark) = (live.find("plan run")?, args.mark());
+    let run = Run::new(&plan, &args.options(&namespace).mark(mark.clone()));
+    let subject = Reporter { args, namespace: &namespace, waves: plan.waves().len(), mark };
+    let mut driver = Driver::new(run, &namespace, args.jobs);
     drop(plan);
     let preview = match driver.until_event(|_| {}) {
         Event::Preview(preview) => preview,
@@ -185,6 +182,12 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
 }
 
 impl RunArgs {
+    /// The mark of this run. Like its journal, it is the same for all links to the plan.
+    fn mark(&self) -> RunMark {
+        let plan = self.plan.canonicalize().unwrap_or_else(|_| self.plan.clone());
+        RunMark::new(plan.to_string_lossy(), gethostname().to_string_lossy(), unix_time())
+    }
+
     fn options(&self, namespace: &Namespace) -> RunOptions {
         let options = namespace
             .options()
@@ -260,12 +263,17 @@ fn first_step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<StepR
 
 const COMMAND: &str = "plan run";
 
+/// The requests that a dry run prints by default.
+const CHANGING: [StepKind; 4] =
+    [StepKind::Copy, StepKind::SetPeers, StepKind::Link, StepKind::Remove];
+
 /// Prints the preview, the errors and the result of a run.
 struct Reporter<'a> {
     args: &'a RunArgs,
     namespace: &'a Namespace,
     /// The number of waves of the plan.
     waves: usize,
+    mark: RunMark,
 }
 
 #[derive(Serialize)]
@@ -296,9 +304,18 @@ impl Reporter<'_> {
         let Namespace { name, proxies, .. } = self.namespace;
         match error {
             RunError::Proxy { proxy, message } => {
+                let without = if_any(proxies.len() - 1, |_| {
+                    ". To go on without it, name only the others with --proxy. It then has to be \
+                     restarted before clients use it again"
+                        .to_owned()
+                });
                 failure(&format!("{}: {message}", proxies[*proxy]))
-                    .hint(format!("check that this is a proxy of the namespace {name}"))
+                    .hint(format!("check that this is a proxy of the namespace {name}{without}"))
             }
+            RunError::Running { mark } => failure(error).hint(format!(
+                "{}. The mark of a killed run expires after 5 minutes",
+                mark_note(mark).hint.unwrap_or_default()
+            )),
             RunError::OtherDigits { namespace, .. } => {
                 failure(error).hint(format!("make a new plan with --digits {namespace}"))
             }
@@ -317,7 +334,7 @@ impl Reporter<'_> {
 
     /// What the run will do, and its risks.
     fn preview(&self, preview: &Preview) -> String {
-        let Self { args, namespace, waves } = *self;
+        let Self { args, namespace, waves, .. } = *self;
         let wave =
             args.wave.map(|wave| format!(" of wave {} of {}", grouped(wave), grouped(waves)));
         let verb = if args.back { "take back" } else { "make" };
@@ -338,6 +355,15 @@ impl Reporter<'_> {
         let down = agree(preview.down.len(), "service is", "services are");
         let down = Note::new("down", format!("{down} down: {}", first_names(&preview.down)));
         let mut notes = Vec::from_iter((!preview.down.is_empty()).then_some(down));
+        if !preview.hanging.is_empty() {
+            let hang = agree(preview.hanging.len(), "service hangs", "services hang");
+            let text = format!(
+                "{hang}, so each write to these bases waits: {}",
+                first_names(&preview.hanging)
+            );
+            let hint = "kill such a service, or make the conscience list it as down";
+            notes.push(Note::with_hint("hanging", text, hint));
+        }
         let mut add = |about, bases: Option<String>, more: &str| {
             notes.extend(bases.map(|bases| Note::new(about, bases + more)));
         };
@@ -365,10 +391,12 @@ impl Reporter<'_> {
         add("blocked", bases, " with the services that are up");
         let bases = some_bases(&preview.foreign, "base is left out", "bases are left out");
         add("foreign", bases, ", since somebody else made changes there");
+        let other = preview.mark.as_ref().filter(|mark| !mark.is_same_plan(&self.mark));
+        notes.extend(other.map(mark_note));
         let stale = stale_meta0_note(&preview.stale_meta0);
         notes.extend(stale.map(|it| Note::new(it.about, it.text + ". The run first updates them")));
         if self.namespace.is_from_conf {
-            let text = "only the proxy of sds.conf is flushed: clients of others can get errors";
+            let text = "a run flushes only the proxies that sds.conf names: clients of others can get errors";
             notes.push(Note::with_hint("proxies", text, "name every proxy with --proxy"));
         }
         let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
@@ -408,13 +436,23 @@ impl Reporter<'_> {
         }
         print_text(&wrap(format!("dry run: {}", self.preview(preview)), false), false)?;
         print_with(|out| {
-            for step in steps {
+            for step in steps.filter(|step| self.args.all || CHANGING.contains(&step.kind())) {
                 let query = step.query().map(|query| format!("?{query}")).unwrap_or_default();
-                let body =
-                    step.body().map(|body| format!(" {}", escaped(body))).unwrap_or_default();
+                let body = if step.kind() == StepKind::Link && !self.args.all {
+                    format!(
+                        " ({}: {})",
+                        plural(step.bases().len(), "base"),
+                        first_bases(step.bases())
+                    )
+                } else {
+                    step.body().map(|body| format!(" {}", escaped(body))).unwrap_or_default()
+                };
                 for proxy in proxies(&step) {
                     writeln!(out, "{} {proxy}{}{query}{body}", step.method(), step.route())?;
                 }
+            }
+            if !self.args.all {
+                writeln!(out, "--all adds the other requests, and the prefixes of each link")?;
             }
             Ok(())
         })?;
@@ -434,8 +472,8 @@ impl Reporter<'_> {
             () => Verdict::OPEN,
         };
         let made = if self.args.back { "taken back" } else { "made" };
-        let done = match preview.changes {
-            0 if report.stopped => "no change was left to make".to_owned(),
+        let done = match report.done + report.left {
+            0 if report.stopped || report.has_problems() => "no change was left to make".to_owned(),
             0 => "no change was left to make; the replicas were checked".to_owned(),
             all if report.left == 0 => format!("{} {made}", plural(all, "change")),
             all => format!("{} of {} {made}", grouped(report.done), plural(all, "change")),
