@@ -48,6 +48,12 @@ impl Goal<'_> {
         self.kind == Kind::Move && self.course.point(peers).is_some()
     }
 
+    /// The number of changes for which a service stays in this row.
+    pub(super) fn changes_until_gone(&self, row: &Peers, service: &String) -> usize {
+        let done = self.course.point(row).unwrap_or_default().done;
+        self.course.rows[done + 1..].iter().take_while(|later| later.contains(service)).count()
+    }
+
     /// The service that should send the next copy of a database with this row.
     pub(super) fn sender(&self, row: &Peers) -> Option<&String> {
         self.course.senders.get(self.course.point(row)?.done)?.as_ref()

@@ -289,3 +289,14 @@ fn a_master_whose_second_peer_is_not_in_the_row_gets_it_linked() {
             {"Dead": {"legs": 2, "services": [2]}}, "wave": 1}"#,
     ]);
 }
+
+#[test]
+fn a_base_is_restored_from_the_survivor_that_leaves() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 2, "more_moves": 1, "past": "Stale", "surplus": 1}, {"first": 1,
+            "is_only_resized": true, "past": "Written"}, {"first": 1, "past": "Written"}],
+            "batch": 200, "digits": 1, "ends_back": true, "faults": {"lag": 5, "orphans": 10,
+            "races": 40}, "jobs": 1, "patience": 1, "release": "V7", "replicas": 3, "seed":
+            322492, "state": {"Dead": {"legs": 2, "services": [3, 0, 4]}}, "wave": 1}"#,
+    ]);
+}

@@ -160,8 +160,11 @@ impl CopyFile {
             |it: &&String| if lead.is_some() { facts.is_current(it) } else { facts.has_file(it) };
         let mut senders: Vec<_> = row.iter().filter(can_send).collect();
         senders.sort_by_key(|sender| Some(*sender) != goal.sender(row));
-        let sender =
-            senders.iter().cycle().nth(facts.memory.attempts).ok_or(Hindrance::NoQuorum)?;
+        // A survivor that leaves has no vote in the next election, and may have the newest copy.
+        let stay = |it: &&String| lead.is_none().then(|| goal.changes_until_gone(row, it));
+        let first = senders.iter().map(stay).min();
+        let mut turns = senders.iter().filter(|it| Some(stay(it)) == first).cycle();
+        let sender = turns.nth(facts.memory.attempts).ok_or(Hindrance::NoQuorum)?;
         let overwrites = !facts.lacks_file(receiver);
         if overwrites && !goal.remove_kept {
             // Each survivor may be the only one to name the file as kept.
