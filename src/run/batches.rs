@@ -82,7 +82,12 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     });
     meta0::mark(handle, receivers.into_iter().collect()).await?;
     let missing = handle.with(|state| agenda.missing(state));
-    if missing.is_empty() { Ok(()) } else { link::link(handle, missing).await }
+    if missing.is_empty() {
+        return Ok(());
+    }
+    // No base shows that an earlier run has sent this link.
+    handle.with(|state| state.late.add_earlier_link());
+    link::link(handle, missing).await
 }
 
 /// Does the jobs of all bases, or of `only` some.

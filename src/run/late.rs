@@ -66,9 +66,13 @@ impl LateRequests {
 
     /// Records a request that an earlier run may have sent.
     pub(super) fn add_earlier(&mut self, base: Base, effect: Effect) {
-        let wait = Wait::after_failure(None, self.start);
-        self.add_link(wait);
-        self.add(base, Late { request: "a request of an earlier run", effect }, wait);
+        self.add_earlier_link();
+        let late = Late { request: "a request of an earlier run", effect };
+        self.add(base, late, Wait::after_failure(None, self.start));
+    }
+
+    pub(super) fn add_earlier_link(&mut self) {
+        self.add_link(Wait::after_failure(None, self.start));
     }
 
     pub(super) fn add_link(&mut self, wait: Wait) {

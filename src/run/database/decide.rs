@@ -243,7 +243,7 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
         }
     }
     if facts.late.is_empty()
-        && lead.content.receiver.as_ref().is_some_and(|it| !row.contains(it))
+        && lead.content.receiver.as_ref().is_some_and(|it| !row.contains(it) || goal.adds(row, it))
         && goal.kind != Kind::Repair
     {
         // Otherwise each later run would wait for that copy.

@@ -1,5 +1,6 @@
 //! Where a database is to go, and what the operator allows on the way.
 
+use super::facts::only;
 use crate::plan::{Course, Peers};
 
 #[derive(Debug, Clone)]
@@ -46,6 +47,12 @@ impl Goal<'_> {
     /// Whether a move passes through these peers.
     pub(super) fn passes(&self, peers: &Peers) -> bool {
         self.kind == Kind::Move && self.course.point(peers).is_some()
+    }
+
+    /// Whether the plan passes this row without its receiver too. If that is all of a change, no old
+    /// copy shows whether it has ended.
+    pub(super) fn adds(&self, row: &Peers, receiver: &str) -> bool {
+        row.contains(receiver) && self.course.rows.contains(&(row - &only(receiver)))
     }
 
     /// The number of changes for which a service stays in this row.

@@ -223,10 +223,10 @@ pub(in crate::run) fn earlier_effects(
     // Without a master, the database can't show the receiver that it names.
     let is_hidden = matches!(situation(facts, goal, row), Situation::WithoutQuorum(_));
     let mut receivers = if is_hidden { others.clone() } else { &others & announced };
-    receivers.extend(
-        facts.lead().and_then(|it| it.content.receiver.clone()).filter(|it| !row.contains(it)),
-    );
+    let named = facts.lead().and_then(|it| it.content.receiver.as_ref());
+    receivers.extend(named.filter(|it| !row.contains(*it)).cloned());
     let is_interrupted = !receivers.is_empty()
+        || named.is_some_and(|receiver| goal.adds(row, receiver))
         || !facts.memory.kept.is_empty()
         || goal.course.point(row).is_some_and(|point| point.is_joined)
         || facts.is_changing() == Fact::Known(true)

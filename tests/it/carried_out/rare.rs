@@ -300,3 +300,30 @@ fn a_base_is_restored_from_the_survivor_that_leaves() {
             322492, "state": {"Dead": {"legs": 2, "services": [3, 0, 4]}}, "wave": 1}"#,
     ]);
 }
+
+#[test]
+fn the_late_link_of_a_killed_run_is_awaited_although_it_left_no_old_copy() {
+    assert_all_hold(&[
+        r#"{"allows_changed": true, "bases": [{"first": 1, "past": "Written"}, {"first": 1,
+            "past": "Written"}, {"first": 3, "is_only_resized": true, "more_moves": 2, "past":
+            "Written"}], "batch": 1, "digits": 1, "ends_back": true, "faults": {"split_slaves":
+            10, "writes_between_peers": 40}, "jobs": 8, "legs": [{"incidents": [[8, "LateLink"],
+            [5, {"Down": 5}], [4, "ReplyLost"], [2, {"Freeze": [8, 51]}], [5, "ReplyLost"], [21,
+            "Kill"]], "replayed_links": 3, "scope": "Whole"}, {"incidents": [[26, {"Down": 5}],
+            [17, "Up"], [33, {"LateCopyAndRestarts": 2}], [25, {"Freeze": [4, 8]}], [32,
+            "ReplyLost"], [24, "Kill"]], "scope": "Whole"}, {"incidents": [[34, {"Down": 1}], [0,
+            {"Stall": 83}], [30, {"Down": 6}]], "pause": 90, "scope": "Settle"}], "release":
+            "V5_2_3", "removes_kept": true, "replicas": 1, "returns_singly": true, "seed":
+            207129, "state": {"Missing": 2}, "writes": 60}"#,
+        r#"{"allows_changed": true, "bases": [{"first": 3, "is_only_resized": true, "past":
+            "Stale", "surplus": -1}, {"first": 3, "more_moves": 1, "past": "Written"}], "batch":
+            2, "digits": 1, "faults": {"failed_fetches": 40, "orphans": 40, "races": 10,
+            "split_slaves": 40}, "jobs": 1, "legs": [{"incidents": [[33, "LateLink"], [27,
+            "Kill"]], "scope": "Whole"}, {"incidents": [[3, {"Freeze": [3, 4]}]], "is_back":
+            true, "pause": 21, "scope": "Whole"}, {"incidents": [[3, {"PageInstead": 504}], [1,
+            {"Down": 0}], [1, {"Freeze": [8, 119]}], [23, "Kill"]], "is_back": true,
+            "removes_kept": true, "scope": "Audit"}], "patience": 0, "release": "V7",
+            "removes_kept": true, "replicas": 2, "returns_singly": true, "seed": 331368, "state":
+            "Healthy", "writes": 5}"#,
+    ]);
+}
