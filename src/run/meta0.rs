@@ -150,7 +150,11 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     }
     let newest = versions.values().max();
     let stale = up.iter().filter(|service| versions.get(service) != newest).cloned().collect();
-    handle.with(|state| state.silent_meta0 = silent.first().cloned());
+    handle.with(|state| {
+        // One that returns has missed the link, and may still have its cached list.
+        state.is_list_renewed &= state.silent_meta0.as_ref().is_none_or(|it| silent.contains(it));
+        state.silent_meta0 = silent.first().cloned();
+    });
     Ok(Comparison { stale, silent })
 }
 

@@ -40,7 +40,8 @@ pub(super) async fn look(
 async fn confirm(replicas: &Replicas, row: &Peers) -> Result<(), Hindrance> {
     // The proxy asks each service of the row, so only a link can stand in while one hangs.
     let is_renewed = replicas.handle.with(|state| {
-        (state.may_link && !state.hanging.is_disjoint(row)).then_some(state.is_list_renewed)
+        let is_renewed = state.is_list_renewed && !state.is_list_doubted;
+        (state.may_link && !state.hanging.is_disjoint(row)).then_some(is_renewed)
     });
     let is_confirmed = match is_renewed {
         Some(is_renewed) => is_renewed,
