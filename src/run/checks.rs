@@ -245,7 +245,9 @@ async fn check_services(
 fn is_down(answer: &Answer) -> bool {
     let Answer::Error { status, message } = answer else { return false };
     // A name that is no address gets one of the other two answers.
-    is_silence(*status) || *status == BAD_REQUEST || message.contains("client creation")
+    let is_unreachable =
+        is_silence(*status) || *status == BAD_REQUEST || message.contains("client creation");
+    is_unreachable && answer.is_from_proxy()
 }
 
 async fn read_version(handle: &Handle, service: &str) -> Result<String, RunError> {

@@ -396,17 +396,18 @@ impl RuleArgs {
             (None, Some(_)) => "mapping",
             (Some(_), Some(_)) => "services, mapping",
         };
-        let namespace = self.connect("this command")?;
+        let mut namespace = self.connect("this command")?;
         if let Some(services) = services {
             *services = Some(namespace.services(self.wants_stats || self.weighs_by_stats())?);
         }
         if let Some(mapping) = mapping {
             let missing =
-                || namespace.without_mapping().hint("`meta0 bootstrap --upload` gives it one");
-            *mapping = Some(namespace.mapping()?.ok_or_else(missing)?);
+                namespace.without_mapping().hint("`meta0 bootstrap --upload` gives it one");
+            *mapping = Some(namespace.mapping()?.ok_or(missing)?);
             self.live.has_given_mapping = true;
         }
         SOURCE.get_or_init(|| format!("{what} and digits of the namespace {namespace}"));
+        self.live.update(namespace);
         Ok(())
     }
 }

@@ -100,7 +100,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
         return Err(Failure::new("--repair needs --format text or json"));
     }
     args.rules.read_file()?;
-    let namespace = args.rules.connect("audit")?;
+    let mut namespace = args.rules.connect("audit")?;
     let services = namespace.services(false)?.read_topology()?;
     let options = namespace.options().jobs(args.jobs.into()).remove_kept(args.remove_kept);
     let services = services.services().iter().map(Service::address);

@@ -72,7 +72,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let outputs = [("--output", args.output.as_ref()), html, svg];
     reject_overwrites(&[args.cluster.input(), args.rules.input()], &outputs)?;
     args.cluster.reject_outputs([("--output", args.output.as_ref())])?;
-    let namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
+    let mut namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
     args.rules.fetch(Some(args.cluster.services_mut()), None)?;
     let cluster = args.cluster.read()?;
     let obsolete = args.rules.obsolete_note(Naming { cluster: &cluster.topology, mapping: None });
@@ -110,7 +110,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let assessment = Assessment { spreads: Some(&spreads), notes, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
-    report.advice.push(match &namespace {
+    report.advice.push(match &mut namespace {
         Some(namespace) => {
             namespace.upload(&mapping)?;
             let name = escaped(&namespace.name);
@@ -131,7 +131,7 @@ fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Fai
         let text = "--upload can't be used with --add: the added services have no addresses yet";
         return Err(Failure::new(text).hint("start the services, and leave out --add"));
     }
-    let namespace = rules.connect("--upload")?;
+    let mut namespace = rules.connect("--upload")?;
     namespace.reject_mapping()?;
     Ok(namespace)
 }

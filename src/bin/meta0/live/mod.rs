@@ -103,6 +103,13 @@ impl NamespaceArgs {
         Ok(self.contacted.insert((namespace, digits)).clone())
     }
 
+    /// Records which proxies of the namespace still answer.
+    pub(crate) fn update(&mut self, namespace: Namespace) {
+        if let Some((contacted, _)) = &mut self.contacted {
+            *contacted = namespace;
+        }
+    }
+
     /// The namespace, if it was contacted.
     pub(crate) fn contacted(&self) -> Option<&Namespace> {
         self.contacted.as_ref().map(|(namespace, _)| namespace)
@@ -154,7 +161,7 @@ impl Namespace {
     }
 
     /// Fails if the namespace has a mapping.
-    pub(crate) fn reject_mapping(&self) -> Result<(), Failure> {
+    pub(crate) fn reject_mapping(&mut self) -> Result<(), Failure> {
         let name = escaped(&self.name);
         let text = format!("the namespace {name} has a mapping already. Nothing was changed");
         let hint = "`meta0 rebalance --plan FILE` plans a change that keeps its data";
@@ -162,10 +169,10 @@ impl Namespace {
     }
 
     /// Gives the namespace its first mapping, and reads it back.
-    pub(crate) fn upload(&self, mapping: &PrefixMapping) -> Result<(), Failure> {
+    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
         self.reject_mapping()?;
         let (link, mut reason) = (Request::Link { rows: mapping.clone() }, String::new());
-        for proxy in self.proxies.iter().cycle().take(UPLOADS) {
+        for proxy in self.proxies.clone().iter().cycle().take(UPLOADS) {
             let answer = proxy.ask(&link, &self.name, self.timeout);
             let answer = answer.map_or_else(Answer::none, |(status, it)| link.answer(status, &it));
             reason = match answer {

@@ -139,21 +139,25 @@ impl Proxy {
         namespace: &str,
         timeout: Duration,
     ) -> Result<(u16, Vec<u8>), Error> {
-        let mut response = self.send(&agent(0, timeout), request, &request.path(namespace))?;
+        let mut response =
+            self.send(&agent(0, timeout), request, &request.path(namespace), None)?;
         let body = response.body_mut().with_config().limit(MAPPING_SIZE).read_to_vec()?;
         Ok((response.status().as_u16(), body))
     }
 
-    fn send(&self, agent: &Agent, request: &Request, path: &str) -> Result<Response<Body>, Error> {
+    fn send(
+        &self,
+        agent: &Agent,
+        request: &Request,
+        path: &str,
+        limit: Option<Duration>,
+    ) -> Result<Response<Body>, Error> {
         let head = http::Request::builder()
             .method(request.method())
             .uri(format!("{self}{path}"))
             // Otherwise the proxy closes each connection.
             .header("Connection", "Keep-Alive");
-        let mut timeout = agent.config().timeouts().global;
-        if matches!(request, Request::Flush | Request::Config) {
-            timeout = timeout.min(Some(LOCAL_TIME));
-        }
+        let timeout = agent.config().timeouts().global.into_iter().chain(limit).min();
         if request.method() == "GET" {
             agent.run(agent.configure_request(head.body(())?).timeout_global(timeout).build())
         } else {
@@ -164,7 +168,8 @@ impl Proxy {
 }
 
 fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> {
-    let mut response = proxy.send(agent, call.request(), &call.path())?;
+    let limit = matches!(call.request(), Request::Flush | Request::Config).then_some(LOCAL_TIME);
+    let mut response = proxy.send(agent, call.request(), &call.path(), limit)?;
     let (status, body) = (response.status(), response.body_mut().with_config());
     match call.request() {
         // The text is ten times as large as the mapping, so it is read in pieces.

@@ -52,8 +52,7 @@ impl Namespace {
             self.ask::<IgnoredAny>(at, &Request::Config, &sender);
         }
         drop(sender);
-        let late = Answer::none(format!("not within {} s", HEAD_START.as_secs()));
-        let mut results = vec![Err(late); self.proxies.len()];
+        let mut results = vec![Err(late()); self.proxies.len()];
         while let Some((at, reply)) = if results.iter().any(Result::is_ok) {
             replies.recv_timeout(end.saturating_duration_since(Instant::now())).ok()
         } else {
@@ -62,47 +61,58 @@ impl Namespace {
             results[at] = reply.and_then(|body| digits_in(&body));
         }
         let digits = results.iter().flatten().next().copied();
-        for (proxy, result) in std::mem::take(&mut self.proxies).into_iter().zip(results) {
-            match result {
-                Ok(_) => self.proxies.push(proxy),
-                Err(reason) => self.silent.push(SilentProxy { proxy, reason }),
-            }
-        }
-        digits.ok_or_else(|| self.unreadable("settings", &self.silent))
+        self.set_aside(|at| results[at].clone().err());
+        digits.ok_or_else(|| self.unreadable("settings"))
     }
 
     /// Sends a read-only request to each proxy in turn, until one has answered with JSON of the form
-    /// `T`. Returns that text, in place of a file.
-    fn read<T: DeserializeOwned>(&self, what: &str, request: &Request) -> Result<Input, Failure> {
-        let ((sender, replies), mut failed) = (mpsc::channel(), Vec::new());
+    /// `T`. Returns that text, in place of a file, and sets aside the proxies before that one.
+    fn read<T: DeserializeOwned>(
+        &mut self,
+        what: &str,
+        request: &Request,
+    ) -> Result<Input, Failure> {
+        let ((sender, replies), mut failed) = (mpsc::channel(), BTreeMap::new());
         let mut unasked = 0..self.proxies.len();
         while failed.len() < self.proxies.len() {
             unasked.next().into_iter().for_each(|at| self.ask::<T>(at, request, &sender));
             match replies.recv_timeout(HEAD_START) {
-                Ok((_, Ok(body))) => {
+                Ok((winner, Ok(body))) => {
+                    self.set_aside(|at| {
+                        (at < winner).then(|| failed.remove(&at).unwrap_or_else(late))
+                    });
                     let name = format!("the {what} of {}", escaped(&self.name));
                     let text = String::from_utf8_lossy(&body).into_owned();
                     return Ok(Input::Text { name, text });
                 }
-                Ok((at, Err(reason))) => {
-                    failed.push(SilentProxy { proxy: self.proxies[at].clone(), reason });
-                }
+                Ok((at, Err(reason))) => _ = failed.insert(at, reason),
                 Err(_) => {}
             }
         }
-        Err(self.unreadable(what, &failed))
+        self.set_aside(|at| failed.remove(&at));
+        Err(self.unreadable(what))
     }
 
-    fn unreadable(&self, what: &str, failed: &[SilentProxy]) -> Failure {
+    /// Leaves out each proxy for whose number there is a reason.
+    fn set_aside(&mut self, mut reason: impl FnMut(usize) -> Option<Answer>) {
+        for (at, proxy) in std::mem::take(&mut self.proxies).into_iter().enumerate() {
+            match reason(at) {
+                Some(reason) => self.silent.push(SilentProxy { proxy, reason }),
+                None => self.proxies.push(proxy),
+            }
+        }
+    }
+
+    fn unreadable(&self, what: &str) -> Failure {
         let reasons: Vec<_> =
-            failed.iter().map(|it| format!("{}: {}", it.proxy, it.reason)).collect();
+            self.silent.iter().map(|it| format!("{}: {}", it.proxy, it.reason)).collect();
         let name = escaped(&self.name);
         Failure::new(format!("can't read the {what} of {name}: {}", reasons.join("; ")))
             .hint(format!("check that this is a proxy of the namespace {name}"))
     }
 
     /// The list of services. With `has_stats`, it has their statistics, such as `stat.space`.
-    pub(crate) fn services(&self, has_stats: bool) -> Result<Input, Failure> {
+    pub(crate) fn services(&mut self, has_stats: bool) -> Result<Input, Failure> {
         let without_location = MissingLocation::UseHost;
         let request = if has_stats {
             Meta0Request::ServicesWithStats { without_location }
@@ -113,12 +123,16 @@ impl Namespace {
     }
 
     /// The mapping. `None` if the namespace has none yet.
-    pub(crate) fn mapping(&self) -> Result<Option<Input>, Failure> {
+    pub(crate) fn mapping(&mut self) -> Result<Option<Input>, Failure> {
         let request = Request::List { digits: Digits::MAX };
         let input = self.read::<BTreeMap<String, Vec<IgnoredAny>>>("mapping", &request)?;
         let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
         Ok(Some(input).filter(|it| !matches!(it, Input::Text { text, .. } if is_empty(text))))
     }
+}
+
+fn late() -> Answer {
+    Answer::none(format!("not within {} s", HEAD_START.as_secs()))
 }
 
 fn has_form<T: DeserializeOwned>(body: &[u8]) -> bool {

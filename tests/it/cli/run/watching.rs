@@ -62,7 +62,8 @@ fn the_next_proxy_takes_over_and_the_failing_one_is_reported() {
     }
     lab.spoil(&[0], "admin/meta0_list", hanging);
     lab.live("dump saved").assert().code(0);
-    lab.spoil(&[0], "", Reply::page(502));
+    lab.json("check --fail-on proxy", 1);
+    lab.spoil(&[0], "conscience/list", Reply::page(502));
     assert_eq!(subjects(&lab.json("audit", 1)), ["proxy"]);
     let metrics = lab.stdout("check --format prometheus", 0);
     let proxies = metrics.lines().filter(|line| line.starts_with("meta0_proxy_up"));
@@ -101,6 +102,14 @@ fn a_run_names_a_dead_proxy_and_the_way_to_go_on() {
     lab.spoil(&[1], "", Reply::page(502));
     let text = complaint(&mut lab.run(""), 2);
     assert!(text.contains(&lab.server.address(1)) && text.contains("--proxy"), "{text}");
+}
+
+#[test]
+fn an_error_page_does_not_make_a_service_look_down() {
+    let lab = Lab::growing();
+    lab.spoil(&[0, 1], "forward/info", Reply::page(400));
+    complaint(&mut lab.run(""), 2);
+    lab.assert_no_changing_request();
 }
 
 #[test]
