@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use super::batches::{record, with_outcomes};
 use super::checks::check_cluster;
+use super::database::Fact;
 use super::destroyed::are_destroyed;
 use super::exchange::Task;
 use super::job::Job;
@@ -57,9 +58,12 @@ impl Audit {
 pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport, RunError> {
     let (services, checked) = check_cluster(handle, services).await?;
     let mut audit = survey(handle, &services).await?;
-    if are_destroyed(handle, audit.unused.len(), &whole_bases(handle, &audit)).await {
-        audit.destroyed = std::mem::take(&mut audit.unused);
+    match are_destroyed(handle, audit.unused.len(), &whole_bases(handle, &audit)).await {
+        Fact::Known(true) => audit.destroyed = std::mem::take(&mut audit.unused),
+        Fact::Known(false) => {}
+        Fact::Unknown => audit.unseen.append(&mut audit.unused),
     }
+    audit.sort();
     let mut strays: BTreeMap<_, _> =
         audit.differing().into_iter().map(|base| (base, Peers::new())).collect();
     for (service, bases) in &audit.stray {

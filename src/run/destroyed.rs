@@ -3,6 +3,7 @@
 //! Container IDs are hashes. If bases have had `n` containers each, the chance that one has had none
 //! is `e^-n`. The version of a base rises with each container, so a sample of them gives `n`.
 
+use super::database::Fact;
 use super::state::Handle;
 use crate::cluster::Base;
 use crate::proxy::{Answer, Request, version_in};
@@ -18,11 +19,15 @@ const LEAST: usize = 5;
 /// namespaces.
 const ODDS: u64 = 1000;
 
+/// The number of containers that makes it certain, if most bases are empty. A few containers that are
+/// created and deleted again raise the versions of their bases too.
+const MANY: u64 = 100;
+
 /// Whether chance can't explain that `empty` bases have no file. `whole` are the bases with all
-/// their files.
-pub(super) async fn are_destroyed(handle: &Handle, empty: usize, whole: &[Base]) -> bool {
-    if empty == 0 || empty >= whole.len() {
-        return false;
+/// their files. Unknown if too many requests fail.
+pub(super) async fn are_destroyed(handle: &Handle, empty: usize, whole: &[Base]) -> Fact<bool> {
+    if empty == 0 || whole.len() < LEAST {
+        return Fact::Known(false);
     }
     let sample = whole.iter().step_by(whole.len().div_ceil(SAMPLE)).filter_map(|&base| {
         let service = handle.with(|state| state.row(base)).pop_first()?;
@@ -33,16 +38,22 @@ pub(super) async fn are_destroyed(handle: &Handle, empty: usize, whole: &[Base])
         Answer::Properties(system) => version_in(system.get(VERSION_KEY)?),
         _ => None,
     };
-    exceeds_chance(empty, empty + whole.len(), answers.into_iter().filter_map(version).collect())
+    let has_failed = answers.iter().any(|it| !it.is_from_proxy() || it.error() >= Some(500));
+    let versions: Vec<_> = answers.into_iter().filter_map(version).collect();
+    if has_failed && versions.len() < LEAST {
+        return Fact::Unknown;
+    }
+    Fact::Known(exceeds_chance(empty, empty + whole.len(), versions))
 }
 
 fn exceeds_chance(empty: usize, bases: usize, mut versions: Vec<u64>) -> bool {
     // Other writes raise a version too, so the lower quartile stands for the mean.
     versions.sort_unstable();
     let version = versions.get(versions.len() / 4).filter(|_| versions.len() >= LEAST);
-    let containers = version.map_or(0, |version| version.saturating_sub(1).min(30));
+    let containers = version.map_or(0, |version| version.saturating_sub(1));
     // Markov's inequality, with 2^(10/7) < e.
-    (empty as u64) << (containers * 10 / 7) >= ODDS * bases as u64
+    (empty as u64) << (containers.min(30) * 10 / 7) >= ODDS * bases as u64
+        && (2 * empty < bases || containers >= MANY)
 }
 
 #[cfg(test)]
@@ -58,8 +69,9 @@ mod tests {
             assert!(!is_found || chance <= 0.001, "{empty} of {bases} at {containers}");
             is_found
         };
-        for (empty, bases, least) in [(1, 16, 10), (1, 65_536, 19), (500, 4096, 10)] {
-            assert_eq!((0..100).find(|&it| is_destroyed(empty, bases, it)), Some(least));
+        for (empty, bases, least) in [(1, 16, 10), (10, 16, 100), (1, 65_536, 19), (500, 4096, 10)]
+        {
+            assert_eq!((0..200).find(|&it| is_destroyed(empty, bases, it)), Some(least));
         }
         assert!(exceeds_chance(1, 65_536, vec![u64::MAX; 8]));
         assert!(!exceeds_chance(1, 16, vec![1000; 4]));

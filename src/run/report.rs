@@ -76,7 +76,8 @@ pub struct Audit {
     pub stranded: Vec<Base>,
     /// The bases without any file. A base gets its files with its first container.
     pub unused: Vec<Base>,
-    /// The bases of which some service did not answer.
+    /// The bases of which some service did not answer. Also those without a file, if the others could
+    /// not be read to tell whether these are destroyed.
     pub unseen: Vec<Base>,
     /// The bases without any file, if the others have so many containers that these can't all be
     /// unused. [`Audit::unused`] is empty then.

@@ -173,6 +173,8 @@ fn an_audit_tells_monitors_of_a_destroyed_base() {
     assert!(lab.stdout("audit --format nagios", 2).starts_with("META0 CRITICAL - "));
     let metrics = lab.stdout("audit --format prometheus", 0);
     assert!(metrics.contains("meta0_audit_bases{oio_namespace=\"NS\",state=\"destroyed\"} 1\n"));
+    lab.spoil(&[0, 1], "admin/get_properties", Reply::error(503, 503, "busy"));
+    assert_eq!(lab.json("audit", 1)["unseen"], Value::from(["3000"]));
 }
 
 #[test]
