@@ -9,6 +9,7 @@ use super::exchange::Sent;
 use super::late::Wait;
 use super::meta0::{list, mark, refresh};
 use super::report::Hindrance;
+use super::running;
 use super::state::{Handle, pause};
 use crate::cluster::Base;
 use crate::plan::Peers;
@@ -67,6 +68,7 @@ pub(super) async fn renew(handle: &Handle) {
 async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hindrance> {
     let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
     loop {
+        running::renew(handle).await;
         // A permit holds only for the row that it was made for.
         handle.with(|state| {
             links.retain(|(base, it)| [it.old_row(), it.new_row()].contains(&&state.row(*base)));

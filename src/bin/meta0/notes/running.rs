@@ -17,7 +17,9 @@ pub(crate) fn mark_note(mark: &RunMark) -> Note {
             format!("wait for its end. If it was killed and left half-changed bases, {settle}");
         Note::with_hint("running", format!("a run is under way: {mark}"), hint)
     } else {
-        let hint = format!("some bases may be half changed: {settle}");
+        let hint = format!(
+            "some bases may be half changed: {settle}. The next run of any plan ends this note"
+        );
         Note::with_hint("interrupted", format!("a run was interrupted: {mark}"), hint)
     }
 }

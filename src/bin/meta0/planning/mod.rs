@@ -7,8 +7,8 @@ mod journal;
 use std::collections::BTreeSet;
 
 use meta0::{
-    Base, CheckOptions, CheckReport, Naming, Plan, PrefixMapping, RebalanceOptions, ReplaceError,
-    Rules,
+    Base, BreachKind, CheckOptions, CheckReport, Naming, Plan, PrefixMapping, RebalanceOptions,
+    ReplaceError, Rules,
 };
 
 pub(crate) use self::difference::Difference;
@@ -19,6 +19,7 @@ pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
 use crate::failure::Failure;
 use crate::input::Cluster;
+use crate::live::unix_time;
 use crate::notes::Note;
 use crate::notes::plan::{
     limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
@@ -177,7 +178,9 @@ impl<'a> PlanContext<'a> {
         notes.extend(removals_note(&transition, &was, &self.input.rules, mark.is_some()));
         notes.extend(plan_notes(&transition, &self.stopped, [&was, &is]));
         // A user who names the replicas may be removing them step by step.
-        let is_early = mark.is_some() || run.is_some() && self.input.rules.replicas.is_none();
+        let has_surplus = was.count(BreachKind::Excess) > 0
+            && (mark.is_some() || run.is_some() && self.input.rules.replicas.is_none());
+        let is_early = has_surplus || mark.is_some_and(|mark| mark.is_running(unix_time()));
         let has_drawback = losses.is_some() || crowding.is_some() || is_early;
         let verdict = self.verdict(&plan, &is, has_drawback, is_restricted);
         let subject = Snapshot::new("after", &is, (&after, topology));

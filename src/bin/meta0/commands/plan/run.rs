@@ -145,7 +145,9 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     live.require("plan run")?;
     live.namespace = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
     let (namespace, mark) = (live.find("plan run")?, args.mark());
-    let run = Run::new(&plan, &args.options(&namespace).mark(mark.clone()));
+    // A dry run only tells of another run.
+    let options = args.options(&namespace);
+    let run = Run::new(&plan, &if args.dry_run { options } else { options.mark(mark.clone()) });
     let subject = Reporter { args, namespace: &namespace, waves: plan.waves().len(), mark };
     let mut driver = Driver::new(run, &namespace, args.jobs);
     drop(plan);
