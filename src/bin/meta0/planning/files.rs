@@ -118,6 +118,11 @@ impl<'a> PlanFiles<'a> {
             let steps = steps?;
             staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
         } else {
+            if output.is_some() {
+                let mut blocked = plan.bases_without_steps(before, cluster).unwrap_or_default();
+                blocked.retain(|(_, reason)| matches!(reason, WithoutSteps::PeerDown { .. }));
+                staged.notes.extend(no_steps_notes(&blocked));
+            }
             let named = namespace.map(|name| plan.clone().with_namespace(name));
             staged.add("plan", output, |out| named.as_ref().unwrap_or(plan).write_json(out))?;
         }
@@ -188,12 +193,15 @@ fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<St
 pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = String> {
     let mut by_reason = BTreeMap::<_, Vec<_>>::new();
     for (base, reason) in all.iter().filter(|(_, it)| !matches!(it, WithoutSteps::Down { .. })) {
-        by_reason.entry(reason.to_string()).or_default().push(*base);
+        let is_down = matches!(reason, WithoutSteps::PeerDown { .. });
+        let remedy =
+            if is_down { ". Start that service, or replace it in the same plan" } else { "" };
+        by_reason.entry((reason.to_string(), remedy)).or_default().push(*base);
     }
-    by_reason.into_iter().map(|(reason, bases)| {
+    by_reason.into_iter().map(|((reason, remedy), bases)| {
         let have =
             agree(bases.len(), "base has no steps, since it", "bases have no steps, since each");
-        format!("{have} {reason} ({})", first_bases(&bases))
+        format!("{have} {reason} ({}){remedy}", first_bases(&bases))
     })
 }
 

@@ -157,6 +157,13 @@ fn from_files_bases_with_one_replica_more_lead_to_settle() {
 }
 
 #[test]
+fn a_plan_warns_of_bases_that_a_run_will_not_move() {
+    let lab = Lab::new();
+    let text = lab.stdout("decommission a:1 --down c:1 --plan plan.json", 0);
+    assert!(text.contains("16 bases") && text.contains("stays on c:1, which is down"), "{text}");
+}
+
+#[test]
 fn an_audit_tells_monitors_of_a_destroyed_base() {
     let lab = Lab::new();
     (0..20).for_each(|_| lab.write_to_all_bases());
