@@ -304,7 +304,7 @@ async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     let mut abandoned = [&preview.restored[..], &preview.starting_empty].concat();
     abandoned.sort_unstable();
     handle.with(|state| state.abandoned = Some(abandoned));
-    state::confirm(handle, Preview { stale_meta0, meta0_failure, mark, hanging, ..preview }).await;
+    state::confirm(handle, Preview { hanging, stale_meta0, meta0_failure, mark, ..preview }).await;
     if !handle.with(|state| state.is_mapping_known || state.stop.is_some())
         && meta0::list(handle).await.is_ok()
     {
