@@ -4,7 +4,7 @@ use super::CheckOptions;
 use super::breach::{Breach, BreachKind, Breaches, BrokenRule, OverCap};
 use super::plain::{PassLimits, Tally, WideBases};
 use super::shape::{Path, SHAPE_WIDTH, ServiceCode, Shape, Shapes, by_domain};
-use super::spread::EvenCaps;
+use super::spread::CappedServices;
 use super::tolerated::Tolerated;
 use crate::cluster::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
@@ -127,10 +127,14 @@ impl<'a> Inspection<'a> {
     /// `shares` is `None` if the rules can't be satisfied.
     pub(super) fn run(mut self, shares: Option<&Shares>) -> Findings {
         self.caps = DomainCaps::new(self.topology, self.rules, shares).by_rule;
-        if self.rules.is_spread() && shares.is_some() {
-            // Even caps differ between domains, so a shape doesn't tell whether a base keeps them.
-            let mapping = self.names.mapping;
-            for base in EvenCaps::new(self.topology, self.rules, shares).spread(mapping).crowded {
+        let has_named_caps = Level::ALL.iter().any(|&level| self.topology.has_named_caps(level));
+        if has_named_caps || self.rules.is_spread() && shares.is_some() {
+            // These caps differ between domains, so a shape doesn't tell whether a base keeps them.
+            let (mapping, mut by_level) = (self.names.mapping, [const { Vec::new() }; 4]);
+            for caps in self.caps.iter().filter(|caps| caps.rule == CapRule::AtMost) {
+                by_level[caps.level.index()].clone_from(&caps.most);
+            }
+            for base in CappedServices::new(self.topology, &by_level).spread(mapping).crowded {
                 self.gather(mapping.row(base.index()));
                 self.judge_caps(base, CapRule::AtMost, BreachKind::Crowded, BrokenRule::Crowded);
             }

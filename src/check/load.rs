@@ -1,7 +1,7 @@
 //! The loads of services and domains, with their bands.
 
 use std::fmt;
-use std::num::NonZeroU16;
+use std::num::{NonZeroU16, NonZeroU32};
 use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
@@ -16,10 +16,11 @@ use crate::util::{Shown, padded, serialize_object};
 /// `10.0.0.1:6001: 12, expected 10..11`.
 ///
 /// Serializes as an object with `addr`, `location`, `score`, `up`, `load`, `floor` and `ceil`. It
-/// also has `weight` if services differ in [weight](Service::with_weight). Without a band, `floor`
-/// and `ceil` are null. For a service that only the mapping names, `location` is null, `score` is
-/// 0, and `up` is false. A [drained](crate::Topology::drained) service has the `score` that it had
-/// before, and `"drained": true`.
+/// also has `weight` if services differ in [weight](Service::with_weight), and `max_load` if the
+/// service has one. Without a band, `floor` and `ceil` are null. For a service that only the
+/// mapping names, `location` is null, `score` is 0, and `up` is false. A
+/// [drained](crate::Topology::drained) service has the `score` that it had before, and
+/// `"drained": true`.
 ///
 /// [`CheckReport`](crate::CheckReport) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -33,6 +34,8 @@ pub struct ServiceLoad {
     up: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<NonZeroU16>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_load: Option<NonZeroU32>,
     #[serde(skip)]
     service: Option<ServiceIndex>,
     load: u64,
@@ -54,6 +57,7 @@ impl ServiceLoad {
             drained: service.listed_score().is_some(),
             up: service.is_up(),
             weight: None,
+            max_load: service.max_load(),
             service: Some(index),
             load,
             band,
@@ -69,6 +73,7 @@ impl ServiceLoad {
             drained: false,
             up: false,
             weight: None,
+            max_load: None,
             service: None,
             load,
             band,
@@ -116,6 +121,12 @@ impl ServiceLoad {
     #[must_use]
     pub const fn weight(&self) -> Option<NonZeroU16> {
         self.weight
+    }
+
+    /// The [maximum load](Service::with_max_load) of the service, if it has one.
+    #[must_use]
+    pub const fn max_load(&self) -> Option<NonZeroU32> {
+        self.max_load
     }
 
     /// The number of bases for each unit of weight. `None` without a [weight](Self::weight).

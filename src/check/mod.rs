@@ -123,8 +123,8 @@ impl PrefixMapping {
     /// The mapping can name a service by its address or by its ID.
     ///
     /// Each rule is checked with its own cap: the minimum distance, the degradation
-    /// ([`Rules::degradation_cap`]), and the caps that were set directly ([`Rules::get_at_most`]).
-    /// With [`Rules::spread`], the even caps take the place of the last.
+    /// ([`Rules::degradation_cap`]), and the caps that were set directly ([`Rules::get_at_most`],
+    /// [`Topology::at_most`]). With [`Rules::spread`], the even caps take the place of the last.
     /// A base that breaks several rules counts once for each [kind](BreachKind).
     ///
     /// The number of domains that can fail ([`CheckReport::tolerated`]) is exact.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::shape::Path;
-use crate::cluster::{Base, Level, Rules, Topology};
+use crate::cluster::{Base, Digits, Level, Rules, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::Shares;
 use crate::util::{Name, Place, serialize_object};
@@ -82,8 +82,7 @@ impl PrefixMapping {
     /// Takes `O(bases * replicas * log(replicas))`. [`Spread`] has an example.
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
-        let shares = Shares::new(topology, self.digits(), rules).ok();
-        EvenCaps::new(topology, rules, shares.as_ref()).spread(self)
+        CappedServices::even(topology, self.digits(), rules).spread(self)
     }
 
     /// The bases that have more replicas in a domain than its even cap, and than they have in
@@ -99,8 +98,7 @@ impl PrefixMapping {
         topology: &Topology,
         rules: Rules,
     ) -> Vec<Base> {
-        let shares = Shares::new(topology, self.digits(), rules).ok();
-        let services = EvenCaps::new(topology, rules, shares.as_ref());
+        let services = CappedServices::even(topology, self.digits(), rules);
         let mut crowded = services.spread(self).crowded;
         if other.digits() != self.digits() {
             return crowded;
@@ -123,29 +121,36 @@ impl PrefixMapping {
     }
 }
 
-/// A service with the even caps of its domains.
+/// A service with the caps of its domains.
 #[derive(Debug, Clone, Copy)]
 struct CappedService {
     path: Path,
-    /// The even caps of its domains, by level.
+    /// By level.
     caps: [u16; 4],
     is_up: bool,
 }
 
 /// The services of a topology, by place.
-pub(super) struct EvenCaps<'a> {
+pub(super) struct CappedServices<'a> {
     topology: &'a Topology,
     services: Vec<CappedService>,
 }
 
-impl<'a> EvenCaps<'a> {
-    pub(super) fn new(topology: &'a Topology, rules: Rules, shares: Option<&Shares>) -> Self {
+impl<'a> CappedServices<'a> {
+    /// With the even caps. There are none if the rules can't be satisfied.
+    fn even(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
+        let shares = Shares::new(topology, digits, rules);
         let caps = shares.map(|shares| Level::ALL.map(|level| shares.even_caps(level, rules)));
+        Self::new(topology, &caps.unwrap_or_default())
+    }
+
+    /// `caps` are by level and domain. They are empty for a level without any.
+    pub(super) fn new(topology: &'a Topology, caps: &[Vec<u16>; 4]) -> Self {
         let capped = |&service| CappedService {
             path: Path::of(topology, service),
             caps: Level::ALL.map(|level| {
                 let domain = topology.domain_at(level, service);
-                caps.as_ref().map_or(u16::MAX, |caps| caps[level.index()][domain])
+                caps[level.index()].get(domain).copied().unwrap_or(u16::MAX)
             }),
             is_up: topology.at(service).is_up(),
         };
@@ -175,7 +180,7 @@ impl<'a> EvenCaps<'a> {
         Spread { crowded, confined }
     }
 
-    /// Whether ascending places exceed an even cap.
+    /// Whether ascending places exceed a cap.
     fn is_crowded(&self, places: &[Place]) -> bool {
         // By level, the replicas before the current one in its domain.
         let mut before = [0; 4];

@@ -27,5 +27,5 @@ pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
 pub use input_error::InputError;
-pub(crate) use rules::{AtMost, Cap, CapRule, LoadLevel, RuleSet, RulesObject};
+pub(crate) use rules::{AtMost, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;

@@ -17,12 +17,13 @@ use crate::util::{Shown, padded};
 /// If a service is *down*, nothing can be copied from it either. If it is *put-locked*, it keeps
 /// its bases and gets no new ones.
 ///
-/// [`Service::with_weight`] gives larger services more bases.
+/// [`Service::with_weight`] gives larger services more bases, and [`Service::with_max_load`] limits
+/// their number.
 ///
 /// With serde, a service is an object: `{"address": …, "id": …, "location":
-/// "site.rack.host.volume", "score": …, "up": …, "put_locked": …, "weight": …}`. Only `address` and
-/// `location` are required. Absent keys have the defaults of [`Service::new`], and keys with
-/// default values are not written, except `score`. An empty address is an error.
+/// "site.rack.host.volume", "score": …, "up": …, "put_locked": …, "weight": …, "max_load": …}`.
+/// Only `address` and `location` are required. Absent keys have the defaults of [`Service::new`],
+/// and keys with default values are not written, except `score`. An empty address is an error.
 ///
 /// To read the lists of the conscience or of OpenIO's command line, use
 /// [`read_services`](crate::read_services).
@@ -65,6 +66,8 @@ pub struct Service {
     #[serde(default = "default_weight", deserialize_with = "weight")]
     #[serde(skip_serializing_if = "is_one")]
     weight: NonZeroU16,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    max_load: Option<NonZeroU32>,
     /// The score before the service was drained.
     #[serde(skip)]
     listed_score: Uncompared<Option<NonZeroU32>>,
@@ -159,6 +162,7 @@ impl Service {
             up,
             put_locked,
             weight,
+            max_load: None,
             listed_score,
             slots: Uncompared(None),
         }
@@ -225,6 +229,36 @@ impl Service {
         self
     }
 
+    /// Sets the maximum number of bases on the service. Defaults to `None`, for no maximum.
+    ///
+    /// Its [share](crate::Shares) and its band end there, and other services get the rest. No plan
+    /// ends with more bases on the service, unless it had them before. If the replicas don't fit,
+    /// the error has the smallest maximum that works.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, Rules, Service, Shares, Topology};
+    ///
+    /// let service = |(name, most): (&str, u32)| {
+    ///     Service::new(name, format!("{name}.d0").parse().unwrap()).with_max_load(most.try_into().ok())
+    /// };
+    /// let topology = Topology::new([("a", 50), ("b", 110), ("c", 110)].map(service))?;
+    /// let (digits, rules) = (Digits::try_from(2)?, Rules::new(1)?);
+    /// let shares = Shares::new(&topology, digits, rules)?;
+    /// assert!(shares.service_bands().map(|band| band.ceil).eq([50, 103, 103]));
+    ///
+    /// let refused = Shares::new(&topology.without_named(["a"])?, digits, rules).unwrap_err();
+    /// assert_eq!(refused.max_load, Some(128));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[doc(alias = "capacity")]
+    #[must_use]
+    pub const fn with_max_load(mut self, bases: Option<NonZeroU32>) -> Self {
+        self.max_load = bases;
+        self
+    }
+
     /// The address, usually `ip:port`.
     #[must_use]
     pub fn address(&self) -> &str {
@@ -259,6 +293,17 @@ impl Service {
     #[must_use]
     pub const fn weight(&self) -> NonZeroU16 {
         self.weight
+    }
+
+    /// The maximum number of bases: see [`Service::with_max_load`].
+    #[must_use]
+    pub const fn max_load(&self) -> Option<NonZeroU32> {
+        self.max_load
+    }
+
+    /// The smaller of a load and the maximum load.
+    pub(crate) fn limit(&self, load: u64) -> u64 {
+        self.max_load.map_or(load, |most| load.min(most.get().into()))
     }
 
     /// Whether the service is up. Bases can be copied only from services that are up.

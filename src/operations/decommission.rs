@@ -36,7 +36,8 @@ impl PrefixMapping {
     /// [`Plan::certificate`] proves it. The other strategies place one replica after another, in
     /// ascending order of bases, and have no proof. If all freed replicas have a place at the
     /// start, no choice can leave a later one without a place: the sets of services that a base can
-    /// have are the independent sets of a matroid.
+    /// have are the independent sets of a matroid. Only
+    /// [maximum loads](crate::Service::with_max_load) can, which no strategy exceeds.
     ///
     /// This takes one pass over the table. The optimal strategy then searches like a
     /// [rebalance](PrefixMapping::rebalance). The others take `O(replicas * log(services))` for
@@ -79,16 +80,17 @@ impl PrefixMapping {
         services: impl IntoIterator<Item: AsRef<str>>,
         options: &DecommissionOptions,
     ) -> Result<Plan, DecommissionError> {
+        let stranded = |base| DecommissionError::Stranded { base };
         let solve = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
             Strategy::Optimal => Ok(task.solve(survey)),
             Strategy::FewestBases => {
                 let bases = |bases: u64, _| bases.cast_signed();
-                Ok(Replacement::new(task, survey).run_least(bases).into())
+                Ok(Replacement::new(task, survey).run_least(bases).map_err(stranded)?.into())
             }
             Strategy::MostAvailability => {
                 let lack_of_room =
                     |bases: u64, band: Band| bases.cast_signed().saturating_sub_unsigned(band.ceil);
-                Ok(Replacement::new(task, survey).run_least(lack_of_room).into())
+                Ok(Replacement::new(task, survey).run_least(lack_of_room).map_err(stranded)?.into())
             }
         };
         self.plan_decommission(topology, services, options, solve)
@@ -143,7 +145,10 @@ impl PrefixMapping {
     ) -> Result<Plan, DecommissionError> {
         let solve = |task: &Task<'_>, survey: Survey<'_>| {
             let changes = Replacement::new(task, survey).run(&mut choose);
-            let declined = |(base, candidates)| DecommissionError::Declined { base, candidates };
+            let declined = |(base, candidates)| match candidates {
+                0 => DecommissionError::Stranded { base },
+                _ => DecommissionError::Declined { base, candidates },
+            };
             Ok(changes.map_err(declined)?.into())
         };
         self.plan_decommission(topology, services, options, solve)
@@ -309,6 +314,16 @@ pub enum DecommissionError {
     TooManyNames {
         /// The number of names.
         count: usize,
+    },
+    /// The strategy has filled all services that a base could get to their maximum loads.
+    /// [`Strategy::Optimal`] finds a plan.
+    #[error(
+        "the strategy leaves no service below its maximum load for base {}: use the optimal one",
+        base.first_prefix()
+    )]
+    Stranded {
+        /// The base of the freed replica.
+        base: Base,
     },
 }
 

@@ -49,8 +49,8 @@ impl PrefixMapping {
     ///
     /// # Errors
     ///
-    /// [`RebalanceError`] if the topology can't satisfy the rules, if an option names an unknown
-    /// service or has an ambiguous name, or if a service is both held and drained.
+    /// [`RebalanceError`] if the topology can't satisfy the rules or its maximum loads, if an option
+    /// names an unknown service or has an ambiguous name, or if a service is both held and drained.
     ///
     /// # Examples
     ///

@@ -1,12 +1,13 @@
 //! The cap of each domain: the maximum number of replicas of a base in it.
 //!
-//! Most rules give all domains of a level the same cap. Even caps differ, since they follow from
-//! the shares. A share keeps the caps of the rules, so an even cap is never above them.
+//! Most rules give all domains of a level the same cap. Those of named domains differ, and so do
+//! even caps, which follow from the shares. A share keeps all other caps, so an even cap is never
+//! above them.
 
 use std::ops::Range;
 
 use super::share::{NO_CAP, Shares};
-use crate::cluster::{Cap, CapRule, Level, Rules, Topology};
+use crate::cluster::{CapRule, Level, Rules, Topology};
 
 /// The caps that one rule sets at one level.
 #[derive(Debug, Clone)]
@@ -46,21 +47,28 @@ impl DomainCaps {
     /// The caps of the rules. Without `shares`, there are no even caps.
     pub(crate) fn new(topology: &Topology, rules: Rules, shares: Option<&Shares>) -> Self {
         let even = shares.filter(|_| rules.is_spread());
-        let uniform = |cap: Cap| {
-            let most = vec![cap.most; topology.domains(cap.level).len()];
-            RuleCaps { rule: cap.rule, level: cap.level, most }
-        };
-        let is_replaced =
-            |rule, level| even.is_some() && rule == CapRule::AtMost && level < Level::Volume;
-        let mut by_rule: Vec<_> =
-            rules.caps().filter(|cap| !is_replaced(cap.rule, cap.level)).map(uniform).collect();
-        if let Some(shares) = even {
-            by_rule.extend([Level::Site, Level::Rack, Level::Host].map(|level| RuleCaps {
-                rule: CapRule::AtMost,
-                level,
-                most: shares.even_caps(level, rules),
-            }));
-            by_rule.sort_by_key(|caps| caps.level);
+        let mut by_rule = Vec::new();
+        for level in Level::ALL {
+            let domains = 0..topology.domains(level).len();
+            for rule in CapRule::ALL {
+                let common = rules.cap_of(rule, level);
+                let most = match (rule, even) {
+                    (CapRule::AtMost, Some(shares)) if level < Level::Volume => {
+                        Some(shares.even_caps(level, rules))
+                    }
+                    (CapRule::AtMost, _) if topology.has_named_caps(level) => {
+                        let own = |at| topology.named_cap(rules, level, at).unwrap_or(NO_CAP);
+                        Some(
+                            domains
+                                .clone()
+                                .map(|at| own(at).min(common.unwrap_or(NO_CAP)))
+                                .collect(),
+                        )
+                    }
+                    _ => common.map(|cap| vec![cap; domains.len()]),
+                };
+                by_rule.extend(most.map(|most| RuleCaps { rule, level, most }));
+            }
         }
         let binding = binding(topology, rules, &by_rule);
         Self { by_rule, binding }
@@ -137,6 +145,7 @@ mod tests {
             (replicas, min_dist, level) in (1..7_u16, 1..5_u8, 0..4_usize),
             at_most in [1..7_u16, 1..7_u16, 1..7_u16, 1..7_u16],
             spread in any::<bool>(),
+            named in prop::collection::vec((0..4_usize, 0..8_usize, 1..5_u16), 0..3),
         ) {
             let service = |(at, place): (usize, &u8)| {
                 let location = format!("s{}.r{}.h{}.v{}", place / 16, place / 8, place / 2, place);
@@ -147,6 +156,11 @@ mod tests {
             let rules = rules.level(Level::ALL[level]).spread(spread);
             let caps = Level::ALL.into_iter().zip(at_most);
             let rules = caps.fold(rules, |rules, (level, cap)| rules.at_most(level, cap).unwrap());
+            let named = named.iter().map(|&(level, at, cap)| {
+                let domains = topology.domains(Level::ALL[level]);
+                (domains[at % domains.len()].name(), cap.try_into().unwrap())
+            });
+            let topology = topology.with_at_most(named).unwrap();
             let shares = Shares::new(&topology, Digits::MAX, rules).ok();
             let caps = DomainCaps::new(&topology, rules, shares.as_ref());
             let tiers = caps.tiers(&topology);

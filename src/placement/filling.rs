@@ -26,22 +26,21 @@
 //!
 //! This runs twice:
 //!
-//! - from the whole cluster down to the units. Each has the weight 1, and a capacity of `B` times
-//!   the maximum number of replicas of one base in it. The amount is `B * R`;
-//! - from each unit down to its services. Each has its own weight and the capacity `B`. The amount
-//!   is the load of the unit.
+//! - from the whole cluster down to the units. Each has the weight 1, and its [room](super::room)
+//!   for all bases as capacity. The amount is `B * R`;
+//! - from each unit down to its services. Each has its own weight. Its capacity is `B`, or its
+//!   maximum load if that is less. The amount is the load of the unit.
 //!
 //! With the level `cluster`, the whole cluster is the only unit, so only the second run is left.
 //!
 //! # Why this is the fair share
 //!
-//! The caps are those of a laminar family. So `B` times the maximum number of replicas of one base
-//! in a set of leaves is the rank function of a polymatroid. Divide each load by the weight of its
-//! leaf, and sort the results in ascending order. On the base polytope of a polymatroid, exactly
-//! one vector of loads is lexicographically largest in this order. It is found by raising all
-//! coordinates together, each in proportion to its weight, and freezing those in a tight set
-//! (Megiddo 1974; Fujishige 1980). Since the sets are nested, the tight sets are the full domains,
-//! which step 1 finds.
+//! The caps are those of a laminar family. So the maximum load of a set of leaves is the rank
+//! function of a polymatroid. Divide each load by the weight of its leaf, and sort the results in
+//! ascending order. On the base polytope of a polymatroid, exactly one vector of loads is
+//! lexicographically largest in this order. It is found by raising all coordinates together, each
+//! in proportion to its weight, and freezing those in a tight set (Megiddo 1974; Fujishige 1980).
+//! Since the sets are nested, the tight sets are the full domains, which step 1 finds.
 //!
 //! A cap on services of different units is a cap on the loads of these units, which the first run
 //! keeps. So the second run is a separate problem of the same kind for each unit.
@@ -68,9 +67,9 @@ use std::cmp::Ordering;
 use std::ops::Range;
 
 use crate::cluster::{Digits, Domain, Level, Ratio, Rules, Topology};
-use crate::placement::room::Room;
+use crate::placement::room::{Room, Totals};
 
-/// Computes the share of every service.
+/// Computes the share of every service. `room` is that for all bases.
 pub(crate) fn fair_shares(
     topology: &Topology,
     digits: Digits,
@@ -88,7 +87,7 @@ pub(crate) fn fair_shares(
     };
     let total = Water::whole(digits.count() as u64 * u64::from(rules.replicas()));
     let sites = 0..topology.domains(Level::Site).len();
-    let mut filling = Filling::new(topology, digits, rules, room, Leaves::Services);
+    let mut filling = Filling::new(topology, digits, room, Leaves::Services);
     if rules.is_cluster_level() {
         filling.pour(Level::Site, sites, total, &mut set_share);
         return shares;
@@ -149,8 +148,7 @@ struct Stop {
 /// The leaves of a filling.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Leaves {
-    /// The domains of this level. The capacity of each is `bases` times the maximum number of
-    /// replicas of one base in it.
+    /// The domains of this level. The capacity of each is its room.
     Domains(Level),
     /// The services, by weight.
     Services,
@@ -161,8 +159,6 @@ enum Leaves {
 struct Filling<'a> {
     topology: &'a Topology,
     bases: u64,
-    /// The maximum load of a domain of each level.
-    caps: [u64; 4],
     room: &'a Room,
     leaves: Leaves,
     /// The fill level at which each domain above the leaves is full; `None` if it never is. Empty
@@ -173,17 +169,10 @@ struct Filling<'a> {
 }
 
 impl<'a> Filling<'a> {
-    fn new(
-        topology: &'a Topology,
-        digits: Digits,
-        rules: Rules,
-        room: &'a Room,
-        leaves: Leaves,
-    ) -> Self {
+    fn new(topology: &'a Topology, digits: Digits, room: &'a Room, leaves: Leaves) -> Self {
         let full_at = [const { Vec::new() }; 4];
         let bases = digits.count() as u64;
-        let caps = Level::ALL.map(|level| bases * u64::from(rules.cap(level)));
-        Self { topology, bases, caps, room, leaves, full_at, stops: Vec::new() }
+        Self { topology, bases, room, leaves, full_at, stops: Vec::new() }
     }
 
     /// Divides an amount among the leaves in some domains of a level.
@@ -219,8 +208,7 @@ impl<'a> Filling<'a> {
             return;
         }
         if self.leaves == Leaves::Domains(level) {
-            let capacity = self.bases * room;
-            return self.stop(Water::whole(capacity), 1, capacity, start);
+            return self.stop(Water::whole(room), 1, room, start);
         }
         let here = self.stops.len();
         let domain_at = &self.topology.domains(level)[domain];
@@ -229,9 +217,8 @@ impl<'a> Filling<'a> {
         } else {
             self.rise_services(domain_at.members());
         }
-        let cap = self.caps[level.index()];
-        let binds = self.stops[here..].iter().map(|stop| stop.amount).sum::<u64>() > cap;
-        if binds && let Some((water, kept, last)) = self.fill(here, Water::whole(cap)) {
+        let binds = self.stops[here..].iter().map(|stop| stop.amount).sum::<u64>() > room;
+        if binds && let Some((water, kept, last)) = self.fill(here, Water::whole(room)) {
             let full_at = &mut self.full_at[level.index()];
             full_at.resize(self.topology.domains(level).len(), None);
             full_at[domain] = Some(water);
@@ -246,20 +233,26 @@ impl<'a> Filling<'a> {
         }
     }
 
-    /// Adds the stops of the available services of a volume. Heavier services are full earlier.
+    /// Whether some services are all full at the same fill level, `B`.
+    fn are_alike(&self, all: Totals) -> bool {
+        all.weight == all.count && u64::from(all.room) == self.bases * u64::from(all.count)
+    }
+
+    /// Adds the stops of the available services of a volume.
     fn rise_services(&mut self, places: Range<usize>) {
         let (start, all) = (self.stops.len(), self.room.available(places.clone()));
-        if all.is_unweighted() {
-            let count = u64::from(all.count);
-            return self.stop(Water::whole(self.bases), count, self.bases * count, start);
+        if self.are_alike(all) {
+            return self.stop(Water::whole(self.bases), all.count.into(), all.room.into(), start);
         }
         let services = self.topology.by_location()[places].iter().map(|&it| self.topology.at(it));
-        let available = services.filter(|service| service.is_available());
-        let mut weights: Vec<_> = available.map(|service| service.weight().get()).collect();
-        weights.sort_unstable_by(|a, b| b.cmp(a));
-        for weight in weights.into_iter().map(u64::from) {
-            let full = Water { numerator: self.bases, denominator: weight };
-            self.stop(full, weight, self.bases, start);
+        let full = services.filter(|service| service.is_available()).map(|service| Water {
+            numerator: service.limit(self.bases),
+            denominator: service.weight().get().into(),
+        });
+        let mut full: Vec<_> = full.collect();
+        full.sort_by(|a, b| a.cmp(*b));
+        for at in full {
+            self.stop(at, at.denominator, at.numerator, start);
         }
     }
 
@@ -312,7 +305,7 @@ impl<'a> Filling<'a> {
             }
             let lowest = |own: Water| above.map_or(own, |above| above.min(own));
             if self.leaves == Leaves::Domains(level) {
-                set_share(domain, lowest(Water::whole(self.bases * room)));
+                set_share(domain, lowest(Water::whole(room)));
                 continue;
             }
             let full_at = self.full_at[level.index()].get(domain).copied().flatten();
@@ -328,19 +321,19 @@ impl<'a> Filling<'a> {
     /// Divides the load of a unit among its available services.
     fn divide(&mut self, unit: &Domain, holds: Water, set_share: &mut impl FnMut(usize, Water)) {
         let all = self.room.available(unit.members());
-        // A heavy service can be full before the others, whatever the caps.
-        let may_stop = |_: &Level| {
-            !all.is_unweighted() || self.room.sum_of_parts(self.topology, unit) < all.count.into()
-        };
-        let Some(finer) = unit.level().finer().filter(may_stop) else {
-            // Either no cap within the unit limits anything, or the unit is a volume, which holds
-            // at most `B`. So all services have the same fill level.
-            let Water { numerator, denominator } = holds;
-            let water =
-                Water { numerator, denominator: denominator * u64::from(all.weight.max(1)) };
-            return self.settle_services(unit.members(), Some(water), set_share);
-        };
-        self.pour(finer, self.topology.parts(unit), holds, set_share);
+        let (level, places) = (unit.level().finer(), unit.members());
+        if self.are_alike(all) && self.room.sum_of_parts(self.topology, unit) == u64::from(all.room)
+        {
+            // Nothing within the unit limits anything, so all services have the same fill level.
+            let denominator = holds.denominator * u64::from(all.weight.max(1));
+            self.settle_services(places, Some(Water { denominator, ..holds }), set_share);
+        } else if let Some(finer) = level {
+            self.pour(finer, self.topology.parts(unit), holds, set_share);
+        } else {
+            self.stops.clear();
+            self.rise_services(places.clone());
+            self.settle_services(places, self.fill(0, holds).map(|filled| filled.0), set_share);
+        }
     }
 
     fn settle_services(
@@ -349,15 +342,18 @@ impl<'a> Filling<'a> {
         above: Option<Water>,
         set_share: &mut impl FnMut(usize, Water),
     ) {
-        let most = Water::whole(self.bases);
-        let holds = |weight: u16| above.map_or(most, |above| above.times(weight).min(most));
-        // Most services have the same weight as the one before them.
-        let mut last = (1, holds(1));
+        let holds = |(weight, most): (u16, u64)| {
+            let most = Water::whole(most);
+            above.map_or(most, |above| above.times(weight).min(most))
+        };
+        // Most services have the same size as the one before them.
+        let mut last = ((1, self.bases), holds((1, self.bases)));
         for &index in &self.topology.by_location()[places] {
             let service = &self.topology.services()[index.index()];
             if service.is_available() {
-                if last.0 != service.weight().get() {
-                    last = (service.weight().get(), holds(service.weight().get()));
+                let size = (service.weight().get(), service.limit(self.bases));
+                if last.0 != size {
+                    last = (size, holds(size));
                 }
                 set_share(index.index(), last.1);
             }

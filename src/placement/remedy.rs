@@ -17,11 +17,13 @@
 //! missing replicas, and no smaller number is enough.
 
 use std::fmt::{self, Write};
+use std::num::NonZeroU16;
 
 use serde::Serialize;
 
 use crate::cluster::{Level, Location, MinDist, Rules, Topology};
 use crate::placement::room::Room;
+use crate::util::Shown;
 
 /// A remedy for rules that a cluster can't satisfy: looser rules, or more services.
 ///
@@ -60,6 +62,13 @@ pub enum Remedy {
     Replicas(u16),
     /// More services. No smaller number is enough.
     Services(Vec<Addition>),
+    /// A higher cap for a domain, in place of one set with [`Topology::with_at_most`].
+    AtMostIn {
+        /// The name of the domain.
+        domain: String,
+        /// The lowest cap that works.
+        cap: u16,
+    },
 }
 
 /// New volumes, hosts, racks or sites in a domain.
@@ -122,6 +131,9 @@ impl fmt::Display for Remedy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::AtMost { level, cap } => write!(f, "at most {cap} replicas in a {level}"),
+            Self::AtMostIn { domain, cap } => {
+                write!(f, "at most {cap} replicas in {}", Shown(domain))
+            }
             Self::MinDist(min_dist) => write!(f, "a minimum distance of {min_dist}"),
             Self::Degradation(0) => f.write_str("no degradation"),
             Self::Degradation(lost) => write!(f, "a degradation of {lost}"),
@@ -142,7 +154,8 @@ impl Topology {
     /// Finds remedies for rules that the cluster can't satisfy.
     ///
     /// Each remedy is enough by itself, and the smallest of its kind. Looser rules come first, then
-    /// more services. The list is empty if the cluster can satisfy the rules.
+    /// more services. The list is empty if a base can have all its replicas. Maximum loads don't
+    /// count here: [`Unsatisfiable::max_load`](crate::Unsatisfiable::max_load) is their remedy.
     ///
     /// [`Remedy`] has an example.
     ///
@@ -153,7 +166,19 @@ impl Topology {
             return Vec::new();
         }
         let looser = self.looser(rules).into_iter().map(|(_, remedy)| remedy);
-        looser.chain([Remedy::Services(self.additions(rules))]).collect()
+        let named = self.at_most().filter_map(|(domain, cap)| self.higher_cap(rules, domain, cap));
+        named.chain(looser).chain([Remedy::Services(self.additions(rules))]).collect()
+    }
+
+    /// The remedy that raises the cap of one domain, if that is enough. Each step gives a base at
+    /// most one more replica, so there is only one cap to try.
+    fn higher_cap(&self, rules: Rules, domain: &str, cap: NonZeroU16) -> Option<Remedy> {
+        let lacking = u64::from(rules.replicas()) - Room::new(self, rules).total();
+        let cap = cap.checked_add(lacking.try_into().ok()?)?;
+        let mut caps = self.named_caps().clone();
+        caps.insert(domain.into(), cap);
+        let is_enough = self.clone().with_named_caps(caps).can_keep(rules);
+        is_enough.then(|| Remedy::AtMostIn { domain: domain.to_owned(), cap: cap.get() })
     }
 
     /// The remedies that loosen a rule, each with the rules that it leads to.
@@ -191,9 +216,10 @@ impl Topology {
         let lacking = u64::from(rules.replicas()) - room.total();
         // How many more replicas each domain can hold, according to its cap and its contents.
         let mut spare = Level::ALL.map(|level| -> Vec<u64> {
+            let cap = self.caps(rules, level);
             let spare = |(at, domain)| match room.of(level, at) {
                 0 => 0,
-                _ => u64::from(rules.cap(level)).saturating_sub(room.sum_of_parts(self, domain)),
+                _ => u64::from(cap(at)).saturating_sub(room.sum_of_parts(self, domain)),
             };
             self.domains(level).iter().enumerate().map(spare).collect()
         });

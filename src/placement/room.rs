@@ -3,6 +3,9 @@
 //! This is the cap of the domain, or the total room of its parts if that is less. An available
 //! service has room for one replica. The total room of the sites is the maximum number of replicas
 //! that a base can have. If it is too small, [`Unsatisfiable`] names the domains that limit it.
+//!
+//! The room for `B` bases follows in the same way: caps count `B` times, and a service has room for
+//! `B` replicas, or for its maximum load if that is less.
 
 use std::error::Error;
 use std::fmt;
@@ -27,16 +30,17 @@ pub(crate) struct Totals {
     pub(crate) count: u32,
     /// The sum of their weights: fewer than 2^16 numbers below 2^16, so it is below 2^32.
     pub(crate) weight: u32,
-}
-
-impl Totals {
-    pub(crate) const fn is_unweighted(self) -> bool {
-        self.weight == self.count
-    }
+    /// Their total room: fewer than 2^16 numbers up to 2^16.
+    pub(crate) room: u32,
 }
 
 impl Room {
+    /// The room for one base.
     pub(crate) fn new(topology: &Topology, rules: Rules) -> Self {
+        Self::for_bases(topology, rules, 1)
+    }
+
+    pub(crate) fn for_bases(topology: &Topology, rules: Rules, bases: u64) -> Self {
         let mut before = Totals::default();
         let mut available = Vec::with_capacity(topology.services().len() + 1);
         available.push(before);
@@ -45,14 +49,17 @@ impl Room {
             if service.is_available() {
                 before.count += 1;
                 before.weight += u32::from(service.weight().get());
+                before.room += u32::try_from(service.limit(bases)).expect("at most 65,536 bases");
             }
             available.push(before);
         }
         let mut room = Self { domains: [const { Vec::new() }; 4], available };
         for level in Level::ALL.into_iter().rev() {
-            let cap = u64::from(rules.cap(level));
-            let here = topology.domains(level).iter();
-            let here = here.map(|domain| cap.min(room.sum_of_parts(topology, domain))).collect();
+            let cap = topology.caps(rules, level);
+            let of = |(at, domain)| {
+                (bases * u64::from(cap(at))).min(room.sum_of_parts(topology, domain))
+            };
+            let here = topology.domains(level).iter().enumerate().map(of).collect();
             room.domains[level.index()] = here;
         }
         room
@@ -66,7 +73,7 @@ impl Room {
     pub(crate) fn sum_of_parts(&self, topology: &Topology, domain: &Domain) -> u64 {
         match domain.level().finer() {
             Some(finer) => self.domains[finer.index()][topology.parts(domain)].iter().sum(),
-            None => self.available(domain.members()).count.into(),
+            None => self.available(domain.members()).room.into(),
         }
     }
 
@@ -77,7 +84,11 @@ impl Room {
     /// The available services in a range of places.
     pub(crate) fn available(&self, places: Range<usize>) -> Totals {
         let (end, start) = (self.available[places.end], self.available[places.start]);
-        Totals { count: end.count - start.count, weight: end.weight - start.weight }
+        Totals {
+            count: end.count - start.count,
+            weight: end.weight - start.weight,
+            room: end.room - start.room,
+        }
     }
 }
 
@@ -88,6 +99,9 @@ const SHOWN: usize = 12;
 ///
 /// The domains in `domains` are disjoint and contain every available service. None can hold more
 /// replicas of a base than its cap, and the sum of the caps is less than `wanted`.
+///
+/// If `max_load` is set, each base alone has room, but not all together: the
+/// [maximum loads](crate::Service::with_max_load) are too small. `domains` is then empty.
 ///
 /// Prints as one line, which names up to 12 domains of a level. Serializes as an object with its
 /// fields.
@@ -121,6 +135,10 @@ pub struct Unsatisfiable {
     pub rules: Rules,
     /// The domains that limit the replicas, in ascending order of locations.
     pub domains: Vec<FullDomain>,
+    /// The smallest maximum load that works: all replicas fit if no service has a lower one. `None`
+    /// if maximum loads are not the cause; serde then leaves out the key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_load: Option<u64>,
 }
 
 /// A domain that limits the replicas of a base with its cap.
@@ -144,15 +162,29 @@ impl fmt::Display for FullDomain {
 }
 
 impl Unsatisfiable {
+    /// The proof for a topology without room for all replicas of `bases` bases.
+    ///
     /// Goes down from the sites, and stops at each domain whose room is its cap. These domains
     /// contain every available service, and the sum of their caps is the room of the cluster.
-    pub(crate) fn new(topology: &Topology, rules: Rules, room: &Room) -> Self {
-        let mut proof =
-            Self { wanted: rules.replicas(), capacity: room.total(), rules, domains: Vec::new() };
+    pub(crate) fn new(topology: &Topology, rules: Rules, bases: usize) -> Self {
+        let (room, wanted) = (Room::new(topology, rules), rules.replicas());
+        if room.total() >= wanted.into() {
+            let all = bases as u64 * u64::from(wanted);
+            let fits = |it: &Topology| Room::for_bases(it, rules, bases as u64).total() >= all;
+            return Self::overloaded(topology, rules, topology.smallest_max_load(bases, fits));
+        }
+        let (capacity, domains) = (room.total(), Vec::new());
+        let mut proof = Self { wanted, capacity, rules, domains, max_load: None };
         for site in 0..topology.domains(Level::Site).len() {
-            proof.add(topology, room, Level::Site, site);
+            proof.add(topology, &room, Level::Site, site);
         }
         proof
+    }
+
+    /// The error for maximum loads that have to rise to `needed`.
+    pub(crate) fn overloaded(topology: &Topology, rules: Rules, needed: u64) -> Self {
+        let (wanted, capacity) = (rules.replicas(), Room::new(topology, rules).total());
+        Self { wanted, capacity, rules, domains: Vec::new(), max_load: Some(needed) }
     }
 
     /// Adds the domain if its cap limits it, or else such domains within it.
@@ -161,7 +193,7 @@ impl Unsatisfiable {
         if room.available(domain.members()).count == 0 {
             return;
         }
-        let cap = self.rules.cap(level);
+        let cap = topology.caps(self.rules, level)(index);
         match level.finer() {
             Some(finer) if room.of(level, index) < u64::from(cap) => {
                 for part in topology.parts(domain) {
@@ -175,40 +207,50 @@ impl Unsatisfiable {
     /// The rule that sets the cap of a level.
     fn cause(&self, level: Level) -> String {
         let (rules, most) = (self.rules, self.rules.cap(level));
-        let cause = rules.caps().find(|cap| cap.level == level && cap.most == most);
-        match cause.map(|cap| cap.rule) {
+        match CapRule::ALL.into_iter().find(|&rule| rules.cap_of(rule, level) == Some(most)) {
             Some(CapRule::MinDist) => format!("min_dist {}", rules.get_min_dist()),
             Some(CapRule::Degradation) => format!("degradation {}", rules.get_degradation()),
             Some(CapRule::AtMost) | None => format!("at_most {level}={most}"),
         }
     }
 
-    fn fmt_level(&self, level: Level, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let here = self.domains.iter().filter(|domain| domain.level == level);
-        let (count, cap) = (here.clone().count(), self.rules.cap(level));
-        let cause = self.cause(level);
-        match count {
-            1 => write!(f, "{cause} allows {cap} in 1 {level} (")?,
-            _ => write!(f, "{cause} allows {cap} in each of {count} {level}s (")?,
-        }
+    /// Describes the domains of a level that have the cap of the rules, if there are any.
+    fn describe_level(&self, level: Level) -> Option<String> {
+        let (cause, cap) = (self.cause(level), self.rules.cap(level));
+        let here = self.domains.iter().filter(|it| (it.level, it.cap) == (level, cap));
+        let domains = match here.clone().count() {
+            0 => return None,
+            1 => format!("1 {level}"),
+            count => format!("each of {count} {level}s"),
+        };
         let names = here.map(|it| Shown(if it.name == "-" { "unnamed" } else { &it.name }));
-        write!(f, "{})", first_few(names, SHOWN))
+        Some(format!("{cause} allows {cap} in {domains} ({})", first_few(names, SHOWN)))
+    }
+
+    /// Describes the domains with a cap of their own, if there are any.
+    fn describe_named(&self) -> Option<String> {
+        let named = self.domains.iter().filter(|it| it.cap < self.rules.cap(it.level));
+        let any = named.clone().next();
+        any.map(|_| format!("at_most allows {}", first_few(named, SHOWN)))
     }
 }
 
 impl fmt::Display for Unsatisfiable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(needed) = self.max_load {
+            return write!(
+                f,
+                "the replicas don't fit under the maximum loads: the smallest maximum that works \
+                 is {needed}"
+            );
+        }
         if self.domains.is_empty() {
             return f.write_str("no service is available");
         }
         let possible = plural(self.capacity, "replica");
-        write!(f, "a base can have at most {possible}, not {}", self.wanted)?;
-        let is_here = |level: &Level| self.domains.iter().any(|domain| domain.level == *level);
-        for (place, level) in Level::ALL.into_iter().filter(is_here).enumerate() {
-            f.write_str(if place == 0 { ": " } else { ", " })?;
-            self.fmt_level(level, f)?;
-        }
-        Ok(())
+        let levels = Level::ALL.into_iter().filter_map(|level| self.describe_level(level));
+        let causes: Vec<_> = levels.chain(self.describe_named()).collect();
+        write!(f, "a base can have at most {possible}, not {}: {}", self.wanted, causes.join(", "))
     }
 }
 

@@ -18,9 +18,9 @@ pub(super) const NO_CAP: u16 = u16::MAX;
 /// The range of balanced loads: `floor..=ceil`, in replicas.
 ///
 /// A share can be a fraction, so its band is the share rounded down and up. A [`Tolerance`] of `t`
-/// widens the band to `floor(share * (1 - t))` and `ceil(share * (1 + t))`. If a topology can
-/// satisfy the rules, there is always a valid mapping with the loads of all services and domains in
-/// their bands.
+/// widens the band to `floor(share * (1 - t))` and `ceil(share * (1 + t))`, but not past a
+/// [maximum load](crate::Service::with_max_load). If a topology can satisfy the rules, there is
+/// always a valid mapping with the loads of all services and domains in their bands.
 ///
 /// Prints as `floor..ceil`, or as one number if both are the same. [`Shares`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
@@ -52,10 +52,11 @@ impl fmt::Display for Band {
 ///
 /// The replicas of all bases are divided among the domains of the rules' [level](Rules::level) in
 /// equal parts, and within each domain among its available services in proportion to their
-/// [weights](crate::Service::with_weight) (1 by default). If the rules don't allow a domain or
-/// service its part, the others share the surplus in the same proportions (max-min fairness, also
-/// called water filling). With [`Rules::cluster_level`], all available services share the replicas
-/// in proportion to their weights. The share of a domain is the sum of the shares of its services.
+/// [weights](crate::Service::with_weight) (1 by default). If a cap or a maximum load doesn't
+/// allow a domain or service its part, the others share the surplus in the same proportions
+/// (max-min fairness, also called water filling). With [`Rules::cluster_level`], all available
+/// services share the replicas in proportion to their weights. The share of a domain is the sum of
+/// the shares of its services.
 ///
 /// Shares are exact fractions. A topology and rules have exactly one set of shares.
 ///
@@ -87,6 +88,8 @@ impl fmt::Display for Band {
 pub struct Shares {
     services: Vec<Ratio>,
     domains: [Vec<Ratio>; 4],
+    /// By service. Empty if none has a maximum.
+    max_loads: Vec<u64>,
     bases: u64,
     tolerance: Tolerance,
 }
@@ -99,21 +102,19 @@ impl Shares {
     ///
     /// # Errors
     ///
-    /// [`Unsatisfiable`] if the topology has no room for all replicas of a base. The error has the
-    /// proof.
+    /// [`Unsatisfiable`] if the topology has no room for all replicas of a base, or if its maximum
+    /// loads are too small. The error has the proof.
     pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
-        let room = Room::new(topology, rules);
-        if room.total() < rules.replicas().into() {
-            return Err(Unsatisfiable::new(topology, rules, &room));
+        let bases = digits.count() as u64;
+        let room = Room::for_bases(topology, rules, bases);
+        if room.total() < bases * u64::from(rules.replicas()) {
+            return Err(Unsatisfiable::new(topology, rules, digits.count()));
         }
         let services = fair_shares(topology, digits, rules, &room);
         let domains = sum_by_domain(topology, &services);
-        Ok(Self {
-            services,
-            domains,
-            bases: digits.count() as u64,
-            tolerance: Tolerance::default(),
-        })
+        let max_loads = topology.services().iter().map(|service| service.limit(u64::MAX));
+        let max_loads = if topology.has_max_loads() { max_loads.collect() } else { Vec::new() };
+        Ok(Self { services, domains, max_loads, bases, tolerance: Tolerance::default() })
     }
 
     /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
@@ -142,11 +143,15 @@ impl Shares {
     pub fn service_bands(
         &self,
     ) -> impl ExactSizeIterator<Item = Band> + DoubleEndedIterator + Clone + '_ {
-        self.services.iter().map(|&share| self.band(share))
+        (0..self.services.len()).map(|index| self.service_band(ServiceIndex::new(index)))
     }
 
     pub(crate) fn service_band(&self, service: ServiceIndex) -> Band {
-        self.band(self.services[service.index()])
+        let Band { floor, ceil } = self.band(self.services[service.index()]);
+        Band {
+            floor,
+            ceil: self.max_loads.get(service.index()).map_or(ceil, |&most| most.min(ceil)),
+        }
     }
 
     /// The band of every domain of a level, in the order of [`Topology::domains`].

@@ -12,6 +12,7 @@ mod position;
 mod progress;
 mod rest;
 mod schedule;
+mod settings;
 mod shortfall;
 mod verify;
 mod wave;
@@ -34,8 +35,8 @@ pub use shortfall::Shortfall;
 pub use verify::{Verified, VerifyError};
 pub use wave::{Change, Wave};
 
-pub(crate) use apply::Weights;
 pub(crate) use course::{Course, CoursePoint, Courses, Method, Peers, has_quorum};
+pub(crate) use settings::Settings;
 
 /// A plan: waves of changes that turn one mapping into another.
 ///
@@ -66,8 +67,8 @@ pub struct Plan {
     names: Vec<Box<str>>,
     /// Service IDs that the mapping may have where the plan has addresses; ascending.
     aliases: Vec<Alias>,
-    /// The weights that the goal is for. Empty if all services have the same weight.
-    weights: Weights,
+    /// The settings of the topology that the goal is for.
+    settings: Settings,
     changes: Vec<RawChange<PlanName>>,
     /// The end of each wave in `changes`.
     ends: Vec<usize>,
@@ -145,7 +146,7 @@ impl Plan {
             digits,
             names,
             aliases: Vec::new(),
-            weights: Weights(Vec::new()),
+            settings: Settings::NONE,
             changes,
             ends,
             before,
@@ -195,8 +196,8 @@ impl Plan {
         self
     }
 
-    pub(crate) fn with_weights(mut self, weights: Weights) -> Self {
-        self.weights = weights;
+    pub(crate) fn with_settings(mut self, settings: Settings) -> Self {
+        self.settings = settings;
         self
     }
 
@@ -447,7 +448,7 @@ impl PartialEq for Plan {
             && self.origin == other.origin
             && self.proof == other.proof
             && self.aliases == other.aliases
-            && self.weights == other.weights
+            && self.settings == other.settings
             && self.has_copies == other.has_copies
             && self.starting_empty == other.starting_empty
             && self.namespace == other.namespace

@@ -302,7 +302,7 @@ impl Plan {
         let done = self.moves() - rest.moves();
         if let Origin::Goal(goal) = &self.origin {
             rest.origin = Origin::Goal(Box::new(rest.remaining_goal(goal, done)));
-            rest.weights.clone_from(&self.weights);
+            rest.settings.clone_from(&self.settings);
         }
         rest.proof.clone_from(&self.proof);
         if let Some(proof) = &mut rest.proof {

@@ -42,12 +42,15 @@ impl LoadNodes {
         let mut top: Vec<Node> = Vec::with_capacity(caps.places());
         let mut parts = Vec::new();
         let spec = |band: Band, places: Range<usize>, weight| {
-            let (low, high) = band_beside(band, fixed[places].iter().sum());
-            NodeSpec { parent: Node::NONE, low, high, weight }
+            let fixed = fixed[places].iter().sum();
+            let [low, high] = [band.floor, band.ceil].map(|end| left_beside(end, fixed));
+            NodeSpec { low, high, weight, ..NodeSpec::ROOT }
         };
         for (place, &service) in topology.by_location().iter().enumerate() {
             let band = shares.service_band(service);
-            top.push(load_nodes.add(spec(band, place..place + 1, SERVICE_WEIGHT), &[]));
+            let limit = left_beside(topology.at(service).limit(u64::MAX), fixed[place]);
+            let spec = NodeSpec { limit, ..spec(band, place..place + 1, SERVICE_WEIGHT) };
+            top.push(load_nodes.add(spec, &[]));
         }
         for level in Level::ALL.into_iter().rev() {
             load_nodes.finer[level.index()] = load_nodes.nodes.len();
@@ -67,9 +70,8 @@ impl LoadNodes {
                 load_nodes.domain_node[level.index()].push(above);
             }
         }
-        let root = NodeSpec { parent: Node::NONE, low: 0, high: 0, weight: 0 };
         find_children(&top, caps, 0..top.len(), &mut parts);
-        load_nodes.add(root, &parts);
+        load_nodes.add(NodeSpec::ROOT, &parts);
         Self { fixed, ..load_nodes }
     }
 
@@ -142,12 +144,8 @@ fn find_children(top: &[Node], caps: &Caps, places: Range<usize>, parts: &mut Ve
     }
 }
 
-/// The band that is left for movable replicas beside a fixed load.
-fn band_beside(band: Band, fixed: u64) -> (i64, i64) {
-    let bound = |end: u64| {
-        let end = end.saturating_sub(fixed);
-        // With a tolerance, a band may end above any possible load.
-        i64::try_from(end).unwrap_or(i64::MAX)
-    };
-    (bound(band.floor), bound(band.ceil))
+/// The part of a load that is left for movable replicas beside the fixed ones.
+fn left_beside(load: u64, fixed: u64) -> i64 {
+    // With a tolerance, a band may end above any possible load.
+    i64::try_from(load.saturating_sub(fixed)).unwrap_or(i64::MAX)
 }

@@ -22,6 +22,16 @@ impl Task<'_> {
         self.solution(&bases, &potentials, &load_nodes)
     }
 
+    /// Whether all replicas have room under the maximum loads. Without fixed replicas, the shares
+    /// prove this.
+    pub(super) fn fits_max_loads(&self) -> bool {
+        if !self.may_miss_bands || !self.topology.has_max_loads() {
+            return true;
+        }
+        let (start, load_nodes) = self.start(self.survey());
+        start.solver(&load_nodes.nodes).try_run(Mixing::None).is_some()
+    }
+
     /// The start of a flow, in which each base keeps as many own services as the rules allow, and
     /// the nodes that carry its loads.
     pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {

@@ -132,8 +132,11 @@ impl<'a> Replacement<'a> {
 
     /// Gives each freed replica to the service with the lowest key. Ties go to the first by
     /// address. `key` gets the current load of a service and its band. The key must not fall when
-    /// the load rises.
-    pub(crate) fn run_least(self, key: impl Fn(u64, Band) -> i64) -> Vec<RawChange<Id>> {
+    /// the load rises. Fails with a base whose allowed services have all reached their maximum loads.
+    pub(crate) fn run_least(
+        self,
+        key: impl Fn(u64, Band) -> i64,
+    ) -> Result<Vec<RawChange<Id>>, Base> {
         let Self { task, mut survey, bands, places } = self;
         let ranked = |at: usize, loads: &[u64]| {
             let place = places[at].index();
@@ -141,6 +144,7 @@ impl<'a> Replacement<'a> {
         };
         let mut ranking: Vec<_> =
             (0..places.len()).map(|at| ranked(at, &survey.fixed_loads)).collect();
+        ranking.retain(|&(_, at)| has_room(task, &survey, places[at]));
         ranking.sort_unstable();
         let mut full_domains = FullDomains::default();
         for Broken { base, need, .. } in std::mem::take(&mut survey.broken) {
@@ -148,16 +152,21 @@ impl<'a> Replacement<'a> {
             for _ in 0..need {
                 survey.bases.find_full_domains(index, Place::NONE, &task.caps, &mut full_domains);
                 let fits = |&(_, at): &(i64, usize)| full_domains.allows(places[at]);
-                let first = ranking.iter().position(fits).expect("room was counted");
+                let stranded = || task.mapping.digits().base(index).expect("a base of the mapping");
+                let first = ranking.iter().position(fits).ok_or_else(stranded)?;
                 let (_, at) = ranking[first];
                 survey.bases.replace(index, Place::NONE, places[at]);
                 survey.fixed_loads[places[at].index()] += 1;
+                if !has_room(task, &survey, places[at]) {
+                    ranking.remove(first);
+                    continue;
+                }
                 ranking[first] = ranked(at, &survey.fixed_loads);
                 let lower = ranking[first + 1..].partition_point(|other| *other < ranking[first]);
                 ranking[first..=first + lower].rotate_left(1);
             }
         }
-        task.changes(&survey.bases)
+        Ok(task.changes(&survey.bases))
     }
 
     /// Lets `choose` place each freed replica. If it places none, fails with the base and the
@@ -175,7 +184,8 @@ impl<'a> Replacement<'a> {
             for _ in 0..need {
                 let (places, candidates) = self.candidates(index);
                 let (leaving, candidates) = (&leaving[..], &candidates[..]);
-                let choice = choose(Freed { base, leaving, staying: &staying, candidates });
+                let freed = Freed { base, leaving, staying: &staying, candidates };
+                let choice = if places.is_empty() { None } else { choose(freed) };
                 let chosen = choice.and_then(|choice| places.get(choice).copied());
                 let chosen = chosen.ok_or((base, places.len()))?;
                 self.survey.bases.replace(index, Place::NONE, chosen);
@@ -191,6 +201,7 @@ impl<'a> Replacement<'a> {
         let topology = &self.task.topology;
         let allows = |place: &Place| self.survey.bases.allows(base, Place::NONE, *place, caps);
         let fit = self.places.iter().copied().filter(allows);
+        let fit = fit.filter(|&place| has_room(self.task, &self.survey, place));
         let candidate = |place: Place| {
             let service = topology.by_location()[place.index()];
             Candidate {
@@ -201,4 +212,10 @@ impl<'a> Replacement<'a> {
         };
         fit.map(|place| (place, candidate(place))).unzip()
     }
+}
+
+/// Whether a service is below its maximum load.
+fn has_room(task: &Task<'_>, survey: &Survey<'_>, place: Place) -> bool {
+    let service = task.topology.at(task.topology.by_location()[place.index()]);
+    survey.fixed_loads[place.index()] < service.limit(u64::MAX)
 }

@@ -10,8 +10,8 @@ use super::roles::{NamedServices, Roles};
 use super::survey::{Intact, Survey};
 use crate::cluster::{Rules, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, TABLE_LIMIT, distinct};
-use crate::placement::{DomainCaps, Shares};
-use crate::plan::{Origin, Plan, Proof, Weights};
+use crate::placement::{DomainCaps, Shares, Unsatisfiable};
+use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Counts, Goal, Role, Terms};
 use crate::util::{Id, Place, PlanName};
 
@@ -56,6 +56,24 @@ pub(crate) struct Task<'a> {
 impl<'a> Task<'a> {
     /// Resolves the names of a goal, and prepares its task.
     pub(crate) fn new(
+        mapping: &'a PrefixMapping,
+        topology: &'a Topology,
+        goal: Goal,
+    ) -> Result<Self, RebalanceError> {
+        let task = Self::prepare(mapping, topology, goal)?;
+        if task.fits_max_loads() {
+            return Ok(task);
+        }
+        let fits = |raised: &Topology| {
+            Task::prepare(mapping, raised, task.goal.clone()).is_ok_and(|it| it.fits_max_loads())
+        };
+        let needed = topology.smallest_max_load(mapping.num_bases(), fits);
+        let proof = Unsatisfiable::overloaded(&task.topology, task.goal.rules(), needed);
+        Err(RebalanceError::Unsatisfiable(proof))
+    }
+
+    /// Like [`Task::new`], but fixed replicas may leave the others no room under the maximum loads.
+    fn prepare(
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
         goal: Goal,
@@ -202,8 +220,7 @@ impl<'a> Task<'a> {
     /// Makes the plan of these changes. Those of a base are adjacent and in order.
     pub(crate) fn plan(&self, changes: Vec<RawChange<Id>>, proof: Option<Proof>) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
-        let weights = Weights::of(&self.topology);
-        self.plan_from(origin, changes, proof).with_weights(weights)
+        self.plan_from(origin, changes, proof).with_settings(Settings::of(&self.topology))
     }
 
     /// Like `plan`, for any origin.

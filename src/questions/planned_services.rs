@@ -13,9 +13,10 @@ impl Topology {
     ///
     /// The address of a planned service is made from its location, since its real address is not
     /// known yet: `imagined:paris.rack1.host9.disk0`. The second one at the same location ends with
-    /// `/2`. Planned services are available, and have the [weight](Service::with_weight) that most
-    /// services have. Plans treat them like all others. Use [`Service::is_imagined`] to find them,
-    /// since a mapping with such addresses must not be uploaded.
+    /// `/2`. Planned services are available, and have the [weight](Service::with_weight) and the
+    /// [maximum load](Service::with_max_load) that most services have. Plans treat them like all
+    /// others. Use [`Service::is_imagined`] to find them, since a mapping with such addresses must
+    /// not be uploaded.
     ///
     /// This takes `O(services * log(services))`.
     ///
@@ -45,15 +46,16 @@ impl Topology {
         for service in self.services().iter().filter(|service| service.is_imagined()) {
             *counts.entry(service.location().clone()).or_default() += 1;
         }
-        let weight = self.usual_weight();
+        let (weight, max_load) = (self.usual_weight(), self.usual(Service::max_load).flatten());
         let imagined = locations.into_iter().map(|location| {
             let count = counts.entry(location.clone()).or_default();
             *count += 1;
             let number = if *count == 1 { String::new() } else { format!("/{count}") };
             Service::new(format!("{PLANNED_PREFIX}{location}{number}"), location)
                 .with_weight(weight)
+                .with_max_load(max_load)
         });
-        Self::new(self.services().iter().cloned().chain(imagined))
+        self.with_services(self.services().iter().cloned().chain(imagined))
     }
 }
 

@@ -1,7 +1,5 @@
 //! The rules that set caps, and sets of these rules.
 
-use crate::cluster::location::Level;
-
 /// A rule that sets caps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CapRule {
@@ -9,14 +7,6 @@ pub(crate) enum CapRule {
     Degradation,
     /// The caps that are set directly, and the even caps of [`Rules::spread`].
     AtMost,
-}
-
-/// The maximum number of replicas of a base in a domain of a level.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Cap {
-    pub(crate) rule: CapRule,
-    pub(crate) level: Level,
-    pub(crate) most: u16,
 }
 
 impl CapRule {

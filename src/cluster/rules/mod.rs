@@ -15,7 +15,7 @@ use crate::util::padded;
 
 pub use error::RulesError;
 
-pub(crate) use caps::{Cap, CapRule, RuleSet};
+pub(crate) use caps::{CapRule, RuleSet};
 pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 
 /// The number of replicas of a base, and the maximum number of them in a domain.
@@ -28,7 +28,9 @@ pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 /// - [`Rules::at_most`]: the cap itself;
 /// - [`Rules::spread`]: the *even cap* of each domain, which follows from its fair share.
 ///
-/// The cap of a volume is always 1.
+/// The cap of a volume is always 1. Two more rules name parts of a cluster, so its topology has
+/// them: [caps of single domains](crate::Topology::with_at_most), and
+/// [maximum loads](crate::Service::with_max_load).
 ///
 /// A base is *valid* if it has exactly `replicas` replicas on distinct, known, available services,
 /// and no domain has more of them than its cap. All operations and the check use the rules in this
@@ -393,7 +395,7 @@ impl Rules {
     }
 
     /// The cap that a rule sets at a level.
-    const fn cap_of(self, rule: CapRule, level: Level) -> Option<u16> {
+    pub(crate) const fn cap_of(self, rule: CapRule, level: Level) -> Option<u16> {
         match rule {
             CapRule::MinDist if level.index() >= self.min_dist.level().index() => Some(1),
             CapRule::Degradation if level.index() == self.get_level().index() => {
@@ -402,14 +404,6 @@ impl Rules {
             CapRule::AtMost => self.get_at_most(level),
             CapRule::MinDist | CapRule::Degradation => None,
         }
-    }
-
-    /// The caps that are the same for all domains of a level, coarsest levels first.
-    pub(crate) fn caps(self) -> impl Iterator<Item = Cap> {
-        Level::ALL.into_iter().flat_map(move |level| {
-            let cap = move |rule| Some(Cap { rule, level, most: self.cap_of(rule, level)? });
-            CapRule::ALL.into_iter().filter_map(cap)
-        })
     }
 
     /// The values that decide whether two rules are equal.

@@ -7,7 +7,7 @@ mod fields;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::num::NonZeroU16;
+use std::num::{NonZeroU16, NonZeroU32};
 use std::str::Utf8Error;
 
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
@@ -156,7 +156,8 @@ impl ServiceList {
             .with_put_locked(is_put_locked)
             .with_slots(fields.get(&["tag.slots", "Slots"]).text())
             .with_up(read_up(address, fields)?)
-            .with_weight(read_weight(address, fields)?);
+            .with_weight(read_weight(address, fields)?)
+            .with_max_load(read_max_load(address, fields)?);
         self.services.push(match fields.get(&["tag.service_id", "Service Id", "id"]).text() {
             Some(id) => service.with_id(id),
             None => service,
@@ -230,6 +231,17 @@ fn read_weight(address: &str, fields: Fields<'_>) -> Result<NonZeroU16, ServiceL
     let refused =
         || ServiceListError::Weight { address: address.to_owned(), text: field.to_json() };
     weight.ok_or_else(refused)
+}
+
+fn read_max_load(
+    address: &str,
+    fields: Fields<'_>,
+) -> Result<Option<NonZeroU32>, ServiceListError> {
+    let field = fields.get(&["max_load"]);
+    let refused =
+        || ServiceListError::MaxLoad { address: address.to_owned(), text: field.to_json() };
+    let bases = |number| u32::try_from(number).ok().and_then(NonZeroU32::new).ok_or_else(refused);
+    field.integer().map_err(|_| refused())?.map(bases).transpose()
 }
 
 /// The score of a service, if it has one, and whether it is put-locked.
@@ -373,6 +385,18 @@ pub enum ServiceListError {
         /// The address of the service.
         address: String,
         /// The weight in the list.
+        text: String,
+    },
+    /// The maximum load of a service is not a whole number above 0.
+    #[error(
+        "service {} has the max_load {}: expected a number of bases, 1 or more",
+        Shown(.address),
+        Shown(.text)
+    )]
+    MaxLoad {
+        /// The address of the service.
+        address: String,
+        /// The value in the list.
         text: String,
     },
 }

@@ -133,7 +133,15 @@ impl Topology {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn with(&self, service: Service) -> Result<Self, TopologyError> {
-        Self::new(self.services.iter().cloned().chain([service]))
+        self.with_services(self.services.iter().cloned().chain([service]))
+    }
+
+    /// A topology of other services, with the same caps of single domains.
+    pub(crate) fn with_services(
+        &self,
+        services: impl IntoIterator<Item = Service>,
+    ) -> Result<Self, TopologyError> {
+        Ok(Self::new(services)?.with_named_caps(self.named_caps().clone()))
     }
 
     /// The same topology without some services, as if they had never been listed.
@@ -151,6 +159,7 @@ impl Topology {
         }
         let rest = self.services.iter().zip(is_gone).filter(|(_, is_gone)| !is_gone);
         Self::from_distinct(rest.map(|(service, _)| service.clone()).collect())
+            .with_named_caps(self.named_caps().clone())
     }
 
     /// The same topology with another score for one service, given by address or ID.
@@ -208,12 +217,16 @@ impl Topology {
     /// is 1. Services that [`Topology::imagine`] adds have this weight.
     #[must_use]
     pub fn usual_weight(&self) -> NonZeroU16 {
+        self.usual(Service::weight).unwrap_or(NonZeroU16::MIN)
+    }
+
+    /// The value that most services have; the largest of equally frequent ones.
+    pub(crate) fn usual<T: Ord>(&self, value: impl Fn(&Service) -> T) -> Option<T> {
         let mut counts = BTreeMap::<_, usize>::new();
         for service in &self.services {
-            *counts.entry(service.weight()).or_default() += 1;
+            *counts.entry(value(service)).or_default() += 1;
         }
-        let most = counts.into_iter().max_by_key(|(_, count)| *count);
-        most.map_or(NonZeroU16::MIN, |(weight, _)| weight)
+        counts.into_iter().max_by_key(|(_, count)| *count).map(|(value, _)| value)
     }
 
     /// The same topology with another [weight](crate::Service::with_weight) for some services,

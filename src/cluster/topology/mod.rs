@@ -2,6 +2,7 @@
 
 mod edit;
 mod error;
+mod limits;
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
@@ -11,6 +12,7 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
+use self::limits::NamedCaps;
 use super::location::Level;
 use super::service::{Service, ServiceIndex};
 use crate::util::{Place, Shown, distinct_sorted};
@@ -55,6 +57,7 @@ pub struct Topology {
     services: Vec<Service>,
     /// Shared with all topologies that differ only in the state of services, as after a drain.
     places: Arc<Places>,
+    caps: Arc<NamedCaps>,
 }
 
 /// The order of the services by location, and their domains.
@@ -148,7 +151,7 @@ impl Topology {
         for level in Level::ALL {
             places.find_domains(&services, level);
         }
-        Self { services, places: Arc::new(places) }
+        Self { services, places: Arc::new(places), caps: Arc::default() }
     }
 
     /// All services, ascending by address. A [`ServiceIndex`] is an index into this slice.
@@ -341,10 +344,10 @@ impl Topology {
         locked.map(|(index, _)| ServiceIndex::new(index))
     }
 
-    /// Whether both topologies share their places. Then they have the same services at the same
-    /// locations, since one was made from the other by edits such as drains. `O(1)`.
+    /// Whether both topologies share their places and caps. Then they have the same services at the
+    /// same locations, since one was made from the other by edits such as drains. `O(1)`.
     pub(crate) fn has_places_of(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.places, &other.places)
+        Arc::ptr_eq(&self.places, &other.places) && Arc::ptr_eq(&self.caps, &other.caps)
     }
 
     /// The number of available services: those that are up and have a score above 0. `O(services)`.

@@ -1,18 +1,20 @@
 //! The keys of a plan file, and their conversion from and to a [`Plan`].
 
+use std::num::{NonZeroU16, NonZeroU32};
+
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 
 use super::FORMAT;
 use super::error::{Invalid, Path};
 use super::values::{
-    AliasMap, BaseName, Digest, DigitCount, Fraction, LevelName, Name, Object, Set, SkippedStep,
-    Weight, WeightMap,
+    AliasMap, BaseName, ByName, Digest, DigitCount, Fraction, LevelName, Name, Object, Set,
+    SkippedStep, Weight,
 };
 use super::waves::Waves;
 use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix, Rules, RulesError, RulesObject};
 use crate::mapping::RawChange;
-use crate::plan::{Origin, Plan, Proof, Weights};
+use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Certificate, DecommissionOptions, Goal, RebalanceOptions, Strategy};
 use crate::util::PlanName;
 
@@ -50,7 +52,10 @@ keys! {
     spread: bool,
     tolerance: Fraction,
     /// Written only if the weights differ, since release 0.1.0 rejects the key.
-    weight: WeightMap,
+    weight: ByName<Weight>,
+    /// Written only if there are any, like the next: earlier releases reject both keys.
+    max_load: ByName<NonZeroU32>,
+    at_most_in: ByName<NonZeroU16>,
     drained: Set<Name>,
     held: Set<Name>,
     held_bases: Set<BaseName>,
@@ -132,15 +137,15 @@ const COMMON_KEYS: [&str; 10] = [
 impl Keys {
     /// The keys of a plan, except for the last three.
     pub(super) fn new(plan: &Plan) -> Self {
-        let weights =
-            plan.weights().map(|(address, weight)| (Name(address.into()), Weight(weight)));
         let aliases =
             plan.replaced_names().map(|(id, address)| (Name(id.into()), Name(address.into())));
         let mut keys = Self {
             format: Some(FORMAT.to_owned()),
             namespace: plan.namespace.clone().map(Name),
             digits: Some(DigitCount(plan.digits)),
-            weight: Some(WeightMap(weights.collect())).filter(|it| !it.0.is_empty()),
+            weight: ByName::some(plan.weights().map(|(address, it)| (address, Weight(it)))),
+            max_load: ByName::some(plan.max_loads()),
+            at_most_in: ByName::some(plan.at_most()),
             renamed: Some(AliasMap(aliases.collect())).filter(|it| !it.0.is_empty()),
             copies: (!plan.has_copies).then_some(false),
             starting_empty: Some(base_set(plan.starting_empty())).filter(|it| !it.0.is_empty()),
@@ -208,7 +213,7 @@ impl Keys {
         let has_strategy = self.strategy.is_some();
         let origin = self.origin(command, digits)?;
         let has_goal = matches!(origin, Origin::Goal(_));
-        let weights = self.weight.take_if(|_| has_goal).into_iter().flat_map(|it| it.0);
+        let settings = if has_goal { self.settings() } else { Settings::NONE };
         self.check_unused_keys(command)?;
         let proof = self.proof(has_goal && !has_strategy)?;
         let digests = (take!(self.digest)?.0, take!(self.digest_after)?.0);
@@ -218,7 +223,7 @@ impl Keys {
         let aliases = self.renamed.take().into_iter().flat_map(|it| it.0);
         let mut plan = Plan {
             aliases: aliases.map(|(name, address)| (name.0, address.0)).collect(),
-            weights: Weights(weights.map(|(address, weight)| (address.0, weight.0)).collect()),
+            settings,
             has_copies: self.copies != Some(false),
             namespace: self.namespace.take().map(|name| name.0),
             proof: proof.map(Box::new),
@@ -227,6 +232,14 @@ impl Keys {
         plan.starting_empty = self.starting_empty(&plan)?;
         self.check_counts(&plan)?;
         Ok(plan)
+    }
+
+    fn settings(&mut self) -> Settings {
+        Settings {
+            weights: ByName::take(&mut self.weight).map(|(name, it)| (name, it.0)).collect(),
+            max_loads: ByName::take(&mut self.max_load).collect(),
+            caps: ByName::take(&mut self.at_most_in).collect(),
+        }
     }
 
     /// The bases that start empty. The plan must change each of them.

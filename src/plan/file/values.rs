@@ -181,12 +181,23 @@ impl<'de> Deserialize<'de> for Fraction {
     }
 }
 
-/// The weights of services, by address.
+/// Numbers by the names of services or domains.
 #[derive(Serialize, Deserialize)]
-#[serde(transparent)]
-pub(super) struct WeightMap(
-    #[serde(deserialize_with = "distinct")] pub(super) BTreeMap<Name, Weight>,
-);
+#[serde(transparent, bound(deserialize = "T: Deserialize<'de>"))]
+pub(super) struct ByName<T>(#[serde(deserialize_with = "distinct")] BTreeMap<Name, T>);
+
+impl<T> ByName<T> {
+    /// `None` if there are no numbers: the key is then absent.
+    pub(super) fn some<'a>(numbers: impl Iterator<Item = (&'a str, T)>) -> Option<Self> {
+        let numbers = numbers.map(|(name, number)| (Name(name.into()), number));
+        Some(Self(numbers.collect())).filter(|it| !it.0.is_empty())
+    }
+
+    /// Takes the numbers of a key, which may be absent.
+    pub(super) fn take(key: &mut Option<Self>) -> impl Iterator<Item = (Box<str>, T)> {
+        key.take().into_iter().flat_map(|it| it.0).map(|(name, number)| (name.0, number))
+    }
+}
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Weight(#[serde(deserialize_with = "weight")] pub(super) NonZeroU16);

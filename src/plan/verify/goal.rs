@@ -20,8 +20,8 @@ use std::borrow::Cow;
 
 use super::{Verified, VerifyError};
 use crate::check::{BreachKind, CheckOptions};
-use crate::cluster::{Rules, Topology};
-use crate::mapping::{PrefixMapping, RawChange};
+use crate::cluster::{Rules, ServiceIndex, Topology};
+use crate::mapping::{PrefixMapping, RawChange, distinct};
 use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::plan::{Plan, Proof};
 use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, RebalanceOptions, Terms};
@@ -65,6 +65,7 @@ impl GoalCheck<'_> {
             self.check_duplicates()?;
         }
         self.check_move_limits()?;
+        self.check_max_loads(&topology, &terms)?;
         self.check_waves(places, &topology, &shares)?;
         let Some(proof) = &self.plan.proof else {
             // A strategy chooses where freed replicas go. It doesn't change their number.
@@ -219,6 +220,25 @@ impl GoalCheck<'_> {
         Ok(())
     }
 
+    /// Verifies that only fixed replicas keep a service above its maximum load. After a limited
+    /// plan, it may have as many as before.
+    fn check_max_loads(&self, topology: &Topology, terms: &Terms<'_>) -> Result<(), VerifyError> {
+        if !topology.has_max_loads() {
+            return Ok(());
+        }
+        let counts_all = !matches!(self.goal, Goal::Rebalance(_)) || self.goal.limits_moves();
+        let before = loads(self.before, topology, |base| counts_all || terms.is_frozen(base));
+        let after = loads(self.after, topology, |_| true);
+        let is_overloaded = |&&service: &&ServiceIndex| {
+            let (before, after) = (before[service.index()], after[service.index()]);
+            terms.is_open(service) && after > topology.at(service).limit(after).max(before)
+        };
+        match topology.by_location().iter().find(is_overloaded) {
+            Some(&it) => Err(VerifyError::Overloaded { service: topology.at(it).address().into() }),
+            None => Ok(()),
+        }
+    }
+
     fn check_move_limits(&self) -> Result<(), VerifyError> {
         let Goal::Rebalance(options) = self.goal else { return Ok(()) };
         if let Some(most) = options.get_max_moves().filter(|&most| self.moves > most) {
@@ -230,6 +250,18 @@ impl GoalCheck<'_> {
             None => Ok(()),
         }
     }
+}
+
+/// For each service, the number of its bases that pass a test.
+fn loads(mapping: &PrefixMapping, topology: &Topology, counts: impl Fn(usize) -> bool) -> Vec<u64> {
+    let services: Vec<_> = mapping.names().map(|name| topology.find(name)).collect();
+    let mut loads = vec![0; topology.services().len()];
+    for (_, row) in mapping.rows().enumerate().filter(|(base, _)| counts(*base)) {
+        distinct(row)
+            .filter_map(|name| services[name.index()])
+            .for_each(|it| loads[it.index()] += 1);
+    }
+    loads
 }
 
 /// The goal without the drained and leaving services that neither the topology nor the mapping has.

@@ -180,14 +180,14 @@ impl Plan {
 
     /// Rejects a topology with other weights, since the fair shares depend on them.
     fn check_weights(&self, topology: &Topology) -> Result<(), VerifyError> {
-        if self.weights.0.is_empty() && !topology.has_weights() {
+        if self.settings.weights.is_empty() && !topology.has_weights() {
             return Ok(());
         }
         let mut services = topology.services().iter();
-        match services.find(|service| service.weight() != self.weights.get(service)) {
+        match services.find(|service| service.weight() != self.settings.weight(service)) {
             Some(service) => Err(VerifyError::Weight {
                 service: service.address().to_owned(),
-                plan: self.weights.get(service),
+                plan: self.settings.weight(service),
                 found: service.weight(),
             }),
             None => Ok(()),
@@ -333,6 +333,12 @@ pub enum VerifyError {
         moves: usize,
         /// The number of moves that is proven to be necessary.
         lower_bound: usize,
+    },
+    /// A service ends above its maximum load, and the goal doesn't allow this.
+    #[error("the plan leaves service {} above its maximum load", Shown(service))]
+    Overloaded {
+        /// The service.
+        service: String,
     },
 }
 

@@ -10,9 +10,14 @@ pub(crate) struct NodeSpec {
     pub(crate) low: i64,
     pub(crate) high: i64,
     pub(crate) weight: i64,
+    /// The load that the node can't exceed at any cost. It is at least `high`.
+    pub(crate) limit: i64,
 }
 
 impl NodeSpec {
+    pub(crate) const ROOT: Self =
+        Self { parent: Node::NONE, low: 0, high: 0, weight: 0, limit: i64::MAX };
+
     /// Whether two nodes have the same band.
     pub(crate) const fn has_band_of(&self, other: &Self) -> bool {
         self.low == other.low && self.high == other.high
@@ -131,7 +136,7 @@ impl LoadTree {
         self.children.get(node.index())
     }
 
-    /// The reduced cost if a node passes one more replica on to its parent.
+    /// The reduced cost if a node passes one more replica on to its parent. `i64::MAX` at its limit.
     pub(super) fn cost_up(&self, node: Node) -> i64 {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
@@ -139,8 +144,10 @@ impl LoadTree {
             -spec.weight
         } else if flow < spec.high {
             0
-        } else {
+        } else if flow < spec.limit {
             spec.weight
+        } else {
+            return i64::MAX;
         };
         cost + self.potential[node.index()] - self.potential[spec.parent.index()]
     }
@@ -188,6 +195,7 @@ mod tests {
             low,
             high: low + width,
             weight: 9,
+            limit: i64::MAX,
         };
         parents.zip(bands).map(spec).collect()
     }
@@ -246,8 +254,8 @@ mod tests {
             flow in 0..8_i64,
             potential in [0..9_i64, 0..9_i64],
         ) {
-            let root = NodeSpec { parent: Node::NONE, low: 0, high: 0, weight: 0 };
-            let service = NodeSpec { parent: Node::new(1), low, high: low + width, weight: 9 };
+            let root = NodeSpec::ROOT;
+            let service = NodeSpec { parent: Node::new(1), low, high: low + width, weight: 9, ..root };
             let mut tree = LoadTree::new(vec![service, root], &[0], 0);
             (tree.flow[0], tree.potential) = (flow, potential.to_vec());
             let cost = |flow: i64| 9 * ((low - flow).max(0) + (flow - low - width).max(0));

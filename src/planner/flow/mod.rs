@@ -11,7 +11,8 @@
 //!   and 1 if it didn't. The services that held a base before are the base's *own* services.
 //! - A *domain* takes what its parts pass on. Services and domains together are the *nodes* of the
 //!   load tree ([`load_tree`]). The arc from a node to its parent carries the load of the node. It
-//!   is free inside the band, and costs `weight` for each replica outside it.
+//!   is free inside the band, and costs `weight` for each replica outside it. The arc of a service
+//!   with a maximum load has this capacity.
 //! - The *root* takes everything.
 //!
 //! A flow of minimum cost is a mapping that has, in this order, the loads of services closest to

@@ -81,8 +81,13 @@ impl<'a> Solver<'a> {
     }
 
     /// Moves replicas until no source is left. Returns the bases, and the potentials of the nodes,
-    /// which prove that no flow is cheaper.
-    pub(crate) fn run(mut self, mixing: Mixing) -> (Bases<'a>, Vec<i64>) {
+    /// which prove that no flow is cheaper. The replicas must fit under the limits of the nodes.
+    pub(crate) fn run(self, mixing: Mixing) -> (Bases<'a>, Vec<i64>) {
+        self.try_run(mixing).expect("a task has room for its replicas")
+    }
+
+    /// Like [`Solver::run`], but `None` if the limits of the nodes leave no room.
+    pub(crate) fn try_run(mut self, mixing: Mixing) -> Option<(Bases<'a>, Vec<i64>)> {
         if mixing == Mixing::None {
             self.ignore_spread();
         }
@@ -97,15 +102,16 @@ impl<'a> Solver<'a> {
             self.take_all_paths(&cap_kinds);
         }
         while self.has_source() {
-            let step = self.lowest_raise();
-            self.raise_by(step.expect("penalty arcs lead from every source to a deficit"));
+            // Without limits, penalty arcs lead from every source to a deficit.
+            let step = self.lowest_raise()?;
+            self.raise_by(step);
             self.take_all_paths(&cap_kinds);
         }
         self.uncrowd(mixing);
         if passes == 1 {
             self.spread_second_moves();
         }
-        (self.bases, self.tree.potential)
+        Some((self.bases, self.tree.potential))
     }
 
     /// Stops preferring the even caps and the floors. The number of moves doesn't depend on them.

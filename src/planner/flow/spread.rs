@@ -296,7 +296,7 @@ mod tests {
     use super::*;
     use crate::cluster::Rules;
     use crate::planner::tests::{caps_in, cluster};
-    use crate::util::{Name, Node};
+    use crate::util::Name;
 
     /// The services of each base after the pass. Each base has two services before the plan, and
     /// two after the flow. Services are on the given hosts, which ascend.
@@ -315,8 +315,7 @@ mod tests {
                 held.set(base, cell, Place::new(now[cell]));
             }
         }
-        let root = NodeSpec { parent: Node::NONE, low: 0, high: 0, weight: 0 };
-        let tree = LoadTree::new(vec![root; hosts.len() + 1], &vec![0; hosts.len()], 0);
+        let tree = LoadTree::new(vec![NodeSpec::ROOT; hosts.len() + 1], &vec![0; hosts.len()], 0);
         let mut solver = Solver::new(
             &caps,
             TieBreakers { even: None, floors: &[], random: Random::new(0..0) },

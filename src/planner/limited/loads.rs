@@ -153,6 +153,7 @@ pub(super) fn widened(bands: &[NodeSpec], loads: &[i64]) -> Vec<NodeSpec> {
     let widen = |(&node, load): (&NodeSpec, i64)| NodeSpec {
         low: node.low.min(load),
         high: node.high.max(load),
+        limit: node.limit.max(load),
         ..node
     };
     bands.iter().zip(sums(bands, loads)).map(widen).collect()
@@ -196,7 +197,7 @@ mod tests {
             parent: parent(at),
             low,
             high: low + width,
-            weight: 1,
+            ..NodeSpec::ROOT
         };
         parents.into_iter().zip(bands).map(node).collect()
     }

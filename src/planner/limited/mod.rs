@@ -93,6 +93,9 @@ enum LoadBound {
     AsBefore,
     /// No further than before, or than after the complete plan.
     AsComplete,
+    /// Up to the maximum load of a service, or its load before.
+    UpToMaximum,
+    /// Only for the curve.
     Unbounded,
 }
 
@@ -190,14 +193,14 @@ impl<'a> Problem<'a> {
     /// bases: held services can't take their part, so other loads may have to rise.
     fn search(&self, limits: MoveLimits, may_widen: bool) -> Attempt<'a> {
         let mut best = self.attempt(limits, LoadBound::AsBefore, true);
-        for bound in [LoadBound::AsComplete, LoadBound::Unbounded] {
+        for bound in [LoadBound::AsComplete, LoadBound::UpToMaximum] {
             if !may_widen || best.unrepaired.incomplete == 0 {
                 break;
             }
             // Any progress is better than an empty plan, which the next run would only repeat. Otherwise,
-            // only quorums and valid bases are worth unbounded loads.
+            // only quorums and valid bases are worth the widest bounds.
             let is_empty = best.moves == 0 && self.task.changes(&best.bases).is_empty();
-            let other = self.attempt(limits, bound, is_empty || bound != LoadBound::Unbounded);
+            let other = self.attempt(limits, bound, is_empty || bound != LoadBound::UpToMaximum);
             let (old, new) = (best.unrepaired, other.unrepaired);
             let helps = if is_empty {
                 new < old
@@ -244,8 +247,12 @@ impl<'a> Problem<'a> {
         let bounds = match bound {
             LoadBound::AsBefore => widened(&self.load_nodes.nodes, &self.before),
             LoadBound::AsComplete => widened(&self.reachable, &self.before),
+            LoadBound::UpToMaximum => {
+                let open = |node: NodeSpec| NodeSpec { low: 0, high: node.limit, ..node };
+                widened(&self.reachable, &self.before).into_iter().map(open).collect()
+            }
             LoadBound::Unbounded => {
-                let open = |&node| NodeSpec { low: 0, high: i64::MAX, ..node };
+                let open = |&node| NodeSpec { low: 0, high: i64::MAX, limit: i64::MAX, ..node };
                 self.reachable.iter().map(open).collect()
             }
         };

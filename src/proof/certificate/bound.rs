@@ -180,14 +180,16 @@ impl Terms<'_> {
     }
 
     /// The sum of the minimum terms of services and domains, if a replica outside a band costs the
-    /// weight of its node. Each node can have up to `placed` replicas beside the fixed ones.
+    /// weight of its node. Each node can have up to `placed` replicas beside the fixed ones, unless
+    /// they would exceed its maximum load.
     fn nodes_with_penalty(&self, numbers: &Numbers, fixed: &[u64], placed: i64) -> i128 {
         let (fixed, open) = (sums(fixed.iter().copied()), self.roles.open.iter());
         let open = sums(open.map(|&open| u64::from(open)));
         let mut sum = 0;
         self.for_each_node(numbers, |node| {
             let below = |sums: &[u64]| sums[node.end] - sums[node.start];
-            let most = if below(&open) > 0 { placed } else { 0 };
+            let room = i64::try_from(node.max_load.saturating_sub(below(&fixed))).unwrap_or(placed);
+            let most = if below(&open) > 0 { placed.min(room) } else { 0 };
             sum += min_node_term(node.band, below(&fixed), node.slope, node.weight, most);
         });
         sum

@@ -27,7 +27,8 @@
 //! at an end of the band, and the cost is the number of moves. If services or bases are held, and
 //! in a decommission, loads may have to be outside their bands. Then the cost includes a price for
 //! each replica outside a band. The bound, minus what a plan pays for such replicas, is a lower
-//! bound on the moves of all plans whose loads are no further outside.
+//! bound on the moves of all plans whose loads are no further outside. The minimum of a service is
+//! taken over the loads that its maximum load allows.
 //!
 //! A greedy choice finds the minimum of a base ([`greedy`]). For nearly all bases, a sum gives the
 //! same result faster ([`savings`]). The goal decides which replicas a base places:

@@ -89,14 +89,22 @@ impl<'a> Terms<'a> {
                 let (start, end) = (domain.members().start, domain.members().end);
                 let slope = number - above[start];
                 above[start..end].fill(number);
-                show(Node { start, end, band, slope, weight: DOMAIN_WEIGHT });
+                show(Node { start, end, band, max_load: u64::MAX, slope, weight: DOMAIN_WEIGHT });
             }
         }
         for (place, &service) in self.topology.by_location().iter().enumerate() {
             if self.topology.at(service).is_available() {
                 let band = self.shares.service_band(service);
                 let slope = numbers.services[place] - above[place];
-                show(Node { start: place, end: place + 1, band, slope, weight: SERVICE_WEIGHT });
+                let max_load = self.topology.at(service).limit(u64::MAX);
+                show(Node {
+                    start: place,
+                    end: place + 1,
+                    band,
+                    max_load,
+                    slope,
+                    weight: SERVICE_WEIGHT,
+                });
             }
         }
     }
@@ -121,6 +129,8 @@ pub(super) struct Node {
     pub(super) start: usize,
     pub(super) end: usize,
     pub(super) band: Band,
+    /// Only fixed replicas can exceed this load.
+    pub(super) max_load: u64,
     /// Its number minus the number of its parent.
     pub(super) slope: i64,
     /// The cost of a replica outside its band.

@@ -26,7 +26,7 @@ use crate::placement::{FullDomain, Room};
 ///
 /// Serializes as an object with `replicas`, `level` (null if they are divided among services),
 /// `among`, `water`, `share` and `full`. It also has `weight` and `weights` if the services differ
-/// in weight. [`ExplainedLoad`](crate::ExplainedLoad) has an example.
+/// in weight, and `"at_max_load": true` if maximum loads limit the part. [`ExplainedLoad`](crate::ExplainedLoad) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Portion {
     replicas: Ratio,
@@ -39,6 +39,8 @@ pub struct Portion {
     water: Ratio,
     share: Ratio,
     full: Option<FullDomain>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    at_max_load: bool,
 }
 
 impl Portion {
@@ -106,6 +108,7 @@ impl Portion {
             weights: None,
             water,
             share,
+            at_max_load: matches!(full, Some(None)) && topology.has_max_loads(),
             full: full.flatten(),
         }
     }
@@ -141,6 +144,7 @@ impl Portion {
             weights: is_weighted.then_some(weights),
             water: water.times(weight(service).get()),
             share: shares[service.index()],
+            at_max_load: matches!(full, Some(None)) && topology.at(service).max_load().is_some(),
             full: full.flatten(),
         }
     }
@@ -190,7 +194,7 @@ impl Portion {
     }
 
     /// The domain that limits this part: it has as many replicas of every base as it can hold.
-    /// `None` if nothing limits it.
+    /// `None` if nothing limits it, or only maximum loads.
     #[must_use]
     pub const fn full(&self) -> Option<&FullDomain> {
         self.full.as_ref()
@@ -221,7 +225,8 @@ fn limiting_domain(
         // If a domain has less room than its cap, the real limit is a finer domain within it.
         let is_rules_level =
             level == context.rules.get_level() && !context.rules.is_cluster_level();
-        let is_cause = is_rules_level || room == u64::from(context.rules.cap(level));
+        let is_cause =
+            is_rules_level || room == u64::from(context.topology.caps(context.rules, level)(place));
         let cap = u16::try_from(room).ok()?;
         let is_limit = is_full && is_cause && highest_in(domain) == Some(share);
         is_limit.then(|| FullDomain { level, name: domain.name().to_owned(), cap })
@@ -261,6 +266,9 @@ impl fmt::Display for Portion {
         match &self.full {
             Some(domain) => {
                 write!(f, "{share} here, with at most {domain}; up to {water} {each} elsewhere")
+            }
+            None if self.at_max_load => {
+                write!(f, "{share} here, at the maximum load; up to {water} {each} elsewhere")
             }
             None if self.water == part => write!(f, "{water} {each}"),
             None => write!(f, "{water} {each}, less where the rules allow less"),

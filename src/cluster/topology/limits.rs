@@ -1,0 +1,137 @@
+//! The rules that name parts of a cluster: caps of single domains, and maximum loads of services.
+//!
+//! [`Rules`] are a small value without names, so these two belong to the topology.
+
+use std::collections::BTreeMap;
+use std::num::{NonZeroU16, NonZeroU32};
+use std::sync::Arc;
+
+use super::{Domain, Topology, TopologyError};
+use crate::cluster::location::Level;
+use crate::cluster::rules::Rules;
+use crate::cluster::service::Service;
+
+/// The caps of single domains.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct NamedCaps {
+    /// A name stays here while no domain has it, and applies to a domain that joins.
+    by_name: BTreeMap<Box<str>, NonZeroU16>,
+    /// By level and domain. Empty for a level without such caps.
+    by_domain: [Vec<Option<NonZeroU16>>; 4],
+}
+
+impl Topology {
+    /// The same topology with caps for single domains: the maximum number of replicas of a base in
+    /// each. They replace those that it had.
+    ///
+    /// The names are those of [`Domain::name`]. If [`Rules`] have a cap for the same domain, the
+    /// smaller one counts. Edits of the topology keep the caps, but serde writes only the services.
+    ///
+    /// # Errors
+    ///
+    /// [`TopologyError::NotFound`] with all names that no domain has.
+    ///
+    /// # Examples
+    ///
+    /// Each base has its majority in the main site:
+    ///
+    /// ```
+    /// use meta0::{Digits, Level, Rules, Service, Shares, Topology};
+    ///
+    /// let location = |n: usize| format!("{}.r.h{n}.d", ["main", "backup"][n % 2]).parse().unwrap();
+    /// let topology = Topology::new((0..8).map(|n| Service::new(format!("s{n}"), location(n))))?;
+    /// let topology = topology.with_at_most([("main", "2".parse()?), ("backup", "1".parse()?)])?;
+    /// assert!(topology.at_most().map(|(name, cap)| (name, cap.get())).eq([("backup", 1), ("main", 2)]));
+    ///
+    /// let shares = Shares::new(&topology, Digits::try_from(2)?, Rules::new(3)?)?;
+    /// assert!(shares.domain_bands(Level::Site).map(|band| band.ceil).eq([256, 512]));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn with_at_most(
+        &self,
+        caps: impl IntoIterator<Item = (impl AsRef<str>, NonZeroU16)>,
+    ) -> Result<Self, TopologyError> {
+        let caps = caps.into_iter().map(|(name, cap)| (name.as_ref().into(), cap));
+        let capped = self.clone().with_named_caps(caps.collect());
+        let mut unknown = capped.caps.by_name.clone();
+        for (name, _) in capped.at_most() {
+            unknown.remove(name);
+        }
+        if unknown.is_empty() {
+            return Ok(capped);
+        }
+        Err(TopologyError::NotFound { names: unknown.into_keys().map(Into::into).collect() })
+    }
+
+    /// The caps of [`Topology::with_at_most`], which has an example. They ascend by level, then by
+    /// location.
+    pub fn at_most(&self) -> impl Iterator<Item = (&str, NonZeroU16)> + Clone {
+        Level::ALL.into_iter().flat_map(move |level| {
+            let domains = self.domains(level).iter().zip(&self.caps.by_domain[level.index()]);
+            domains.filter_map(|(domain, cap)| Some((domain.name(), (*cap)?)))
+        })
+    }
+
+    /// Replaces the caps of single domains. Unknown names have no effect.
+    pub(crate) fn with_named_caps(mut self, by_name: BTreeMap<Box<str>, NonZeroU16>) -> Self {
+        if by_name.is_empty() && self.caps.by_name.is_empty() {
+            return self;
+        }
+        let by_domain = Level::ALL.map(|level| {
+            let cap = |domain: &Domain| by_name.get(domain.name()).copied();
+            let caps: Vec<_> = self.domains(level).iter().map(cap).collect();
+            if caps.iter().any(Option::is_some) { caps } else { Vec::new() }
+        });
+        self.caps = Arc::new(NamedCaps { by_name, by_domain });
+        self
+    }
+
+    /// The caps of single domains, with those whose domain is absent.
+    pub(crate) fn named_caps(&self) -> &BTreeMap<Box<str>, NonZeroU16> {
+        &self.caps.by_name
+    }
+
+    /// Whether a domain of a level has a cap of its own.
+    pub(crate) fn has_named_caps(&self, level: Level) -> bool {
+        !self.caps.by_domain[level.index()].is_empty()
+    }
+
+    /// The cap that a domain has of its own. One of `replicas` or more is no rule, as in
+    /// [`Rules::at_most`].
+    #[inline]
+    pub(crate) fn named_cap(&self, rules: Rules, level: Level, domain: usize) -> Option<u16> {
+        let cap = self.caps.by_domain[level.index()].get(domain).copied().flatten();
+        cap.map(NonZeroU16::get).filter(|&cap| cap < rules.replicas())
+    }
+
+    /// The cap of each domain of a level: its own or that of the rules, whichever is smaller.
+    pub(crate) fn caps(&self, rules: Rules, level: Level) -> impl Fn(usize) -> u16 {
+        let common = rules.cap(level);
+        move |domain| self.named_cap(rules, level, domain).map_or(common, |own| own.min(common))
+    }
+
+    /// Whether a service has a [maximum load](Service::with_max_load).
+    pub(crate) fn has_max_loads(&self) -> bool {
+        self.services.iter().any(|service| service.max_load().is_some())
+    }
+
+    /// The smallest number to which all lower maximum loads have to rise, so that `fits` accepts
+    /// the topology. It must reject this one, and accept a maximum of `bases`.
+    pub(crate) fn smallest_max_load(&self, bases: usize, fits: impl Fn(&Self) -> bool) -> u64 {
+        let (mut too_small, mut enough) = (1, u32::try_from(bases).unwrap_or(u32::MAX));
+        while too_small + 1 < enough {
+            let middle = u32::midpoint(too_small, enough);
+            let raise = |service: Service| {
+                let most =
+                    service.max_load().and_then(|most| Some(most).max(NonZeroU32::new(middle)));
+                service.with_max_load(most)
+            };
+            if fits(&self.with_each(self.by_location(), raise)) {
+                enough = middle;
+            } else {
+                too_small = middle;
+            }
+        }
+        enough.into()
+    }
+}

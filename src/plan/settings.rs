@@ -1,0 +1,137 @@
+//! What a plan knows about its topology beyond a list of services: weights, maximum loads, and caps
+//! of single domains. Its shares and its proof depend on them.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::num::{NonZeroU16, NonZeroU32};
+
+use super::Plan;
+use crate::cluster::{Service, Topology};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Settings {
+    /// The services with a weight other than 1, by address. Empty if all services have the same
+    /// weight, since only proportions count.
+    pub(super) weights: BTreeMap<Box<str>, NonZeroU16>,
+    /// By address.
+    pub(super) max_loads: BTreeMap<Box<str>, NonZeroU32>,
+    /// By the name of the domain.
+    pub(super) caps: BTreeMap<Box<str>, NonZeroU16>,
+}
+
+impl Settings {
+    pub(super) const NONE: Self =
+        Self { weights: BTreeMap::new(), max_loads: BTreeMap::new(), caps: BTreeMap::new() };
+
+    pub(crate) fn of(topology: &Topology) -> Self {
+        let (services, has_weights) = (topology.services().iter(), topology.has_weights());
+        let weighted = services.clone().filter(|it| has_weights && it.weight() > NonZeroU16::MIN);
+        Self {
+            weights: weighted.map(|it| (it.address().into(), it.weight())).collect(),
+            max_loads: services
+                .filter_map(|it| it.max_load().map(|most| (it.address().into(), most)))
+                .collect(),
+            caps: topology.at_most().map(|(name, cap)| (name.into(), cap)).collect(),
+        }
+    }
+
+    pub(super) fn weight(&self, service: &Service) -> NonZeroU16 {
+        self.weights.get(service.address()).copied().unwrap_or(NonZeroU16::MIN)
+    }
+}
+
+impl Plan {
+    /// Returns the topology on which to check the mapping after the plan.
+    ///
+    /// The drained services of the plan are unavailable there, and all services have the weights of
+    /// the plan ([`Plan::weigh`]). [`Plan::weigh`] has an example.
+    #[must_use]
+    pub fn target(&self, topology: &Topology) -> Topology {
+        let drained = self.drained().filter_map(|name| topology.find(name));
+        self.weigh(topology).drained(&drained.collect::<Vec<_>>())
+    }
+
+    /// The [weights](Service::with_weight) that the plan was made for.
+    ///
+    /// Lists the services with a weight other than 1, by address, ascending. Empty if all services
+    /// had the same weight, and for a plan without a [goal](Plan::goal).
+    #[must_use]
+    pub fn weights(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU16)> + Clone {
+        self.settings.weights.iter().map(|(address, weight)| (&**address, *weight))
+    }
+
+    /// The [maximum loads](Service::with_max_load) that the plan was made for, by address,
+    /// ascending. Empty for a plan without a [goal](Plan::goal).
+    #[must_use]
+    pub fn max_loads(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU32)> + Clone {
+        self.settings.max_loads.iter().map(|(address, most)| (&**address, *most))
+    }
+
+    /// The [caps of single domains](Topology::with_at_most) that the plan was made for, by name,
+    /// ascending. Empty for a plan without a [goal](Plan::goal).
+    #[must_use]
+    pub fn at_most(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU16)> + Clone {
+        self.settings.caps.iter().map(|(name, cap)| (&**name, *cap))
+    }
+
+    /// Returns the topology with the weights of the plan, if it has none of its own.
+    ///
+    /// A topology has no weights if every service has weight 1, as in the lists of `OpenIO`. Any
+    /// other topology keeps its weights, and [`Plan::verify`] rejects it if they differ from those
+    /// of the plan. Maximum loads and caps of single domains are rules, so those of a plan with a
+    /// goal always replace those of the topology.
+    ///
+    /// [`Plan::verify`] and [`Plan::target`] call this method themselves.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{BootstrapOptions, CheckOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules};
+    /// use meta0::{Service, Topology};
+    ///
+    /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
+    /// let (rules, digits) = (Rules::new(3)?.level(Level::Site), Digits::try_from(2)?);
+    /// let listed = Topology::new((1..=9).map(service))?;
+    /// let mapping = PrefixMapping::bootstrap(&listed, digits, &BootstrapOptions::new(rules))?;
+    ///
+    /// let weighted = listed.with_weight("s1", "2".parse()?)?;
+    /// let plan = mapping.rebalance(&weighted, &RebalanceOptions::new(rules).drain(["s9"]))?;
+    /// assert!(plan.weights().map(|(name, weight)| (name, weight.get())).eq([("s1", 2)]));
+    /// assert_eq!(*plan.weigh(&listed), weighted);
+    /// assert!(plan.verify(&mapping, &listed)?.is_minimal());
+    /// assert!(plan.verify(&mapping, &listed.with_weight("s2", "2".parse()?)?).is_err());
+    ///
+    /// // The target has these weights, and the drained service is unavailable there.
+    /// let (after, options) = (mapping.apply(&plan)?, CheckOptions::new(rules));
+    /// assert!(after.check(&plan.target(&listed), &options).is_clean());
+    /// assert!(!after.check(&listed, &options).is_clean());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn weigh<'a>(&self, topology: &'a Topology) -> Cow<'a, Topology> {
+        let Settings { weights, max_loads, caps } = &self.settings;
+        let mut topology = Cow::Borrowed(topology);
+        let has_none = |service: &Service| service.weight() == NonZeroU16::MIN;
+        if !weights.is_empty() && topology.services().iter().all(has_none) {
+            let weigh = |service: Service| {
+                let weight = self.settings.weight(&service);
+                service.with_weight(weight)
+            };
+            topology = Cow::Owned(topology.with_each(topology.by_location(), weigh));
+        }
+        if self.goal().is_none() {
+            return topology;
+        }
+        if !max_loads.is_empty() || topology.has_max_loads() {
+            let limit = |service: Service| {
+                let most = max_loads.get(service.address()).copied();
+                service.with_max_load(most)
+            };
+            topology = Cow::Owned(topology.with_each(topology.by_location(), limit));
+        }
+        if caps != topology.named_caps() {
+            topology = Cow::Owned(topology.into_owned().with_named_caps(caps.clone()));
+        }
+        topology
+    }
+}
