@@ -4,6 +4,7 @@ use std::error::Error;
 use std::fmt::Display;
 use std::io::Write;
 use std::iter;
+use std::num::NonZeroU16;
 use std::process::ExitCode;
 
 use meta0::{
@@ -140,6 +141,9 @@ impl Failure {
         drained: impl IntoIterator<Item = &'a String>,
     ) -> Self {
         let failure = Self::impossible("the rules can't be satisfied", error);
+        if let Some(needed) = error.max_load {
+            return failure.hint(format!("raise --max-load to {needed}, or add services"));
+        }
         if error.capacity == 0 {
             return failure.hint(if are_all_locked(cluster) {
                 format!("{ALL_LOCKED}. {UNLOCK}")
@@ -158,7 +162,8 @@ impl Failure {
         // Fewer replicas would help too, but the next plan would then delete copies.
         let is_safe = |remedy: &&Remedy| !matches!(remedy, Remedy::Replicas(_));
         let remedies = cluster.remedies(error.rules);
-        let options = remedies.iter().filter(is_safe).map(|remedy| option(remedy, error.rules));
+        let options =
+            remedies.iter().filter(is_safe).map(|remedy| option(remedy, error.rules, &cluster));
         match &options.collect::<Vec<_>>()[..] {
             [] => failure,
             [one] => failure.hint(format!("this would help: {one}")),
@@ -199,11 +204,20 @@ pub(crate) fn missing_level_hint(level: Level) -> String {
 }
 
 /// A remedy as an option, if there is one for it.
-fn option(remedy: &Remedy, rules: Rules) -> String {
+fn option(remedy: &Remedy, rules: Rules, cluster: &Topology) -> String {
     match remedy {
         Remedy::AtMost { level, cap } => {
-            let cap_at = |at| if at == *level { Some(*cap) } else { rules.get_at_most(at) };
-            format!("--at-most {}", caps_text(cap_at))
+            // A cap of all replicas is no rule, but it has to override that of a rules file.
+            match caps_text(rules.at_most(*level, *cap).unwrap_or(rules), cluster.at_most()) {
+                caps if caps.is_empty() => format!("--at-most {level}={cap}"),
+                caps => format!("--at-most {caps}"),
+            }
+        }
+        Remedy::AtMostIn { domain, cap } => {
+            let raised = |(name, old)| {
+                (name, NonZeroU16::new(*cap).filter(|_| name == domain).unwrap_or(old))
+            };
+            format!("--at-most {}", caps_text(rules, cluster.at_most().map(raised)))
         }
         Remedy::MinDist(min_dist) => format!("--min-dist {min_dist}"),
         Remedy::Degradation(lost) => format!("--degradation {lost}"),

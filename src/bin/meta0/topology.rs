@@ -33,7 +33,7 @@ pub(crate) fn named_levels(cluster: &Topology) -> impl Iterator<Item = Level> {
     Level::ALL.into_iter().filter(|&level| has_level(cluster, level))
 }
 
-/// The cluster with some services changed. `change` must keep their addresses and IDs.
+/// The cluster with some services changed. `change` must keep their addresses, IDs and locations.
 pub(crate) fn with_changed(
     cluster: &Topology,
     services: &[ServiceIndex],
@@ -43,7 +43,8 @@ pub(crate) fn with_changed(
     for service in services {
         all[service.index()] = change(all[service.index()].clone());
     }
-    Topology::new(all).expect("the names are those of a valid topology")
+    let changed = Topology::new(all).and_then(|it| it.with_at_most(cluster.at_most()));
+    changed.expect("the names are those of a valid topology")
 }
 
 /// The cluster in which these services are up.
@@ -61,7 +62,8 @@ pub(crate) fn relocated(service: &Service, location: Location) -> Service {
         .with_score(service.score())
         .with_up(service.is_up())
         .with_put_locked(service.is_put_locked())
-        .with_weight(service.weight());
+        .with_weight(service.weight())
+        .with_max_load(service.max_load());
     service.id().into_iter().fold(moved, Service::with_id)
 }
 

@@ -2,9 +2,10 @@
 
 use std::ffi::OsStr;
 use std::fmt::Display;
+use std::num::NonZeroU16;
 use std::path::Path;
 
-use meta0::{Base, Level};
+use meta0::{Base, Level, Rules};
 
 /// Escapes control characters and invisible marks, such as `\n` and `\u{202e}`. Otherwise a name in
 /// an input file could forge a line of a report. Escaping a text twice doesn't change it again.
@@ -73,10 +74,18 @@ pub(crate) fn first_n(most: usize, names: impl ExactSizeIterator<Item: Display>)
     some.join(", ") + &if_any(more, |more| format!(" and {} more", grouped(more)))
 }
 
-/// Caps as the value of --at-most: `site=2,host=1`.
-pub(crate) fn caps_text<T: Display>(cap_at: impl Fn(Level) -> Option<T>) -> String {
-    let caps = Level::ALL.into_iter().filter_map(|it| Some(format!("{it}={}", cap_at(it)?)));
-    caps.collect::<Vec<_>>().join(",")
+/// The value of `--at-most` for the caps of some rules and of named domains: `site=2,backup=1`.
+pub(crate) fn caps_text<'a>(
+    rules: Rules,
+    named: impl IntoIterator<Item = (&'a str, NonZeroU16)>,
+) -> String {
+    let levels =
+        Level::ALL.into_iter().filter_map(|it| Some(format!("{it}={}", rules.get_at_most(it)?)));
+    let named = named.into_iter().map(|(name, cap)| format!("{name}={cap}"));
+    match levels.chain(named).collect::<Vec<_>>().join(",") {
+        text if text.chars().all(|it| it.is_ascii_alphanumeric() || "=,.-_".contains(it)) => text,
+        text => quoted(text),
+    }
 }
 
 /// A key that sorts names as people do: `h9` before `h10`, and the parts of a location in turn.

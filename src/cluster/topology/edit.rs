@@ -104,6 +104,17 @@ impl Topology {
         edited
     }
 
+    /// The topology with a value set in each service. `values` are in the order of the services.
+    pub(crate) fn with_values<T>(
+        mut self,
+        values: &[T],
+        set: impl Fn(Service, &T) -> Service,
+    ) -> Self {
+        self.services =
+            self.services.into_iter().zip(values).map(|(it, value)| set(it, value)).collect();
+        self
+    }
+
     /// The same topology with one more service.
     ///
     /// Takes `O(services * log(services))`, since the domains are computed again.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::limits::ALL;
 use super::{Naming, RulesFile};
 
 impl RulesFile {
@@ -34,18 +35,21 @@ impl RulesFile {
             retired.iter().any(|other| overlap(name, other)) || naming.is_gone(name)
         };
         let others = self.held.iter().chain(self.weight.keys()).chain(self.decimal_weight.keys());
-        let others = others.filter(is_unknown).filter(is_gone);
+        let limited = self.at_most_in.keys().chain(self.max_load.keys().filter(|it| *it != ALL));
+        let others = others.chain(limited).filter(is_unknown).filter(is_gone);
         let gone: BTreeSet<_> = retired.iter().copied().chain(others).collect();
         gone.into_iter().cloned().collect()
     }
 
-    /// Removes names from `drained`, `held` and the weights. They have to be spelled as in the
-    /// file. [`RulesFile::gone`] has an example.
+    /// Removes names from `drained`, `held`, `weight`, `at_most` and `max_load`. They have to be
+    /// spelled as in the file. [`RulesFile::gone`] has an example.
     pub fn remove_names(&mut self, names: &[String]) {
         self.drained.retain(|name| !names.contains(name));
         self.held.retain(|name| !names.contains(name));
         self.weight.retain(|name, _| !names.contains(name));
         self.decimal_weight.retain(|name, _| !names.contains(name));
+        self.at_most_in.retain(|name, _| !names.contains(name));
+        self.max_load.retain(|name, _| !names.contains(name));
     }
 }
 

@@ -1,28 +1,33 @@
 //! The rules file, and how it is applied to a list of services and a mapping.
 
 mod gone;
+mod limits;
 mod naming;
+mod values;
 
 pub use naming::Naming;
+
+pub(crate) use values::{names, whole};
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fmt::Display;
-use std::num::NonZeroU64;
+use std::num::{NonZeroU16, NonZeroU32, NonZeroU64};
 use std::str::FromStr;
 
-use serde::de::{Deserializer, Error as _};
+use serde::de::Deserializer;
 use serde::{Deserialize, Serialize, Serializer};
-use serde_json::Value;
 use thiserror::Error;
 
+use self::limits::{Caps, read_max_loads, write_max_loads};
+use self::values::{digits, min_dist, parsed, proxies, replicas, some_parsed, weights};
 use crate::cluster::{
     Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation,
     PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
 use crate::mapping::PrefixMapping;
 use crate::proof::RebalanceOptions;
-use crate::util::{Shown, distinct};
+use crate::util::Shown;
 
 /// A rules file of the command line: what `meta0 rules` prints and `--rules` reads.
 ///
@@ -54,6 +59,9 @@ pub struct RulesFile {
     /// The maximum number of replicas of a base in a domain, by level. In a round of a scenario, an
     /// empty map removes all of them.
     pub at_most: Option<BTreeMap<Level, u16>>,
+    /// The [caps of single domains](Topology::with_at_most), by name. In a file, they are under
+    /// `at_most` too.
+    pub at_most_in: BTreeMap<String, NonZeroU16>,
     /// Whether the level is [`cluster`](Rules::cluster_level). This counts only without `level`.
     pub cluster_level: bool,
     /// The weights that aren't whole numbers. In a file, they are under `weight` too.
@@ -70,6 +78,9 @@ pub struct RulesFile {
     pub held_bases: Vec<String>,
     /// The level whose domains get equal loads.
     pub level: Option<Level>,
+    /// The [maximum load](crate::Service::with_max_load) of each service that a name stands for.
+    /// The name `*` stands for all.
+    pub max_load: BTreeMap<String, NonZeroU32>,
     /// The smallest distance between two replicas of a base.
     pub min_dist: Option<MinDist>,
     /// The name of the namespace.
@@ -88,12 +99,12 @@ pub struct RulesFile {
     pub weight_from: Option<String>,
 }
 
-/// A [`RulesFile`] as it is in JSON, where `level` and `weight` each stand for two fields.
+/// A [`RulesFile`] as it is in JSON, where `at_most`, `level` and `weight` each stand for two fields.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename = "RulesFile", expecting = "struct RulesFile")]
 struct Keys {
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "caps")]
-    at_most: Option<BTreeMap<Level, u16>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    at_most: Option<Caps>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some_parsed")]
     degradation: Option<Degradation>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "digits")]
@@ -110,6 +121,9 @@ struct Keys {
     held_bases: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     level: Option<LoadLevel>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(deserialize_with = "read_max_loads", serialize_with = "write_max_loads")]
+    max_load: BTreeMap<String, NonZeroU32>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "min_dist")]
     min_dist: Option<MinDist>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -133,8 +147,10 @@ impl From<Keys> for RulesFile {
     fn from(keys: Keys) -> Self {
         let Keys {
             at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, namespace, proxies, level, weight: mut decimal_weight,
+            tolerance, weight_from, namespace, proxies, level, weight: mut decimal_weight, max_load,
         } = keys;
+        let (at_most, at_most_in) = at_most.map(|caps| (caps.levels, caps.domains)).unzip();
+        let at_most_in = at_most_in.unwrap_or_default();
         let whole = decimal_weight.iter().filter_map(|(name, it)| Some((name.clone(), it.whole()?)));
         let weight = whole.collect();
         decimal_weight.retain(|_, weight| weight.whole().is_none());
@@ -145,6 +161,7 @@ impl From<Keys> for RulesFile {
         Self {
             at_most, cluster_level, decimal_weight, degradation, digits, drained, held, held_bases,
             level, min_dist, namespace, proxies, replicas, spread, tolerance, weight, weight_from,
+            at_most_in, max_load,
         }
     }
 }
@@ -155,11 +172,13 @@ impl From<RulesFile> for Keys {
         let (level, weight) = (file.load_level(), file.weights());
         let RulesFile {
             at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, namespace, proxies, ..
+            tolerance, weight_from, namespace, proxies, max_load, at_most_in: domains, ..
         } = file;
+        let levels = at_most.or_else(|| (!domains.is_empty()).then(BTreeMap::new));
+        let at_most = levels.map(|levels| Caps { levels, domains });
         Self {
             at_most, degradation, digits, drained, held, held_bases, level, min_dist, namespace,
-            proxies, replicas, spread, tolerance, weight, weight_from,
+            proxies, replicas, spread, tolerance, weight, weight_from, max_load,
         }
     }
 }
@@ -205,8 +224,8 @@ impl RulesFile {
     }
 
     /// The options for a rebalance: the rules, the tolerance, and what is drained and held. They
-    /// have no weights, and take only exact names: [`RulesFile::apply`] does all that the command
-    /// line does.
+    /// take only exact names, and lack what [`RulesFile::weigh`] gives to a topology.
+    /// [`RulesFile::apply`] does all that the command line does.
     ///
     /// # Errors
     ///
@@ -270,8 +289,8 @@ impl RulesFile {
     pub fn change_rules(&mut self, other: &Self) {
         #[rustfmt::skip]
         let Self {
-            replicas, min_dist, level, cluster_level, degradation, at_most, spread,
-            digits: _, tolerance: _, drained: _, held: _, held_bases: _,
+            replicas, min_dist, level, cluster_level, degradation, at_most, at_most_in, spread,
+            max_load: _, digits: _, tolerance: _, drained: _, held: _, held_bases: _,
             weight: _, decimal_weight: _, weight_from: _, namespace: _, proxies: _,
         } = other;
         self.replicas = replicas.or(self.replicas);
@@ -281,8 +300,9 @@ impl RulesFile {
         }
         self.spread = spread.or(self.spread);
         self.degradation = degradation.or(self.degradation);
-        if at_most.is_some() {
+        if at_most.is_some() || !at_most_in.is_empty() {
             self.at_most.clone_from(at_most);
+            self.at_most_in.clone_from(at_most_in);
         }
     }
 }
@@ -372,98 +392,16 @@ pub enum RulesFileError {
         /// The key of the weights in the list.
         key: String,
     },
-}
-
-/// Reads a value that people write as a number or as text.
-fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
-    deserializer: D,
-) -> Result<T, D::Error> {
-    let text = match Value::deserialize(deserializer)? {
-        Value::String(text) => text,
-        value => value.to_string(),
-    };
-    text.parse().map_err(D::Error::custom)
-}
-
-fn some_parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
-    deserializer: D,
-) -> Result<Option<T>, D::Error> {
-    parsed(deserializer).map(Some)
-}
-
-/// Reads a whole number, which may be in quotes. `key` and `range` are for the error message.
-pub(crate) fn whole<'de, D: Deserializer<'de>, T: FromStr>(
-    deserializer: D,
-    key: &str,
-    range: &str,
-) -> Result<Option<T>, D::Error> {
-    let text = match Value::deserialize(deserializer)? {
-        Value::Null => return Ok(None),
-        Value::String(text) => text,
-        value => value.to_string(),
-    };
-    text.trim().parse().map(Some).map_err(|_| {
-        D::Error::custom(format_args!("{key} is {}: expected a whole number{range}", Shown(&text)))
-    })
-}
-
-fn digits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Digits>, D::Error> {
-    whole(deserializer, "digits", ", 0 to 4")
-}
-
-fn min_dist<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<MinDist>, D::Error> {
-    whole(deserializer, "min_dist", ", 1 to 4")
-}
-
-fn replicas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u16>, D::Error> {
-    whole(deserializer, "replicas", ", 1 to 65535")
-}
-
-/// Reads a list of names, and trims each.
-pub(crate) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
-    let names = Vec::<String>::deserialize(deserializer)?;
-    Ok(names.iter().map(|name| name.trim().to_owned()).collect())
-}
-
-/// Reads a list of proxies, or one string with commas as on the command line.
-fn proxies<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
-    match Value::deserialize(deserializer)? {
-        Value::String(text) => Ok(text.split(',').map(|proxy| proxy.trim().to_owned()).collect()),
-        list => names(list).map_err(|_| D::Error::custom("proxies: expected a list of HOST:PORT")),
-    }
-}
-
-fn caps<'de, D: Deserializer<'de>>(
-    deserializer: D,
-) -> Result<Option<BTreeMap<Level, u16>>, D::Error> {
-    #[derive(Deserialize)]
-    struct Caps(#[serde(deserialize_with = "distinct")] BTreeMap<Level, u16>);
-
-    Ok(Option::<Caps>::deserialize(deserializer)?.map(|Caps(caps)| caps))
-}
-
-fn weights<'de, D: Deserializer<'de>>(
-    deserializer: D,
-) -> Result<BTreeMap<String, DecimalWeight>, D::Error> {
-    let weights: BTreeMap<String, Value> = distinct(deserializer)?;
-    let weight = |(name, value): (String, Value)| {
-        let weight = DecimalWeight::deserialize(&value).map_err(|_| {
-            let (name, value) = (Shown(&name), value.to_string());
-            D::Error::custom(format_args!(
-                "{name} has weight {}: expected a number above 0",
-                Shown(&value)
-            ))
-        });
-        Ok((name.trim().to_owned(), weight?))
-    };
-    weights.into_iter().map(weight).collect()
+    /// A cap or a maximum load is for an unknown service or location.
+    #[error("at_most or max_load: {0}")]
+    Limit(#[source] TopologyError),
 }
 
 /// All that a rebalance needs. [`RulesFile::apply`] has an example.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Setup {
-    /// The services, with their weights.
+    /// The services with their weights and maximum loads, and the caps of single domains.
     pub topology: Topology,
     /// The mapping, with addresses in place of service IDs.
     pub mapping: PrefixMapping,

@@ -205,8 +205,8 @@ impl<'a> Naming<'a> {
         Level::ALL.into_iter().flat_map(move |level| self.cluster.domains(level)).map(Domain::name)
     }
 
-    /// The cluster with the weights of a rules file. `list` is the JSON of its list of services,
-    /// which has the numbers for `weight_from`.
+    /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
+    /// has. `list` is the JSON of its list of services, which has the numbers for `weight_from`.
     ///
     /// Names count as in [`RulesFile::weigh`]. A planned service without a weight gets the most
     /// common one. If `replaced` names an old and a new service, a new one without a weight gets
@@ -216,6 +216,15 @@ impl<'a> Naming<'a> {
     ///
     /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
     pub fn weigh(
+        self,
+        file: &RulesFile,
+        list: &str,
+        replaced: Option<&[String; 2]>,
+    ) -> Result<Topology, InputError> {
+        self.limit(file, self.with_weights(file, list, replaced)?)
+    }
+
+    fn with_weights(
         self,
         file: &RulesFile,
         list: &str,
@@ -244,7 +253,8 @@ impl<'a> Naming<'a> {
             }
             self.services("", slice::from_ref(name))
         };
-        set_named_weights(topology, file, &mut numbers, select).map_err(|it| it.under("weight"))?;
+        set_by_name(topology, file.weights(), &mut numbers, select)
+            .map_err(|it| it.under("weight"))?;
         match tag {
             Some(tag) => check_complete(tag, topology, &numbers, &listed).map_err(|error| {
                 error.with_hint(if names.is_empty() {
@@ -298,6 +308,9 @@ impl RulesFile {
     /// few, an address or ID counts before a location, and a longer location before a shorter one.
     /// If there are decimals, all weights are [scaled](DecimalWeight::scale).
     ///
+    /// The result also has the maximum loads of the file, whose names count in the same way, and
+    /// its caps of domains.
+    ///
     /// # Errors
     ///
     /// [`RulesFileError`] if a name is unknown, a weight is above 65,535, or the file takes its
@@ -318,21 +331,22 @@ impl RulesFile {
         let listed =
             topology.services().iter().map(|it| Some(NonZeroU64::from(it.weight()).into()));
         let mut numbers: Vec<_> = listed.collect();
-        set_named_weights(topology, self, &mut numbers, select)?;
-        Ok(with_weights(topology, &scale(topology.services(), &numbers)))
+        set_by_name(topology, self.weights(), &mut numbers, select)?;
+        let weighted = with_weights(topology, &scale(topology.services(), &numbers));
+        self.limit(&weighted).map_err(RulesFileError::Limit)
     }
 }
 
-/// Sets the numbers of the services that the file names. `select` finds the services of a name, and
-/// can reject its weight. If several names match a service, the most specific one counts.
-fn set_named_weights<E>(
+/// Sets the numbers of named services. `select` finds the services of a name, and can reject its
+/// number. If several names match a service, the most specific one counts.
+pub(super) fn set_by_name<T: Copy, E>(
     cluster: &Topology,
-    file: &RulesFile,
-    numbers: &mut [Option<DecimalWeight>],
-    select: impl Fn(&String, DecimalWeight) -> Result<Vec<ServiceIndex>, E>,
+    by_name: impl IntoIterator<Item = (String, T)>,
+    numbers: &mut [Option<T>],
+    select: impl Fn(&String, T) -> Result<Vec<ServiceIndex>, E>,
 ) -> Result<(), E> {
     let mut named = Vec::new();
-    for (name, number) in file.weights() {
+    for (name, number) in by_name {
         named.push((select(&name, number)?, name, number));
     }
     // For the same services, an address is more specific than a location, and a long location more
@@ -372,9 +386,7 @@ fn scale(services: &[Service], numbers: &[Option<DecimalWeight>]) -> Vec<NonZero
 
 /// The same services with other weights, in their order.
 fn with_weights(topology: &Topology, weights: &[NonZeroU16]) -> Topology {
-    let services = topology.services().iter().cloned().zip(weights);
-    let services = services.map(|(service, weight)| service.with_weight(*weight));
-    Topology::new(services).expect("the services of a topology")
+    topology.clone().with_values(weights, |service, &weight| service.with_weight(weight))
 }
 
 /// Fails if the list has no valid number for a service.

@@ -465,7 +465,7 @@ fn split_planned(all: &Topology, joins: &[Vec<Location>]) -> (Topology, Vec<Vec<
     let mut join = |location: &Location| by_location.get_mut(location)?.pop();
     let joining = joins.iter().map(|locations| locations.iter().map(&mut join).collect()).collect();
     existing.extend(by_location.into_values().flatten());
-    (Topology::new(existing).expect("some services of a topology"), joining)
+    (all.with_services(existing).expect("some services of a topology"), joining)
 }
 
 /// Converts a round of a file, and resolves its names. The caller adds the services that join. If
@@ -490,5 +490,9 @@ fn resolve_round(
     let Some(changed) = &file.rules else { return Ok(file.to_round([])) };
     rules.change_rules(changed);
     let rules = rules.rules().map_err(|error| InputError::of(&error).under("rules"))?;
-    Ok(file.to_round([]).rules(rules))
+    let caps = changed.at_most.as_ref().map(|_| naming.caps(changed)).transpose();
+    Ok(Round {
+        caps: caps.map_err(|error| error.under("rules"))?,
+        ..file.to_round([]).rules(rules)
+    })
 }

@@ -20,6 +20,9 @@ pub use file::{
     ExpectedNumber, ExpectedOutcome, FilePart, RoundFile, RoundRebalance, ScenarioFile,
 };
 
+use std::collections::BTreeMap;
+use std::num::NonZeroU16;
+
 use serde::Serialize;
 use thiserror::Error;
 
@@ -195,7 +198,10 @@ impl Scenario {
         self.rules = round.rules.unwrap_or(self.rules);
         if !round.joins.is_empty() {
             let services = self.topology.services().iter().chain(&round.joins).cloned();
-            self.topology = Topology::new(services)?;
+            self.topology = self.topology.with_services(services)?;
+        }
+        if let Some(caps) = &round.caps {
+            self.topology = self.topology.clone().with_named_caps(caps.clone());
         }
         if !round.imagined.is_empty() {
             self.topology = self.topology.imagine(round.imagined.iter().cloned())?;
@@ -306,6 +312,8 @@ impl Scenario {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Round {
     rules: Option<Rules>,
+    /// Other caps of single domains, which only a file can set.
+    caps: Option<BTreeMap<Box<str>, NonZeroU16>>,
     joins: Vec<Service>,
     imagined: Vec<Location>,
     returns: Vec<String>,

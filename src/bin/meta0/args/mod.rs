@@ -10,6 +10,7 @@ mod output;
 mod rules;
 
 use std::collections::BTreeMap;
+use std::num::{NonZeroU16, NonZeroU32};
 
 use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
@@ -144,11 +145,24 @@ pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), &'static str
     }
 }
 
-const EXPECTED: &str =
-    "expected a maximum for some levels, like site=2,host=1, or for all four, like 2.2.1.1";
+/// Parses `N` or `SERVICE=N`. The name `*` stands for all services.
+pub(crate) fn max_load(text: &str) -> Result<(String, NonZeroU32), &'static str> {
+    let (name, number) = text.rsplit_once('=').unwrap_or(("*", text));
+    match (name.trim(), number.trim().parse()) {
+        (name, Ok(number)) if !name.is_empty() => Ok((name.to_owned(), number)),
+        _ => Err("expected a number of bases above 0, like 5000 for all services or host1=3000"),
+    }
+}
 
-/// The maximum number of replicas of a base in a domain, by level.
-type Caps = BTreeMap<Level, u16>;
+const EXPECTED: &str = "expected a maximum for some levels or locations, like site=2,host=1 or \
+                        main=2,backup=1, or for all four levels, like 2.2.1.1";
+
+/// The maximum number of replicas of a base in a domain.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Caps {
+    pub(crate) levels: BTreeMap<Level, u16>,
+    pub(crate) domains: BTreeMap<String, NonZeroU16>,
+}
 
 pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
     let mut parts: Vec<_> = text.split(',').map(str::to_owned).collect();
@@ -158,16 +172,17 @@ pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
         let levels = Level::ALL.iter().zip(numbers);
         parts = levels.map(|(level, number)| format!("{level}={number}")).collect();
     }
-    let mut caps = Caps::new();
+    let mut caps = Caps::default();
     for part in &parts {
-        let (level, cap) = part.split_once('=').ok_or(EXPECTED)?;
-        let level: Level =
-            level.parse().map_err(|error: meta0::LocationError| error.to_string())?;
-        let cap = cap.parse().ok().filter(|&cap| cap > 0);
-        let cap =
-            cap.ok_or_else(|| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
-        if caps.insert(level, cap).is_some() {
-            return Err(format!("{level} has two numbers: expected one for each level"));
+        let (name, cap) = part.rsplit_once('=').filter(|it| !it.0.is_empty()).ok_or(EXPECTED)?;
+        let (name, cap) = (name.trim(), cap.trim().parse::<NonZeroU16>());
+        let cap = cap.map_err(|_| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
+        let is_repeated = match name.to_lowercase().trim_end_matches('s').parse() {
+            Ok(level) => caps.levels.insert(level, cap.get()).is_some(),
+            Err(_) => caps.domains.insert(name.to_owned(), cap).is_some(),
+        };
+        if is_repeated {
+            return Err(format!("{name} has two numbers: expected one"));
         }
     }
     Ok(caps)

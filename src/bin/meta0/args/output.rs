@@ -1,13 +1,13 @@
 //! The arguments for the output of a command: reports, web pages, pictures and plans.
 
 use clap::{Args, ValueEnum, ValueHint};
-use meta0::{Level, Plan, Rules};
+use meta0::{Plan, PrefixMapping, Rules, Topology};
 
 use crate::args::at_least;
 use crate::failure::Failure;
 use crate::input::Placement;
 use crate::output::{Named, Output};
-use crate::safety::{check_undamaged, data_keeping_rules, spread_undamaged, tolerating_rules};
+use crate::safety::keeping_tolerance;
 
 /// The namespace in the steps of a plan file, if the user names none.
 pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
@@ -97,24 +97,23 @@ pub(crate) struct PlanArgs {
 }
 
 impl PlanArgs {
-    /// The rules for the plan. `--keep-tolerance` adds caps, so that the cluster keeps its quorums
-    /// and its data in the same losses as before.
+    /// The rules for the plan. `--keep-tolerance` adds caps to them and to the cluster, so that it
+    /// keeps its quorums and its data in the same losses as before.
     pub(crate) fn effective_rules(
         &self,
         rules: Rules,
-        before: Placement<'_>,
+        mapping: &PrefixMapping,
+        cluster: &mut Topology,
     ) -> Result<Rules, Failure> {
         if !self.keep_tolerance {
             return Ok(rules);
         }
-        let was = check_undamaged(before, rules, None);
-        let kept = tolerating_rules(rules, |level| was.tolerated(level), Level::ALL.into_iter());
-        kept.map(|rules| data_keeping_rules(rules, &spread_undamaged(before, rules, None))).map_err(
-            |obstacle| {
-                Failure::new(format!("--keep-tolerance: {obstacle}"))
-                    .hint("leave it out: the report then says which losses --at-most can prevent")
-            },
-        )
+        let (rules, capped) = keeping_tolerance(rules, (mapping, cluster)).map_err(|obstacle| {
+            Failure::new(format!("--keep-tolerance: {obstacle}"))
+                .hint("leave it out: the report then says which losses --at-most can prevent")
+        })?;
+        *cluster = capped;
+        Ok(rules)
     }
 
     /// Hints that the caps of `--keep-tolerance` may be the reason why there is no plan.

@@ -1,6 +1,7 @@
 //! The rules of a mapping, from options and a rules file.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::{env, fmt};
 
@@ -11,7 +12,7 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{LoadLevel, at_most, file, load_level, name, replicas, weight};
+use crate::args::{Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight};
 use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
@@ -66,9 +67,14 @@ pub(crate) struct RuleArgs {
     pub(crate) degradation: Option<Degradation>,
 
     /// Maximum number of replicas of a base in a domain: site=2,host=1, or 2.2.1.1 from site to
-    /// volume
+    /// volume, or main=2,backup=1 for named domains
     #[arg(long, value_name = "CAPS", value_parser = at_most, allow_hyphen_values = true)]
-    pub(crate) at_most: Option<BTreeMap<Level, u16>>,
+    pub(crate) at_most: Option<Caps>,
+
+    /// Maximum number of bases on each service, or on those of an address, ID or location. Can be
+    /// repeated
+    #[arg(long, value_name = "[SERVICE=]N", value_parser = max_load, allow_negative_numbers = true)]
+    pub(crate) max_load: Vec<(String, NonZeroU32)>,
 
     /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and
     /// hosts as a bootstrap does. Without it, plans do this only where it costs no move
@@ -228,6 +234,8 @@ impl RuleArgs {
     fn add(&mut self, file: &Input, removed: &[String]) -> Result<(), Failure> {
         let loaded = read_without(file, removed)?;
         let typed = self.drain.iter().chain(&self.hold).chain(self.weight.iter().map(|it| &it.0));
+        let capped = self.at_most.iter().flat_map(|caps| caps.domains.keys());
+        let typed = typed.chain(capped).chain(self.max_load.iter().map(|it| &it.0));
         let mut untyped = loaded.clone();
         untyped.remove_names(&typed.cloned().collect::<Vec<_>>());
         let whole = loaded.weight.into_iter().map(|(name, weight)| (name, weight.into()));
@@ -238,7 +246,10 @@ impl RuleArgs {
             ("--hold", "held", loaded.held.len(), self.hold.len()),
             ("--hold-base", "held_bases", loaded.held_bases.len(), self.hold_base.len()),
             ("--weight", "weight", weights.len(), self.weight.len()),
+            ("--max-load", "max_load", loaded.max_load.len(), self.max_load.len()),
+            ("--at-most", "at_most", usize::from(self.at_most.is_none()), 0),
         ];
+        let caps = loaded.at_most.map(|levels| Caps { levels, domains: loaded.at_most_in });
         let origins = origins.into_iter().filter(|&(_, _, loaded, _)| loaded > 0);
         let origins = origins.map(|(option, key, _, typed)| match typed {
             0 => (option, format!("{file}: {key}")),
@@ -262,7 +273,7 @@ impl RuleArgs {
             fill("min_dist", &mut self.min_dist, loaded.min_dist),
             fill("level", &mut self.level, loaded.level.map(LoadLevel::Domains).or(cluster_level)),
             fill("degradation", &mut self.degradation, loaded.degradation),
-            fill("at_most", &mut self.at_most, loaded.at_most),
+            fill("at_most", &mut self.at_most, caps),
             fill("spread", &mut self.spread, loaded.spread),
             fill("tolerance", &mut self.tolerance, loaded.tolerance),
             fill("weight_from", &mut self.weight_from, loaded.weight_from),
@@ -270,6 +281,7 @@ impl RuleArgs {
         let overridden = overridden.into_iter().flatten().collect();
         // If a name has several weights, the last one counts.
         self.weight.splice(..0, weights);
+        self.max_load.splice(..0, loaded.max_load);
         self.drain.extend(loaded.drained);
         self.hold.extend(loaded.held);
         self.hold_base.extend(loaded.held_bases);
@@ -313,14 +325,18 @@ impl RuleArgs {
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
             spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _, replaced: _,
-            wants_stats: _,
+            wants_stats: _, max_load,
         } = self.clone();
         let mut file = RulesFile::default();
         (file.replicas, file.digits, file.min_dist, file.spread) =
             (replicas, digits, min_dist, spread);
         (file.level, file.cluster_level) =
             (level.and_then(LoadLevel::domains), level == Some(LoadLevel::Cluster));
-        (file.degradation, file.at_most, file.tolerance) = (degradation, at_most, tolerance);
+        (file.degradation, file.tolerance) = (degradation, tolerance);
+        if let Some(Caps { levels, domains }) = at_most {
+            (file.at_most, file.at_most_in) = (Some(levels), domains);
+        }
+        file.max_load = max_load.into_iter().collect();
         file.decimal_weight = weight.into_iter().collect();
         let whole =
             file.decimal_weight.iter().filter_map(|(name, it)| Some((name.clone(), it.whole()?)));
@@ -332,8 +348,8 @@ impl RuleArgs {
         file
     }
 
-    /// The cluster with the weights of these rules. The unknown services of `mapping` can be named
-    /// too.
+    /// The cluster with the weights, maximum loads and named caps of these rules. The unknown
+    /// services of `mapping` can be named too.
     pub(crate) fn weigh(
         &self,
         cluster: &Cluster,
@@ -345,6 +361,8 @@ impl RuleArgs {
         weighed.map_err(|mut error| {
             error.key = match error.key.strip_prefix("weight_from") {
                 Some(tag) => format!("--weight-from{tag}"),
+                None if error.key == "at_most" => self.origin("--at-most"),
+                None if error.key == "max_load" => self.origin("--max-load"),
                 None => self.origin("--weight"),
             };
             error.into()
@@ -354,9 +372,10 @@ impl RuleArgs {
     /// The rules file with these arguments, without obsolete names.
     pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
         let mut rules = self.clone();
-        // A service can have one weight by ID and one by address. The last counts, but a file has
+        // A service can have one number by ID and one by address. The last counts, but a file has
         // no order, so both get the same key.
-        for (name, _) in &mut rules.weight {
+        let limited = rules.max_load.iter_mut().map(|it| &mut it.0);
+        for name in rules.weight.iter_mut().map(|it| &mut it.0).chain(limited) {
             let service = find_service(naming.cluster, name);
             if let Some(service) = service.filter(|_| naming.cluster.in_location(name).is_empty()) {
                 service.address().clone_into(name);
@@ -429,6 +448,7 @@ pub(crate) fn reject_held_and_drained(
 fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> {
     let mut rules: RulesFile = file.read_object(FileKind::RULES)?;
     let weighted = rules.weight.keys().chain(rules.decimal_weight.keys());
+    let weighted = weighted.chain(rules.at_most_in.keys()).chain(rules.max_load.keys());
     let names = rules.drained.iter().chain(&rules.held).chain(weighted).chain(&rules.held_bases);
     if let Some(name) = removed.iter().find(|&name| names.clone().all(|it| it != name)) {
         return Err(Failure::new(format!("--remove: {file} doesn't name {name:?}"))

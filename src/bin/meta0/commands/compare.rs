@@ -12,7 +12,8 @@ use crate::input::{Input, Placement};
 use crate::notes::Note;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, rules_text, weights_text,
+    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, max_load_text, rules_text,
+    weights_text,
 };
 use crate::topology::named_levels;
 use crate::words::{caps_text, if_any, plural, quoted_path};
@@ -118,15 +119,16 @@ impl Side<'_> {
     fn text(self) -> String {
         let weights =
             weights_text(self.cluster, self.rule_args).map(|it| format!(", weights {it}"));
-        rules_text(self.rules, self.rule_args.tolerance()) + &weights.unwrap_or_default()
+        rules_text(self.rules, self.cluster, self.rule_args.tolerance())
+            + &weights.unwrap_or_default()
     }
 
     /// The name of each rule, whether it is given, and its value.
-    fn values(self) -> [(&'static str, bool, String); 8] {
+    fn values(self) -> [(&'static str, bool, String); 9] {
         let Self { rule_args, rules, cluster } = self;
         let level =
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
-        let caps = caps_text(|level| rules.get_at_most(level));
+        let caps = caps_text(rules, cluster.at_most());
         let caps = if caps.is_empty() { "none".to_owned() } else { caps };
         let has_weights = !rule_args.weight.is_empty() || rule_args.weight_from.is_some();
         [
@@ -135,6 +137,11 @@ impl Side<'_> {
             ("level", rule_args.level.is_some(), level),
             ("degradation", rule_args.degradation.is_some(), rules.get_degradation().to_string()),
             ("at_most", rule_args.at_most.is_some(), caps),
+            (
+                "max_load",
+                !rule_args.max_load.is_empty(),
+                max_load_text(cluster).unwrap_or("none".to_owned()),
+            ),
             ("spread", rule_args.spread.is_some(), rules.is_spread().to_string()),
             ("tolerance", rule_args.tolerance.is_some(), rule_args.tolerance().to_string()),
             ("weight", has_weights, weights_text(cluster, rule_args).unwrap_or("equal".to_owned())),

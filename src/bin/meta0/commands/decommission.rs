@@ -98,7 +98,9 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         note.hint = Some("`meta0 rebalance --drain` restores the quorum first".to_owned());
     }
     notes.extend(refill_note(&args.leavers, rule_args, context.naming())?);
-    let replan = &|rules| task.plan(topology, rules, bases.as_deref()).map_err(|it| it.to_string());
+    let replan = &|rules, cluster: &Topology| {
+        task.plan(cluster, rules, bases.as_deref()).map_err(|it| it.to_string())
+    };
     let options = &context.options.clone().hold_bases(immovable);
     context.deliver("decommission", Planned { plan, options, replan, is_restricted: true, notes })
 }
@@ -116,7 +118,8 @@ impl<'a> Decommission<'a> {
     fn new(args: &'a DecommissionArgs) -> Result<(Self, Option<Vec<Base>>), Failure> {
         let input = &args.input;
         let (files, rules) = (PlanFiles::from_args(&args.plan, input)?, input.rules.to_rules()?);
-        let (cluster, mapping) = input.read()?;
+        let (mut cluster, mapping) = input.read()?;
+        let rules = args.plan.effective_rules(rules, &mapping, &mut cluster.topology)?;
         let before @ (_, topology) = (&mapping, &cluster.topology);
         let naming = Naming { cluster: topology, mapping: Some(&mapping) };
         let named = naming.all("", &args.leavers)?;
@@ -131,7 +134,7 @@ impl<'a> Decommission<'a> {
             bases_to_move(args, before, &named, &[&emptied[..], &held].concat())?;
         // Without --base, the leaving services count as drained, even if they keep dead bases.
         let leavers = if args.base.is_none() { named.clone() } else { Vec::new() };
-        let options = RebalanceOptions::new(args.plan.effective_rules(rules, before)?);
+        let options = RebalanceOptions::new(rules);
         let options = options.tolerance(input.rules.tolerance()).hold(held).hold_bases(kept);
         let options = options.drain(drained).drain(&leavers);
         let context = PlanContext {

@@ -180,7 +180,7 @@ impl LoseArgs {
 
         let repair =
             loss.plan().and_then(|plan| Some((plan, mapping.apply(plan).ok()?, loss.after()?)));
-        let replan = |rules| {
+        let replan = |rules, rest: &Topology| {
             let options = RebalanceOptions::new(rules).tolerance(rule_args.tolerance());
             mapping.rebalance(rest, &options.hold_bases(held.clone())).map_err(|it| it.to_string())
         };

@@ -140,7 +140,7 @@ fn changes(way: &Way, old: Rules) -> String {
         let value = match value {
             // This cap allows everything. It only overrides the caps of a rules file.
             Value::Object(caps) if caps.is_empty() => format!("{}={}", Level::Site, new.replicas()),
-            Value::Object(_) => caps_text(|level| new.get_at_most(level)),
+            Value::Object(_) => caps_text(new, []),
             value => value.to_string(),
         };
         format!("--{} {value}", key.replace('_', "-"))

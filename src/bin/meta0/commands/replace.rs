@@ -70,7 +70,7 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
             .caused_by(rejected));
     }
     let (old, new) = (naming.one(&args.old)?, naming.one(&args.new)?);
-    context.plan("replace", |options| mapping.replace(topology, &old, &new, &options))
+    context.plan("replace", |cluster, options| mapping.replace(cluster, &old, &new, &options))
 }
 
 /// Plans the change of addresses for `--no-copy`. The input isn't checked for dead bases and

@@ -8,7 +8,7 @@ use crate::output::{Output, Staged};
 use crate::report::Verdict;
 
 const EVERYDAY: &str = "namespace proxy digits replicas min-dist level degradation at-most \
-                        spread tolerance drain hold hold-base output";
+                        max-load spread tolerance drain hold hold-base output";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:
@@ -34,7 +34,7 @@ pub(crate) struct RulesArgs {
     #[command(flatten)]
     _services: Hidden<ListArgs>,
 
-    /// Take a drained, held or weighted name out of the file of --rules. Can be repeated
+    /// Take a service, location or base out of the file of --rules. Can be repeated
     #[arg(long, value_name = "NAME", value_parser = name())]
     remove: Vec<String>,
 

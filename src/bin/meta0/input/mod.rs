@@ -95,6 +95,7 @@ impl Input {
                 ServiceListError::Location { .. }
                 | ServiceListError::Score { .. }
                 | ServiceListError::Up { .. }
+                | ServiceListError::MaxLoad { .. }
                 | ServiceListError::Weight { .. } => failure,
                 _ => self.invalid(KIND, &text, &error),
             }

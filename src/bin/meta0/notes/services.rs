@@ -208,7 +208,7 @@ fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
     }
     // With another level, --degradation no longer sets this cap, so --at-most has to.
     let other = other.at_most(level, rules.cap(level)).ok()?;
-    Some((other, format!("--level {name} --at-most {}", caps_text(|it| other.get_at_most(it)))))
+    Some((other, format!("--level {name} --at-most {}", caps_text(other, []))))
 }
 
 /// The cap that keeps a service from getting more.

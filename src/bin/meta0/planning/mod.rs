@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use meta0::{
     Base, BreachKind, CheckOptions, CheckReport, Naming, Plan, PrefixMapping, RebalanceOptions,
-    ReplaceError, Rules,
+    ReplaceError, Topology,
 };
 
 pub(crate) use self::difference::Difference;
@@ -29,7 +29,7 @@ use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
 use crate::parallel::both;
 use crate::report::{Assessment, ReducedBases, Snapshot, Verdict};
-use crate::safety::{Crowding, Losses, Transition};
+use crate::safety::{Crowding, Losses, Replan, Transition};
 use crate::stopped::StoppedBases;
 use crate::words::quoted_option;
 
@@ -55,8 +55,7 @@ pub(crate) struct PlanContext<'a> {
 pub(crate) struct Planned<'a> {
     pub(crate) plan: Plan,
     pub(crate) options: &'a RebalanceOptions,
-    /// Makes the same plan with other rules. The error is a sentence.
-    pub(crate) replan: &'a dyn Fn(Rules) -> Result<Plan, String>,
+    pub(crate) replan: Replan<'a>,
     /// As [`PlanContext::is_restricted`]. A decommission is always restricted.
     pub(crate) is_restricted: bool,
     pub(crate) notes: Vec<Note>,
@@ -71,11 +70,11 @@ impl<'a> PlanContext<'a> {
     ) -> Result<Self, Failure> {
         let files = PlanFiles::from_args(args, input)?;
         let rules = input.rules.to_rules()?;
-        let (cluster, mapping, inspection) = input.inspect(leavers)?;
+        let (mut cluster, mapping, inspection) = input.inspect(leavers)?;
         inspection.reject_warnings()?;
         let Inspection { kept, stopped, .. } = inspection;
+        let rules = args.effective_rules(rules, &mapping, &mut cluster.topology)?;
         let topology = &cluster.topology;
-        let rules = args.effective_rules(rules, (&mapping, topology))?;
         let options = input.rules.options(rules, (&mapping, topology), &kept)?;
         let leavers = Naming { cluster: topology, mapping: Some(&mapping) }.all("", leavers)?;
         Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options })
@@ -104,13 +103,13 @@ impl<'a> PlanContext<'a> {
     pub(crate) fn plan(
         &self,
         command: &'static str,
-        plan: impl Fn(RebalanceOptions) -> Result<Plan, ReplaceError>,
+        plan: impl Fn(&Topology, RebalanceOptions) -> Result<Plan, ReplaceError>,
     ) -> Result<Verdict, Failure> {
         let refused = |error| self.args.explain_failure(self.refused(error));
         let before = (&self.mapping, &self.cluster.topology);
         let holding =
             |immovable: &[Base]| self.options.clone().hold_bases(immovable.iter().copied());
-        let replan = |immovable: &[Base]| plan(holding(immovable)).map_err(refused);
+        let replan = |immovable: &[Base]| plan(before.1, holding(immovable)).map_err(refused);
         let is_complete =
             self.options.get_max_moves().or(self.options.get_max_moves_per_base()).is_none();
         let (made, immovable) =
@@ -118,11 +117,13 @@ impl<'a> PlanContext<'a> {
         let options = holding(&immovable);
         let notes = [
             self.stopped.note(&immovable, before, options.get_rules()),
-            limit_note(&made, &options, &plan),
+            limit_note(&made, &options, |options| plan(before.1, options)),
             refill_note(&self.leavers, &self.input.rules, self.naming())?,
             weight_note(&self.input.rules, self.naming())?,
         ];
-        let replan = |rules| plan(options.clone().rules(rules)).map_err(|error| error.to_string());
+        let replan = |rules, cluster: &Topology| {
+            plan(cluster, options.clone().rules(rules)).map_err(|error| error.to_string())
+        };
         let is_restricted = self.is_restricted() || !immovable.is_empty();
         let notes = notes.into_iter().flatten().collect();
         self.deliver(

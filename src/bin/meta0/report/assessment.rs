@@ -1,6 +1,9 @@
 //! The report of the commands that check or make a mapping: `check`, `bootstrap`, the planning
 //! commands, and the repair in `lose`.
 
+use std::collections::BTreeMap;
+use std::num::NonZeroU16;
+
 use meta0::{Base, BreachKind, CheckReport, Digits, Plan, Rules, ServiceLoad, Spread, Tolerance};
 use serde::Serialize;
 
@@ -114,6 +117,7 @@ impl<'a> Assessment<'a> {
         Json {
             digits: rule_args.digits(),
             rules: self.rules,
+            at_most_in: self.checks().topology.at_most().collect(),
             tolerance: rule_args.tolerance.filter(|&tolerance| tolerance != Tolerance::ZERO),
             kept: rule_args.loaded.as_ref(),
             drained: &rule_args.drain,
@@ -265,7 +269,7 @@ impl<'a> Assessment<'a> {
         let facts = [
             ("cluster", self.cluster()),
             ("mapping", self.mapping()),
-            ("rules", rules_text(self.rules, rule_args.tolerance())),
+            ("rules", rules_text(self.rules, topology, rule_args.tolerance())),
             ("file", rule_args.loaded.as_ref().map(ToString::to_string).unwrap_or_default()),
             ("drained", first_names(&rule_args.drain)),
             ("held", self.held()),
@@ -335,6 +339,8 @@ struct Json<'a> {
     digits: Digits,
     #[serde(flatten)]
     rules: Rules,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    at_most_in: BTreeMap<&'a str, NonZeroU16>,
     #[serde(skip_serializing_if = "Option::is_none")]
     tolerance: Option<Tolerance>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -20,7 +20,7 @@ pub(crate) use self::cluster::{ClusterView, Snapshot};
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::sentences::{
-    ReducedBases, Risk, minimum, rules_text, survived_losses, weights_text,
+    ReducedBases, Risk, max_load_text, minimum, rules_text, survived_losses, weights_text,
 };
 pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::verdict::Verdict;

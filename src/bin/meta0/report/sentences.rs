@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use meta0::{
-    Band, BreachKind, CheckReport, Level, Plan, Rules, Service, Spread, Tolerance, Topology,
-    WorstOptions,
+    Band, BreachKind, CheckReport, Level, Plan, Rules, Service, ServiceLoad, Spread, Tolerance,
+    Topology, WorstOptions,
 };
 use serde::Serialize;
 
@@ -14,10 +14,13 @@ use crate::input::Placement;
 use crate::safety::{stopped, worst_loss};
 use crate::terminal::BAD;
 use crate::topology::{is_up, named_levels};
-use crate::words::{agree, escaped, grouped, plural};
+use crate::words::{agree, escaped, grouped, if_any, plural};
 
-/// The rules in words.
-pub(crate) fn rules_text(rules: Rules, tolerance: Tolerance) -> String {
+/// The maximum number of named domains whose caps the rules list.
+const NAMED_CAPS: usize = 6;
+
+/// The rules in words, with those that a cluster has.
+pub(crate) fn rules_text(rules: Rules, cluster: &Topology, tolerance: Tolerance) -> String {
     let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
     let replicas = match rules.replicas() {
         1 => "1 replica".to_owned(),
@@ -37,16 +40,31 @@ pub(crate) fn rules_text(rules: Rules, tolerance: Tolerance) -> String {
         }
     }
     let caps = Level::ALL.into_iter();
-    let caps = caps.filter_map(|level| Some((level, rules.get_at_most(level)?)));
-    phrases.extend(caps.enumerate().map(|(place, (level, cap))| match place {
-        0 => format!("at most {} of a base in a {level}", plural(cap, "replica")),
-        _ => format!("{cap} in a {level}"),
+    let caps = caps.filter_map(|level| Some((format!("a {level}"), rules.get_at_most(level)?)));
+    let named = cluster.at_most().map(|(name, cap)| (escaped(name), cap.get()));
+    let more = named.clone().count().saturating_sub(NAMED_CAPS);
+    let caps = caps.chain(named.take(NAMED_CAPS));
+    phrases.extend(caps.enumerate().map(|(place, (domain, cap))| match place {
+        0 => format!("at most {} of a base in {domain}", plural(cap, "replica")),
+        _ => format!("{cap} in {domain}"),
     }));
+    phrases.extend((more > 0).then(|| format!("caps in {}", plural(more, "more domain"))));
+    phrases.extend(max_load_text(cluster).map(|text| format!("a maximum load of {text}")));
     phrases.extend(rules.is_spread().then(|| "no crowded bases".to_owned()));
     if tolerance != Tolerance::ZERO {
         phrases.push(format!("loads up to {} outside the fair share", percentage(tolerance)));
     }
     phrases.join(", ")
+}
+
+/// The maximum loads, if there are any: `140 bases`, or `100 to 140 bases on 3 services`.
+pub(crate) fn max_load_text(cluster: &Topology) -> Option<String> {
+    let limits = cluster.services().iter().filter_map(|it| Some(it.max_load()?.get()));
+    let (least, largest, count) = (limits.clone().min()?, limits.clone().max()?, limits.count());
+    let from = if least < largest { grouped(least) + " to " } else { String::new() };
+    let is_all = count == cluster.services().len();
+    let some = if is_all { String::new() } else { format!(" on {}", plural(count, "service")) };
+    Some(format!("{from}{}{some}", plural(largest, "base")))
 }
 
 /// The smallest and the largest weight, if they differ.
@@ -161,7 +179,12 @@ pub(crate) fn uneven_loads(state: &CheckReport) -> Option<String> {
         _ => ("service".to_owned(), off),
     };
     let outside = if count == 1 { "is outside its band" } else { "are outside their bands" };
-    Some(format!("loads are uneven: {} {outside}", plural(count, &noun)))
+    let is_above =
+        |it: &&ServiceLoad| it.max_load().is_some_and(|most| it.load() > most.get().into());
+    let above = if_any(state.loads().iter().filter(is_above).count(), |count| {
+        format!(", {} above the maximum load", grouped(count))
+    });
+    Some(format!("loads are uneven: {} {outside}{above}", plural(count, &noun)))
 }
 
 /// The number of bases or replicas with a kind of breach.

@@ -148,7 +148,9 @@ fn text(plan: &Plan, most: usize) -> String {
         None => lines.push(("made by", origin(word("command")).to_owned())),
     }
     lines.push(("strategy", word("strategy").to_owned()));
-    lines.extend(weights(plan, most).into_iter().map(|text| ("weight", text)));
+    lines.extend(by_number("at most", plan.at_most(), most));
+    lines.extend(by_number("max load", plan.max_loads(), most));
+    lines.extend(by_number("weight", plan.weights(), most));
     lines.extend(change_lines(plan, most));
     let lines = lines.into_iter().map(|(name, value)| (name.to_owned(), value));
     let waves = plan.waves().enumerate().take(most);
@@ -206,16 +208,19 @@ fn origin(command: &str) -> &str {
     }
 }
 
-/// A text for each weight other than 1, with its services.
-fn weights(plan: &Plan, most: usize) -> Vec<String> {
-    let mut services = BTreeMap::<_, Vec<_>>::new();
-    for (address, weight) in plan.weights() {
-        services.entry(weight).or_default().push(address);
+/// A line for each number of a setting, with the services or domains that have it.
+fn by_number<'a, T: Ord + Display>(
+    title: &'static str,
+    numbers: impl Iterator<Item = (&'a str, T)>,
+    most: usize,
+) -> Vec<(&'static str, String)> {
+    let mut named = BTreeMap::<_, Vec<_>>::new();
+    for (name, number) in numbers {
+        named.entry(number).or_default().push(name);
     }
-    let more = services.len().saturating_sub(most);
-    let text = |(weight, services)| format!("{weight} for {}", names(services, most));
-    let texts = services.into_iter().take(most).map(text);
-    texts.chain([if_any(more, |more| plural(more, "more weight") + MORE)]).collect()
+    let more = if_any(named.len().saturating_sub(most), |more| plural(more, "more number") + MORE);
+    let text = |(number, all)| format!("{number} for {}", names(all, most));
+    named.into_iter().take(most).map(text).chain([more]).map(|text| (title, text)).collect()
 }
 
 /// The lines about replaced IDs, copies and dead bases. A value can be empty.

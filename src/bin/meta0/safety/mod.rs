@@ -5,18 +5,22 @@
 //! The current mapping can be safer than its rules require, and a minimal plan keeps only what they
 //! require. To say what stricter rules cost, the program plans with them too.
 
+mod domains;
+
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::fmt;
 
 use meta0::{
-    BreachKind, CheckOptions, CheckReport, DomainsLost, Goal, Level, Plan, PrefixMapping, Rules,
-    Spread, Topology, WorstLosses, WorstOptions,
+    BreachKind, CheckOptions, CheckReport, DomainsLost, Goal, Harm, Level, Plan, PrefixMapping,
+    Rules, Spread, Topology, WorstLosses, WorstOptions,
 };
 use serde::Serialize;
 
+use self::domains::{dispensable, newly_vital, with_caps};
 use crate::input::Placement;
 use crate::topology::{are_all_up, with_up};
-use crate::words::{agree, caps_text, grouped, plural};
+use crate::words::{agree, caps_text, escaped, grouped, if_any, plural};
 
 /// The maximum number of steps of a search for the worst loss. A loss that stops bases is found
 /// early, and further steps only find a worse one.
@@ -31,9 +35,11 @@ pub(crate) struct Transition<'a> {
     pub(crate) after: Placement<'a>,
     /// The checks before and after the plan, if they are known.
     pub(crate) checks: [Option<&'a CheckReport>; 2],
-    /// Makes the plan with other rules. The error is a sentence.
-    pub(crate) replan: &'a dyn Fn(Rules) -> Result<Plan, String>,
+    pub(crate) replan: Replan<'a>,
 }
+
+/// Makes a plan again, with other rules and caps of domains. The error is a sentence.
+pub(crate) type Replan<'a> = &'a dyn Fn(Rules, &Topology) -> Result<Plan, String>;
 
 /// The losses that the cluster survives before a plan, but not after it.
 #[derive(Debug, Serialize)]
@@ -48,14 +54,18 @@ pub(crate) struct Losses {
     is_damaged: bool,
 }
 
-/// A level at which the cluster survives fewer losses after a plan than before.
+/// A level at which the cluster survives fewer losses after a plan than before: fewer domains can
+/// fail, or the loss of certain ones stops bases.
 #[derive(Debug, Serialize)]
 pub(crate) struct ToleranceDrop {
     level: Level,
     before: u32,
     /// `None` if some base has no quorum even without a loss.
     after: Option<u32>,
-    /// The number of bases without a quorum after the worst loss of `before` domains.
+    /// If `before` is 0, the domains whose loss stopped no base before. The worst comes first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    domains: Vec<String>,
+    /// The number of bases without a quorum after the worst of these losses.
     bases: u32,
     /// Whether this is certainly the worst loss.
     #[serde(skip)]
@@ -68,6 +78,8 @@ struct Prevention {
     /// The coarsest level at which the rules prevent them.
     level: Level,
     rules: Rules,
+    /// The value of `--at-most`, which also has the caps of named domains.
+    at_most: String,
     moves: usize,
     /// The number of moves of the original plan.
     #[serde(skip)]
@@ -80,7 +92,7 @@ impl Losses {
     pub(crate) fn new(transition: &Transition<'_>) -> Option<Self> {
         let Transition { rules, before, after, checks: [was, is], .. } = *transition;
         let checks = [check_undamaged(before, rules, was), check_undamaged(after, rules, is)];
-        let levels = compare(&checks, after);
+        let levels = compare(&checks, [before, after]);
         let finest = levels.last()?.level;
         let is_damaged = before.1.services().iter().any(|service| !service.is_up());
         let mut losses = Self { levels, obstacle: None, kept_by: None, is_damaged };
@@ -122,25 +134,35 @@ pub(crate) fn new_losses(
     after: Placement<'_>,
 ) -> Vec<ToleranceDrop> {
     let checks = [before, after].map(|placement| check_undamaged(placement, rules, None));
-    compare(&checks, after)
+    compare(&checks, [before, after])
 }
 
-/// Compares the checks of the clusters before and `after` a plan.
-fn compare([was, is]: &[Cow<'_, CheckReport>; 2], after: Placement<'_>) -> Vec<ToleranceDrop> {
-    let mut levels = Level::ALL.to_vec();
-    levels.retain(|&level| is.tolerated(level) < was.tolerated(level));
-    if levels.is_empty() {
-        return Vec::new();
-    }
-    let target = with_up(after.1, after.1.by_location());
+/// Compares the cluster before and after a plan, whose checks are known.
+fn compare(
+    [was, is]: &[Cow<'_, CheckReport>; 2],
+    placements @ [_, (mapping, cluster)]: [Placement<'_>; 2],
+) -> Vec<ToleranceDrop> {
     let loss = |level| {
-        let before = was.tolerated(level)?;
-        let losses = worst_loss((after.0, &target), level, before, SEARCH_STEPS);
-        let bases = losses.hurt_already() + stopped(&losses);
-        let (after, is_exact) = (is.tolerated(level), losses.is_exact());
-        Some(ToleranceDrop { level, before, after, bases, is_exact })
+        let (before, after) = (was.tolerated(level)?, is.tolerated(level));
+        if after < Some(before) {
+            let target = with_up(cluster, cluster.by_location());
+            let losses = worst_loss((mapping, &target), level, before, SEARCH_STEPS);
+            let (bases, is_exact) = (losses.hurt_already() + stopped(&losses), losses.is_exact());
+            return Some(ToleranceDrop {
+                level,
+                before,
+                after,
+                domains: Vec::new(),
+                bases,
+                is_exact,
+            });
+        }
+        let vital =
+            (after == Some(0)).then(|| newly_vital(placements, level, Harm::WithoutQuorum))?;
+        let (bases, domains) = (vital.first()?.1, vital.into_iter().map(|it| it.0).collect());
+        Some(ToleranceDrop { level, before, after, domains, bases, is_exact: true })
     };
-    levels.into_iter().filter_map(loss).collect()
+    Level::ALL.into_iter().filter_map(loss).collect()
 }
 
 /// The worst loss of `count` domains of a level, or of all if there are fewer.
@@ -187,10 +209,20 @@ impl Transition<'_> {
             Some(if Some(level) == first { losses } else { losses.min(most) })
         };
         let rules = tolerating_rules(self.rules, wanted, levels.clone())?;
-        let plan = (self.replan)(rules)?;
+        let open = levels.clone().filter(|&level| was.tolerated(level) == Some(0));
+        let cluster = &keeping_domains(self.before, rules, Harm::WithoutQuorum, open);
+        let at_most = caps_text(rules, cluster.at_most());
+        if most == 0 && lost.iter().any(|loss| loss.level >= coarsest && !loss.domains.is_empty()) {
+            return Err(format!(
+                "a base with {} survives no loss",
+                plural(rules.replicas(), "replica")
+            ));
+        }
+        let plan = (self.replan)(rules, cluster)?;
         let prevention = Prevention {
             level: coarsest,
             rules,
+            at_most,
             moves: plan.moves(),
             instead_of: self.plan.moves(),
         };
@@ -209,7 +241,14 @@ impl Transition<'_> {
             return Err("with such a cap, no change is possible".to_owned());
         }
         let leaves_more = is.breaches() > is_now.breaches();
-        if leaves_more || levels.into_iter().any(|level| is.tolerated(level) < wanted(level)) {
+        let is_lost = |level| match wanted(level) {
+            Some(0) if is.tolerated(level) == Some(0) => {
+                !newly_vital([self.before, (&after, self.after.1)], level, Harm::WithoutQuorum)
+                    .is_empty()
+            }
+            wanted => is.tolerated(level) < wanted,
+        };
+        if leaves_more || levels.into_iter().any(is_lost) {
             return Err(if is.count(BreachKind::Short) > 0 {
                 "with such a cap, some bases would lack replicas after the plan".to_owned()
             } else if leaves_more {
@@ -222,9 +261,36 @@ impl Transition<'_> {
     }
 }
 
+/// The rules and the cluster with caps for `--keep-tolerance`: the cluster then keeps its quorums and
+/// its data in the same losses as `before`. The error says why no caps do.
+pub(crate) fn keeping_tolerance(
+    rules: Rules,
+    before: Placement<'_>,
+) -> Result<(Rules, Topology), String> {
+    let (was, spread) =
+        (check_undamaged(before, rules, None), spread_undamaged(before, rules, None));
+    let rules = tolerating_rules(rules, |level| was.tolerated(level), Level::ALL.into_iter())?;
+    let rules = data_keeping_rules(rules, &spread);
+    let open = Level::ALL.into_iter().filter(|&level| was.tolerated(level) == Some(0));
+    let cluster = keeping_domains(before, rules, Harm::WithoutQuorum, open);
+    let open = Level::ALL.into_iter().filter(|&level| spread.confined(level) > 0);
+    Ok((rules, keeping_domains((before.0, &cluster), rules, Harm::Dead, open)))
+}
+
+/// The cluster with caps for the domains of some levels whose loss harms no base `before`.
+fn keeping_domains(
+    before: Placement<'_>,
+    rules: Rules,
+    harm: Harm,
+    levels: impl Iterator<Item = Level>,
+) -> Topology {
+    let domains: BTreeSet<_> = levels.flat_map(|level| dispensable(before, level, harm)).collect();
+    with_caps(before.1, rules, harm, &domains)
+}
+
 /// Adds caps with which the cluster survives the wanted number of losses of some levels. The error
 /// says why no caps do.
-pub(crate) fn tolerating_rules(
+fn tolerating_rules(
     rules: Rules,
     wanted: impl Fn(Level) -> Option<u32>,
     mut levels: impl Iterator<Item = Level>,
@@ -243,18 +309,27 @@ pub(crate) fn tolerating_rules(
 
 impl fmt::Display for ToleranceDrop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { level, before, bases, is_exact, .. } = self;
-        let lost = plural(*before, level);
+        let Self { level, before, domains, bases, is_exact, .. } = self;
+        let named = domains.first().map(|name| format!("{level} {}", escaped(name)));
+        let lost = named.unwrap_or_else(|| plural(*before, level));
         let at_least = if *is_exact { "" } else { "at least " };
         let bases = plural(*bases, "base");
-        write!(f, "the loss of {lost} can stop {at_least}{bases} after this plan, and none before")
+        let more = if_any(domains.len().saturating_sub(1), |more| {
+            format!(
+                "; {} vital too",
+                agree(more, &format!("more {level} is"), &format!("more {level}s are"))
+            )
+        });
+        write!(
+            f,
+            "the loss of {lost} can stop {at_least}{bases} after this plan, and none before{more}"
+        )
     }
 }
 
 impl Prevention {
     /// The option, the losses that it prevents, and its cost.
     fn describe(&self, losses: &[ToleranceDrop]) -> String {
-        let caps = caps_text(|level| self.rules.get_at_most(level));
         let of = match losses.first() {
             Some(first) if first.level < self.level => format!(" for {}s", self.level),
             _ => String::new(),
@@ -265,7 +340,7 @@ impl Prevention {
             others if others == self.moves => format!("the same {moves}"),
             others => format!("{moves} instead of {}", grouped(others)),
         };
-        format!("--at-most {caps} prevents this{of}, with {moves}")
+        format!("--at-most {} prevents this{of}, with {moves}", self.at_most)
     }
 }
 
@@ -314,7 +389,7 @@ pub(crate) fn spread_undamaged<'a>(
 
 /// Adds caps that keep the replicas of a base from all being in one domain, at the levels where no
 /// base is so confined `before`.
-pub(crate) fn data_keeping_rules(rules: Rules, before: &Spread) -> Rules {
+fn data_keeping_rules(rules: Rules, before: &Spread) -> Rules {
     // A cap at one level holds for the finer ones too.
     let level = Level::ALL.into_iter().find(|&level| before.confined(level) == 0);
     let cap = rules.replicas() - 1;
@@ -359,9 +434,12 @@ pub(crate) struct Crowding {
     hint: String,
 }
 
-#[derive(Debug, Clone, Copy, Serialize)]
+#[derive(Debug, Serialize)]
 struct Confined {
     level: Level,
+    /// If some bases were confined before, the domain that had none of them, and now has the most.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    domain: Option<String>,
     bases: u64,
 }
 
@@ -376,19 +454,33 @@ impl Crowding {
         };
         let was = spread_undamaged(before, rules, spreads.before.as_ref());
         let is = spread_undamaged(after, rules, Some(&spreads.now));
-        let is_new = |level: &Level| was.confined(*level) == 0 && is.confined(*level) > 0;
-        let levels = || Level::ALL.into_iter().filter(is_new);
-        let confined =
-            levels().next_back().map(|level| Confined { level, bases: is.confined(level) });
-        let (option, stricter) = match levels().next() {
-            _ if bases > 0 => ("--spread".to_owned(), Ok(rules.spread(true))),
-            Some(level) => {
-                let cap = rules.replicas() - 1;
-                (format!("--at-most {level}={cap}"), rules.at_most(level, cap))
+        let confined = |level| match [&was, &is].map(|spread| spread.confined(level)) {
+            [_, 0] => None,
+            [0, bases] => Some(Confined { level, domain: None, bases }),
+            _ => {
+                let (domain, bases) =
+                    newly_vital([before, after], level, Harm::Dead).into_iter().next()?;
+                Some(Confined { level, domain: Some(domain), bases: bases.into() })
+            }
+        };
+        let mut levels: Vec<_> = Level::ALL.into_iter().filter_map(confined).collect();
+        let cap = rules.replicas() - 1;
+        let (option, other) = match levels.first() {
+            _ if bases > 0 => {
+                ("--spread".to_owned(), Ok((transition.replan)(rules.spread(true), before.1)))
+            }
+            Some(Confined { level, domain, .. }) => {
+                let named = domain.iter().map(|_| *level);
+                let cluster = &keeping_domains(before, rules, Harm::Dead, named);
+                let capped =
+                    rules.at_most(*level, cap).map(|it| if domain.is_some() { rules } else { it });
+                let option =
+                    format!("--at-most {}", caps_text(capped.unwrap_or(rules), cluster.at_most()));
+                (option, capped.map(|rules| (transition.replan)(rules, cluster)))
             }
             None => return None,
         };
-        let other = stricter.map(transition.replan);
+        let confined = levels.pop();
         let hint = match &other {
             Ok(Ok(other)) => format!("{option} prevents this, with {}", cost(plan, other)),
             Ok(Err(obstacle)) => format!("{option} can't prevent this: {obstacle}"),
@@ -400,11 +492,13 @@ impl Crowding {
 
     /// A sentence for lost data, and one for crowded bases.
     pub(crate) fn lines(&self) -> Vec<String> {
-        let confined = self.confined.map(|Confined { level, bases }| {
-            let have = agree(bases, "base has", "bases have");
+        let confined = self.confined.as_ref().map(|Confined { level, domain, bases }| {
+            let have = agree(*bases, "base has", "bases have");
+            let named = domain.as_ref().map(|name| format!("{level} {}", escaped(name)));
+            let domain = named.unwrap_or_else(|| format!("one {level}"));
             format!(
-                "{have} all replicas in one {level} after this plan, and none before: its \
-                 loss destroys data"
+                "{have} all replicas in {domain} after this plan, and none before: its loss \
+                 destroys data"
             )
         });
         let crowded = (self.bases > 0).then(|| {
