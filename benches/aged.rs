@@ -16,46 +16,70 @@ struct Series {
     digits: u8,
     /// The domain of a host: its site, or its rack if there is one site.
     domain: fn(usize) -> usize,
+    weight: fn(usize) -> u16,
+    /// The maximum number of moves of a plan.
+    nightly: usize,
     /// The first host and the one after the last, at the start and after each rebalance.
     hosts: &'static [(usize, usize)],
 }
 
-const SERIES: [Series; 7] = [
+/// Three sites, without weights or a limit on moves.
+const SITES: Series = Series {
+    name: "",
+    digits: 3,
+    domain: |host| host % 3,
+    weight: |_| 1,
+    nightly: usize::MAX,
+    hosts: &[],
+};
+
+const ONE_FOR_EACH: &[(usize, usize)] = &[(0, 12), (0, 13), (0, 14), (0, 15)];
+
+const SERIES: [Series; 10] = [
     Series {
         name: "2 sites, 6 → 12 hosts",
         digits: 2,
         domain: |host| host % 2,
         hosts: &[(0, 6), (0, 8), (0, 10), (0, 12)],
+        ..SITES
     },
     Series {
         name: "3 sites, 12 → 30 hosts",
-        digits: 3,
-        domain: |host| host % 3,
         hosts: &[(0, 12), (0, 15), (0, 18), (0, 21), (0, 24), (0, 27), (0, 30)],
+        ..SITES
     },
+    Series { name: "3 sites, 12 → 15 hosts, one at a time", hosts: ONE_FOR_EACH, ..SITES },
+    Series { name: "the same, 200 moves a night", nightly: 200, hosts: ONE_FOR_EACH, ..SITES },
     Series {
         name: "3 sites, 12 → 20 hosts, one at a time",
-        digits: 3,
-        domain: |host| host % 3,
         hosts: &[(0, 12), (0, 13), (0, 14), (0, 15), (0, 16), (0, 17), (0, 18), (0, 19), (0, 20)],
+        ..SITES
+    },
+    Series {
+        name: "3 sites, 12 hosts and 6 of weight 3, one at a time",
+        weight: |host| if host < 12 { 1 } else { 3 },
+        hosts: &[(0, 12), (0, 13), (0, 14), (0, 15), (0, 16), (0, 17), (0, 18)],
+        ..SITES
     },
     Series {
         name: "2 → 3 sites of 6 hosts",
-        digits: 3,
         domain: |host| host / 6,
         hosts: &[(0, 12), (0, 18)],
+        ..SITES
     },
     Series {
         name: "4 → 7 racks of 6 hosts",
         digits: 4,
         domain: |host| host / 6,
         hosts: &[(0, 24), (0, 30), (0, 36), (0, 42)],
+        ..SITES
     },
     Series {
         name: "5 racks, 20 → 30 → 60 hosts",
         digits: 4,
         domain: |host| host % 5,
         hosts: &[(0, 20), (0, 30), (0, 60)],
+        ..SITES
     },
     Series {
         name: "4 racks, 16 hosts renewed, 4 at a time",
@@ -72,6 +96,7 @@ const SERIES: [Series; 7] = [
             (12, 32),
             (16, 32),
         ],
+        ..SITES
     },
 ];
 
@@ -80,8 +105,27 @@ impl Series {
         let service = |host: usize| {
             let location = format!("domain{}.host{host}.disk", (self.domain)(host));
             Service::new(host.to_string(), location.parse().unwrap())
+                .with_weight((self.weight)(host).try_into().unwrap())
         };
         Topology::new((first..end).map(service)).unwrap()
+    }
+
+    /// Rebalances until no move is left.
+    fn balance(
+        &self,
+        mut mapping: PrefixMapping,
+        hosts: (usize, usize),
+        rules: Rules,
+    ) -> PrefixMapping {
+        let (topology, options) =
+            (self.topology(hosts), RebalanceOptions::new(rules).max_moves(self.nightly));
+        loop {
+            let plan = mapping.rebalance(&topology, &options).unwrap();
+            mapping = mapping.apply(&plan).unwrap();
+            if plan.shortfall().is_none() {
+                return mapping;
+            }
+        }
     }
 
     /// The bases with all replicas in one domain, those with two or more, and the most that two
@@ -106,7 +150,7 @@ fn main() {
         "| cluster | bases | all in one site or rack | stopped by its loss | stopped by the worst two hosts |"
     );
     println!("|---|--:|--:|--:|--:|");
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
+    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST).cluster_level();
     for series in SERIES {
         let digits = Digits::try_from(series.digits).unwrap();
         let bootstrap = |hosts| {
@@ -114,8 +158,7 @@ fn main() {
             PrefixMapping::bootstrap(&series.topology(hosts), digits, &options).unwrap()
         };
         let aged = series.hosts[1..].iter().fold(bootstrap(series.hosts[0]), |mapping, &hosts| {
-            let plan = mapping.rebalance(&series.topology(hosts), &RebalanceOptions::new(rules));
-            mapping.apply(&plan.unwrap()).unwrap()
+            series.balance(mapping, hosts, rules)
         });
         let fresh = series.count(&bootstrap(*series.hosts.last().unwrap()));
         let counts = series.count(&aged).into_iter().zip(fresh);

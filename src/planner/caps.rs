@@ -37,6 +37,11 @@ impl CappedDomain {
         place.bits().wrapping_sub(first) < self.end.wrapping_sub(first)
     }
 
+    /// Its first place, and the one after its last.
+    pub(crate) const fn interval(self) -> (Place, u16) {
+        (self.first, self.end)
+    }
+
     /// The number of these places in the domain.
     #[inline]
     pub(crate) fn count(self, places: impl Iterator<Item = Place>) -> usize {
@@ -84,8 +89,7 @@ impl Tier {
     /// The interval of the domain around a place: its first place, and the one after its last.
     #[inline]
     pub(crate) fn interval(&self, place: Place) -> (Place, u16) {
-        let CappedDomain { first, end, .. } = self.0[place.index()];
-        (first, end)
+        self.0[place.index()].interval()
     }
 
     /// The number of these places in the domain around another.
@@ -218,7 +222,8 @@ impl Caps {
 ///
 /// Even caps alone allow too much. If three sites have the shares 1.01, 1.01 and 0.98, two of them
 /// have the cap 2. A bootstrap uses this for 2 % of the bases, and random moves would use it for
-/// many more. So direct moves prefer to keep the floors, without a guarantee.
+/// many more. If the third site then grows, all these bases are crowded, and it has too few moves to
+/// repair them. So plans prefer the floors too ([`flow`](super::flow)).
 #[derive(Debug)]
 pub(crate) struct Floors {
     /// The domains, with their floors in place of caps.
@@ -265,6 +270,19 @@ impl Floors {
     pub(crate) fn lacking(levels: &[Self], row: &[Place]) -> Option<CappedDomain> {
         let mut large = levels.iter().rev().flat_map(|level| &level.large);
         large.find(|domain| domain.count_in(row) < domain.cap.into()).copied()
+    }
+
+    /// The domain in which the replica at `from` has to stay, since the row would otherwise be below
+    /// a floor. For [`Place::NONE`], the domain that a new replica has to be in.
+    #[inline]
+    pub(crate) fn confining(levels: &[Self], row: &[Place], from: Place) -> CappedDomain {
+        let found = if from.is_none() {
+            Self::lacking(levels, row)
+        } else {
+            let mut around = levels.iter().rev().filter_map(|level| level.domains.around(from));
+            around.find(|domain| domain.count_in(row) <= domain.cap.into())
+        };
+        found.unwrap_or(CappedDomain::ALL)
     }
 }
 

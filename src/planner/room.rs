@@ -8,7 +8,7 @@
 
 use std::cmp::Reverse;
 
-use super::caps::{Caps, Tier};
+use super::caps::{CappedDomain, Caps, Tier};
 use crate::cluster::{CapRule, RuleSet};
 use crate::util::Place;
 
@@ -71,6 +71,22 @@ impl FullDomains {
                 }
             }
         }
+        self.remove_inner();
+    }
+
+    /// Adds all places outside a domain.
+    pub(crate) fn confine(&mut self, domain: CappedDomain) {
+        if domain == CappedDomain::ALL {
+            return;
+        }
+        let (first, end) = domain.interval();
+        self.intervals.extend((first.bits() > 0).then_some((Place::new(0), first.bits())));
+        self.intervals.extend((end < u16::MAX).then(|| (Place::new(end.into()), u16::MAX)));
+        self.remove_inner();
+    }
+
+    /// Sorts the intervals, and removes those within others.
+    fn remove_inner(&mut self) {
         self.intervals.sort_unstable_by_key(|&(first, end)| (first, Reverse(end)));
         self.intervals.dedup_by(|inner, outer| inner.1 <= outer.1);
     }

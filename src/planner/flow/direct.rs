@@ -5,7 +5,7 @@
 //! such changes in passes over the table, without the bases by service. The search does the rest. A
 //! [limited plan](crate::planner::limited) uses the same passes to repair many bases at once.
 //!
-//! All these changes keep the even caps, and most keep the [`Floors`]. Replicas in crowded domains
+//! All these changes keep the even caps and the [`Floors`]. Bases that are crowded or below a floor
 //! move first. Other bases and all new services are drawn at random.
 //!
 //! # The number of passes
@@ -105,11 +105,14 @@ impl Solver<'_> {
         let left = usize::try_from(excess.map(|&excess| excess.max(0)).sum::<i64>()).unwrap_or(0);
         let crowded = (left > 0).then(|| self.crowded_bases());
         self.crowding.at_first = crowded.as_ref().map(Vec::len);
+        let below = if left > 0 { self.bases_below_floors() } else { Vec::new() };
+        self.crowding.below_floors = below.len();
         let passes = match mixing {
             Mixing::Free => passes(left, self.bases.width, self.bases.changed.len()),
             Mixing::FewMovesPerBase | Mixing::None => 1,
         };
-        let optional = OptionalMoves { left, crowded: crowded.unwrap_or_default(), mixing, passes };
+        let optional =
+            OptionalMoves { left, crowded: crowded.unwrap_or_default(), below, mixing, passes };
         self.move_to(receivers, optional);
         passes
     }
@@ -121,7 +124,13 @@ impl Solver<'_> {
         let receivers = self.receivers(needed, |_, _| true);
         self.move_to(
             receivers,
-            OptionalMoves { left: 0, crowded: Vec::new(), mixing: Mixing::Free, passes: 0 },
+            OptionalMoves {
+                left: 0,
+                crowded: Vec::new(),
+                below: Vec::new(),
+                mixing: Mixing::Free,
+                passes: 0,
+            },
         );
     }
 
@@ -159,7 +168,7 @@ impl Solver<'_> {
 
     #[inline(never)]
     fn move_in_rows<const WIDTH: usize>(&mut self, receivers: Receivers, optional: OptionalMoves) {
-        let OptionalMoves { left, mut crowded, mixing, passes } = optional;
+        let OptionalMoves { left, mut crowded, mut below, mixing, passes } = optional;
         let (even, width) = (self.even_caps(), self.bases.width);
         self.bases.is_any_changed = true;
         let (rows, changed) = (&mut self.bases.rows[..], &mut self.bases.changed[..]);
@@ -180,9 +189,13 @@ impl Solver<'_> {
             left,
         };
         mover.fill_all(&mut self.short);
+        let is_free = mixing == Mixing::Free;
         while !crowded.is_empty() {
-            let is_free = mixing == Mixing::Free;
             crowded.retain(|&base| mover.left > 0 && mover.move_crowded(base as usize) && is_free);
+        }
+        below.retain(|&base| is_free || mover.changed[base as usize] == Changed::Nowhere);
+        while !below.is_empty() {
+            below.retain(|&base| mover.left > 0 && mover.move_to_floor(base as usize) && is_free);
         }
         for level in (0..floors.len()).filter(|_| left > 0) {
             for &domain in &floors[level].large {
@@ -199,6 +212,8 @@ struct OptionalMoves {
     left: usize,
     /// The crowded bases, which move first.
     crowded: Vec<u32>,
+    /// The bases below a floor, which move next.
+    below: Vec<u32>,
     mixing: Mixing,
     passes: usize,
 }
@@ -274,9 +289,29 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
         let row = &self.rows[self.cells(base)];
         let is_crowded = |place| self.even.is_crowded(row, place);
         let Some(cell) = most_overloaded(row, self.excess, is_crowded) else { return false };
-        let fits = |to| self.even.allows_replacing(row, row[cell], to).then_some(cell);
-        let found = self.receivers.draw(TRIES_TO_FILL / 2, fits);
-        found.map(|(to, cell)| self.set(base, cell, to)).is_some()
+        let goal = Floors::lacking(self.floors, row);
+        goal.is_some_and(|goal| self.move_into(base, cell, goal))
+            || self.move_into(base, cell, CappedDomain::ALL)
+    }
+
+    /// Moves a replica into a domain in which the base is below the floor. Returns whether it could.
+    fn move_to_floor(&mut self, base: usize) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let Some(goal) = Floors::lacking(self.floors, row) else { return false };
+        let may_leave =
+            |from| !goal.has(from) && Floors::confining(self.floors, row, from).has(goal.first);
+        most_overloaded(row, self.excess, may_leave)
+            .is_some_and(|cell| self.move_into(base, cell, goal))
+    }
+
+    /// Moves the replica in a cell to a service in a domain. Returns whether it could.
+    fn move_into(&mut self, base: usize, cell: usize, goal: CappedDomain) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let kept = Floors::confining(self.floors, row, row[cell]);
+        let fits =
+            |to| goal.has(to) && kept.has(to) && self.even.allows_replacing(row, row[cell], to);
+        let found = self.receivers.draw(TRIES_TO_FILL / 2, |to| fits(to).then_some(()));
+        found.map(|(to, ())| self.set(base, cell, to)).is_some()
     }
 
     /// Moves replicas out of an overloaded domain, from bases that have more than the floor there.
@@ -300,8 +335,7 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
             let Some(cell) = most_overloaded(row, self.excess, |place| domain.has(place)) else {
                 continue;
             };
-            let (from, goal) =
-                (row[cell], Floors::lacking(self.floors, row).unwrap_or(CappedDomain::ALL));
+            let (from, goal) = (row[cell], Floors::confining(self.floors, row, row[cell]));
             let fits = |to| {
                 let fits =
                     goal.has(to) && !domain.has(to) && self.even.allows_replacing(row, from, to);
@@ -326,8 +360,9 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
             if self.levels.is_empty() {
                 return most_overloaded(row, self.excess, |from| domain.has(from));
             }
-            let may_leave =
-                |from| domain.has(from) && self.levels.iter().all(|level| level.allows(from, to));
+            let may_leave = |from| {
+                domain.has(from) && self.levels.iter().all(|level| level.keeps(row, from, to))
+            };
             most_overloaded(row, self.excess, may_leave)
         };
         if let Some((to, cell)) = self.receivers.draw(TRIES_TO_MOVE, leaving) {
@@ -381,6 +416,13 @@ impl<'s> DomainExcess<'s> {
     fn allows(&self, from: Place, to: Place) -> bool {
         let [old, new] = [from, to].map(|place| self.floors.domains.interval(place).0.index());
         old == new || self.excess[old] > 0 && self.excess[new] < 0
+    }
+
+    /// Whether a move is allowed, and its row keeps the floor.
+    #[inline]
+    fn keeps(&self, row: &[Place], from: Place, to: Place) -> bool {
+        let old = self.floors.domains.around(from).unwrap_or(CappedDomain::ALL);
+        old.has(to) || self.allows(from, to) && old.count_in(row) > old.cap.into()
     }
 }
 

@@ -21,7 +21,7 @@ pub(crate) struct Solver<'a> {
     pub(crate) caps: &'a Caps,
     /// The even caps; `None` if they are those of the rules.
     pub(crate) even: Option<&'a Caps>,
-    pub(super) floors: &'a [Floors],
+    pub(crate) floors: &'a [Floors],
     /// The caps that searches and paths keep at the moment.
     pub(crate) cap_kind: CapKind,
     pub(super) crowding: Crowding,
@@ -91,7 +91,7 @@ impl<'a> Solver<'a> {
         if mixing == Mixing::None {
             self.ignore_spread();
         }
-        let cap_kinds = [CapKind::Even, CapKind::Rules];
+        let cap_kinds = [CapKind::Floors, CapKind::Even, CapKind::Rules];
         self.take_all_paths(&cap_kinds);
         let mut passes = 1;
         if self.has_source() {
@@ -129,7 +129,7 @@ impl<'a> Solver<'a> {
     /// has to be the rules. If sources are left, the layers show what they reach.
     pub(crate) fn take_all_paths(&mut self, cap_kinds: &[CapKind]) {
         for &cap_kind in cap_kinds {
-            if self.even.is_none() && cap_kind != CapKind::Rules {
+            if !self.differs(cap_kind) {
                 continue;
             }
             self.cap_kind = cap_kind;
@@ -138,8 +138,17 @@ impl<'a> Solver<'a> {
                 && self.find_layers()
                 && self.take_paths(usize::MAX, |_| true) > 0
             {
-                self.crowding.may_have_grown |= cap_kind != CapKind::Even;
+                self.crowding.may_have_grown |= cap_kind > CapKind::Even;
             }
+        }
+    }
+
+    /// Whether a kind of caps can differ from the next, which allows more.
+    pub(crate) const fn differs(&self, cap_kind: CapKind) -> bool {
+        match cap_kind {
+            CapKind::Floors => !self.floors.is_empty(),
+            CapKind::Even | CapKind::Former => self.even.is_some(),
+            CapKind::Rules => true,
         }
     }
 
@@ -294,9 +303,11 @@ pub(crate) enum Mixing {
     None,
 }
 
-/// The caps that a change of a base has to keep.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The caps that a change of a base has to keep. Each kind allows more than the one before.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum CapKind {
+    /// The even caps, and the [`Floors`].
+    Floors,
     Even,
     /// In each domain, the even cap or the number of replicas before the plan, whichever is larger.
     Former,
@@ -308,6 +319,8 @@ pub(crate) enum CapKind {
 pub(super) struct Crowding {
     /// The number of crowded bases before the direct moves, if they were counted.
     pub(super) at_first: Option<usize>,
+    /// The number of bases that were below a floor then.
+    pub(super) below_floors: usize,
     /// Whether a path may have crowded a base.
     pub(super) may_have_grown: bool,
 }

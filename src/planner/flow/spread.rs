@@ -5,14 +5,15 @@
 //!
 //! # How
 //!
-//! While the flow is solved, [direct moves](super::direct) keep the even caps, and take replicas
-//! from crowded domains first. Paths keep them too, until no such path is left. Usually no base is
-//! crowded after this. Otherwise:
+//! While the flow is solved, [direct moves](super::direct) keep the even caps and the [`Floors`].
+//! They first move bases that are crowded or below a floor. Paths keep both too, until no such path
+//! is left. Usually all bases are well spread after this. Otherwise:
 //!
-//! 1. Each crowded base makes changes that have a reduced cost of 0 and lead out of a crowded domain.
-//!    Loads are ignored, so services get an excess or a deficit.
-//! 2. Paths of tight arcs restore the loads: first those that keep the even caps, then those that
-//!    keep the former caps, then any. The flow before step 1 shows that this succeeds.
+//! 1. Each of the others makes changes that have a reduced cost of 0, and lead out of a crowded domain
+//!    or up to a floor. Loads are ignored, so services get an excess or a deficit.
+//! 2. Paths of tight arcs restore the loads: first those that keep the floors too, then those that
+//!    keep the even caps, then the former caps, then any. The flow before step 1 shows that this
+//!    succeeds.
 //!
 //! Only tight arcs are used, so the cost stays the minimum, and the potentials still prove it.
 //!
@@ -43,7 +44,7 @@ use super::bases::Changed;
 use super::solver::{CapKind, Crowding, Mixing, Solver};
 use super::sorted_services::Layer;
 use crate::mapping::{by_width, map_row};
-use crate::planner::caps::{Caps, Tier};
+use crate::planner::caps::{CappedDomain, Caps, Floors, Tier};
 use crate::util::Place;
 
 /// The maximum number of bases with several moves that are tried for one replica of a base without
@@ -61,15 +62,28 @@ impl<'a> Solver<'a> {
     #[inline]
     pub(crate) fn find_full_domains(&mut self, base: usize, leaving: Place, cap_kind: CapKind) {
         let Self { bases, full_domains, caps, .. } = self;
-        let Some(even) = self.even.filter(|_| cap_kind != CapKind::Rules) else {
-            return bases.find_full_domains(base, leaving, caps, full_domains);
-        };
-        let held = bases.without(base, leaving).chain(bases.stays(base).iter().copied());
-        if cap_kind == CapKind::Even {
-            return full_domains.fill(held, even, None);
+        let held = || bases.without(base, leaving).chain(bases.stays(base).iter().copied());
+        match (self.even, cap_kind) {
+            (Some(even), CapKind::Floors | CapKind::Even) => full_domains.fill(held(), even, None),
+            _ => bases.find_full_domains(base, leaving, caps, full_domains),
         }
-        bases.find_full_domains(base, leaving, caps, full_domains);
-        full_domains.add_former_caps(held, &bases.before.places(base), even);
+        match (self.even, cap_kind) {
+            (_, CapKind::Floors) => {
+                full_domains.confine(Floors::confining(self.floors, bases.row(base), leaving));
+            }
+            (Some(even), CapKind::Former) => {
+                full_domains.add_former_caps(held(), &bases.before.places(base), even);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a base keeps the even caps and the floors if one service replaces another.
+    #[inline]
+    pub(crate) fn keeps_spread(&self, base: usize, from: Place, to: Place) -> bool {
+        self.keeps_even_caps(base, from, to)
+            && (self.floors.is_empty()
+                || Floors::confining(self.floors, self.bases.row(base), from).has(to))
     }
 
     /// Whether a base keeps the even caps around a service that replaces another.
@@ -98,61 +112,104 @@ impl<'a> Solver<'a> {
                 *mark = row.iter().any(|&place| even.is_crowded(row, place));
             }
         }
-        if !is_crowded.iter().fold(false, |any, is_crowded| any | is_crowded) {
-            return Vec::new();
-        }
-        let order = self.random.order(is_crowded.len());
-        order.filter(|&base| is_crowded[base]).filter_map(|base| base.try_into().ok()).collect()
+        self.marked(&is_crowded)
     }
 
-    /// Makes a flow of minimum cost less crowded.
+    /// The bases that have all their replicas, but too few in a domain, in a random order.
+    pub(crate) fn bases_below_floors(&mut self) -> Vec<u32> {
+        if self.floors.is_empty() {
+            return Vec::new();
+        }
+        let (rows, width) = (&self.bases.rows[..], self.bases.width);
+        let mut is_below = vec![false; self.bases.changed.len()];
+        for &domain in self.floors.iter().flat_map(|level| &level.large) {
+            by_width!(width, WIDTH => mark_below(rows.as_chunks::<WIDTH>().0.iter(), domain, &mut is_below), else {
+                mark_below(rows.chunks_exact(width), domain, &mut is_below);
+            });
+        }
+        self.short.iter().for_each(|&(base, _)| is_below[base as usize] = false);
+        self.marked(&is_below)
+    }
+
+    /// The bases with a mark, in a random order.
+    fn marked(&mut self, marks: &[bool]) -> Vec<u32> {
+        if !marks.iter().fold(false, |any, mark| any | mark) {
+            return Vec::new();
+        }
+        let order = self.random.order(marks.len());
+        order.filter(|&base| marks[base]).filter_map(|base| base.try_into().ok()).collect()
+    }
+
+    /// Spreads the bases of a flow of minimum cost better.
     pub(super) fn uncrowd(&mut self, mixing: Mixing) {
-        let Crowding { at_first, may_have_grown } = self.crowding;
+        let Crowding { at_first, below_floors, may_have_grown } = self.crowding;
         // If all services have the same potential, only replicas that have already moved can move
         // at no cost.
         let mut potentials = self.caps.open().map(|place| self.potential(place));
         let are_equal = potentials.next().is_none_or(|first| potentials.all(|it| it == first));
-        if !may_have_grown && (are_equal || at_first == Some(0)) {
+        let may_improve = may_have_grown || !are_equal && at_first != Some(0);
+        let crowded = if may_improve { self.crowded_bases() } else { Vec::new() };
+        let may_rise = mixing == Mixing::Free && !are_equal && below_floors > 0;
+        let below = if may_rise { self.bases_below_floors() } else { Vec::new() };
+        if crowded.is_empty() && below.is_empty() {
             return;
         }
-        let crowded = self.crowded_bases();
-        if crowded.is_empty() {
-            return;
-        }
-        // A base needs a move of its own to stop being crowded. If more bases left their crowded
-        // domains than the plan has moves, the paths would only undo these changes.
-        let uncrowded = at_first.map_or(0, |at_first| at_first.saturating_sub(crowded.len()));
-        let moves = match mixing {
-            Mixing::Free => self.bases.total_moves().saturating_sub(uncrowded),
-            Mixing::FewMovesPerBase | Mixing::None => 0,
-        };
+        // A base needs a move of its own to improve. If more bases changed than the plan has moves,
+        // the paths would only undo these changes.
+        let moves = if mixing == Mixing::Free { self.bases.total_moves() } else { 0 };
+        let spare =
+            |first: usize, now: &[u32]| moves.saturating_sub(first.saturating_sub(now.len()));
         self.outdate_index();
         self.layer.fill(Layer::NONE);
         let potentials = &self.tree.potential;
         self.candidates.fill(self.caps, |place| Some((Layer::NONE, potentials[place.index()])));
         for (at, &base) in crowded.iter().enumerate() {
-            while at < moves && self.leave_crowded_domain(base, CapKind::Even) {}
+            let is_spare = at < spare(at_first.unwrap_or(0), &crowded);
+            while is_spare && self.leave_crowded_domain(base, CapKind::Even) {}
             while self.bases.moves(base as usize) > 0
                 && self.leave_crowded_domain(base, CapKind::Former)
             {}
         }
-        self.take_all_paths(&[CapKind::Even, CapKind::Former, CapKind::Rules]);
+        for &base in below.iter().take(spare(below_floors, &below)) {
+            while self.rise_to_floor(base) {}
+        }
+        self.take_all_paths(&[CapKind::Floors, CapKind::Even, CapKind::Former, CapKind::Rules]);
     }
 
     /// Moves a replica out of a domain in which a base exceeds some caps, at a reduced cost of 0.
     /// Returns whether there is such a change.
     fn leave_crowded_domain(&mut self, number: u32, cap_kind: CapKind) -> bool {
         let base = number as usize;
+        self.change_for_free(number, |solver, from| {
+            solver.even_caps().is_crowded(solver.bases.row(base), from) && {
+                solver.find_full_domains(base, from, cap_kind);
+                !solver.full_domains.allows(from)
+            }
+        })
+    }
+
+    /// Moves a replica into a domain in which a base is below the floor, at a reduced cost of 0.
+    /// Returns whether there is such a change.
+    fn rise_to_floor(&mut self, number: u32) -> bool {
+        let base = number as usize;
+        let Some(goal) = Floors::lacking(self.floors, self.bases.row(base)) else { return false };
+        self.change_for_free(number, |solver, from| {
+            solver.find_full_domains(base, from, CapKind::Floors);
+            solver.full_domains.confine(goal);
+            !goal.has(from)
+        })
+    }
+
+    /// Replaces one replica of a base at a reduced cost of 0, if possible. `prepare` tells whether a
+    /// replica should move, and finds the full domains for this.
+    fn change_for_free(&mut self, number: u32, prepare: impl Fn(&mut Self, Place) -> bool) -> bool {
+        let base = number as usize;
         for cell in 0..self.bases.width {
             let from = self.bases.row(base)[cell];
             if from.is_none()
                 || self.bases.before.is_fixed(base, cell, from)
-                || !self.even_caps().is_crowded(self.bases.row(base), from)
+                || !prepare(self, from)
             {
-                continue;
-            }
-            self.find_full_domains(base, from, cap_kind);
-            if self.full_domains.allows(from) {
                 continue;
             }
             let (vacancy, start) = (self.vacancy(number, from), self.random.below(1 << 16));
@@ -232,7 +289,7 @@ impl<'a> Solver<'a> {
         }
     }
 
-    /// Lets a base take over a move away from `from`, if both bases then keep the even caps.
+    /// Lets a base take over a move away from `from`, if both bases then keep their spread.
     ///
     /// The new service must not have held the base before the plan. Otherwise the giver would save
     /// a move and the base would have none, and the flow would cost less than the minimum.
@@ -240,8 +297,8 @@ impl<'a> Solver<'a> {
         for cell in 0..self.bases.width {
             let to = self.bases.row(giver)[cell];
             let takes = self.bases.before.is_new(giver, cell, to)
-                && self.keeps_even_caps(base, from, to)
-                && self.keeps_even_caps(giver, to, from);
+                && self.keeps_spread(base, from, to)
+                && self.keeps_spread(giver, to, from);
             if takes {
                 self.bases.set(giver, cell, from);
                 self.bases.replace(base, from, to);
@@ -249,6 +306,14 @@ impl<'a> Solver<'a> {
             }
         }
         false
+    }
+}
+
+/// Marks the rows with fewer replicas in a domain than its floor.
+#[inline(never)]
+fn mark_below(rows: impl Iterator<Item: AsRef<[Place]>>, domain: CappedDomain, marks: &mut [bool]) {
+    for (row, mark) in rows.zip(marks) {
+        *mark |= domain.count_in(row.as_ref()) < domain.cap.into();
     }
 }
 

@@ -15,6 +15,7 @@ use std::ops::Range;
 use super::draft::Draft;
 use super::loads::Loads;
 use super::{NEARBY_TRIES, NEARBY_YIELD};
+use crate::planner::caps::{CappedDomain, Floors};
 use crate::planner::flow::{CapKind, Swap, most_overloaded};
 use crate::util::Place;
 
@@ -72,15 +73,17 @@ impl Balancer<'_, '_> {
     }
 
     /// Takes the tight paths, each of which has `price` moves. Those that make no load worse come
-    /// first, and among them those that keep the even caps.
+    /// first, and among them those that keep the floors and the even caps.
     ///
     /// Returns whether the potentials can be raised: sources and moves are left, but no tight path. A
     /// search can also find a path that can't be taken, because it would move a base too often.
     fn take_paths(&mut self, price: usize) -> bool {
         let Draft { solver, loads, moves_left, .. } = &mut *self.draft;
-        let even = solver.even.map(|_| (CapKind::Even, false));
-        let rules = [(CapKind::Rules, false), (CapKind::Rules, true)];
-        for (kind, may_overload) in even.into_iter().chain(rules) {
+        let harmless = [CapKind::Floors, CapKind::Even, CapKind::Rules].map(|kind| (kind, false));
+        for (kind, may_overload) in harmless.into_iter().chain([(CapKind::Rules, true)]) {
+            if !solver.differs(kind) {
+                continue;
+            }
             solver.cap_kind = kind;
             while solver.has_source() && price <= *moves_left {
                 if !solver.find_layers() {
@@ -121,7 +124,8 @@ impl Balancer<'_, '_> {
         draft.aim_at_bands();
     }
 
-    /// Makes single moves that keep the even caps and make no load worse. Crowded bases come first.
+    /// Makes single moves that keep the spread and make no load worse. Bases that are crowded or below
+    /// a floor come first.
     ///
     /// A move within a domain changes neither the load of this domain nor that of any coarser one. So
     /// each replica goes to the nearest service that lacks one.
@@ -132,17 +136,7 @@ impl Balancer<'_, '_> {
         if lacking.places.is_empty() || solver.tree.total_excess() == 0 {
             return;
         }
-        for base in solver.crowded_bases() {
-            if self.draft.moves_left == 0 || lacking.places.is_empty() {
-                return;
-            }
-            let (base, solver) = (base as usize, &self.draft.solver);
-            let row = solver.bases.row(base);
-            let is_crowded = |place| solver.even_caps().is_crowded(row, place);
-            if let Some(cell) = most_overloaded(row, &solver.tree.excess, is_crowded) {
-                self.move_replica(base, cell, &mut lacking);
-            }
-        }
+        self.spread_bases(&mut lacking);
         for pass in 0.. {
             let (before, solver) = (self.draft.moves_left, &mut self.draft.solver);
             for base in solver.random.order(solver.bases.changed.len()) {
@@ -154,7 +148,7 @@ impl Balancer<'_, '_> {
                 if (pass > 0 || !bases.is_changed(base))
                     && let Some(cell) = most_overloaded(bases.row(base), excess, |_| true)
                 {
-                    self.move_replica(base, cell, &mut lacking);
+                    self.move_replica(base, cell, None, &mut lacking);
                 }
             }
             let remaining = self.draft.solver.tree.total_excess().min(self.draft.moves_left);
@@ -164,9 +158,43 @@ impl Balancer<'_, '_> {
         }
     }
 
-    /// Moves the replica in a cell to a nearby service that lacks replicas, if there is one.
+    /// Moves replicas out of crowded domains, and then into those where a base is below the floor.
+    fn spread_bases(&mut self, lacking: &mut Lacking) {
+        for is_crowded in [true, false] {
+            let solver = &mut self.draft.solver;
+            for base in
+                if is_crowded { solver.crowded_bases() } else { solver.bases_below_floors() }
+            {
+                if self.draft.moves_left == 0 || lacking.places.is_empty() {
+                    return;
+                }
+                let (base, solver) = (base as usize, &self.draft.solver);
+                let row = solver.bases.row(base);
+                let goal = Floors::lacking(solver.floors, row);
+                let may_leave = |from| match goal {
+                    Some(goal) if !is_crowded => {
+                        !goal.has(from)
+                            && Floors::confining(solver.floors, row, from).has(goal.first)
+                    }
+                    _ => solver.even_caps().is_crowded(row, from),
+                };
+                if let Some(cell) = most_overloaded(row, &solver.tree.excess, may_leave) {
+                    self.move_replica(base, cell, goal.filter(|_| !is_crowded), lacking);
+                }
+            }
+        }
+    }
+
+    /// Moves the replica in a cell to a service that lacks replicas, if there is one: in the domain
+    /// `goal`, or else nearby.
     #[inline]
-    fn move_replica(&mut self, base: usize, cell: usize, lacking: &mut Lacking) {
+    fn move_replica(
+        &mut self,
+        base: usize,
+        cell: usize,
+        goal: Option<CappedDomain>,
+        lacking: &mut Lacking,
+    ) {
         let Draft { solver, loads, moves_left, .. } = &mut *self.draft;
         let from = solver.bases.row(base)[cell];
         let is_new = solver.bases.is_changed(base) && solver.bases.before.is_new(base, cell, from);
@@ -174,15 +202,19 @@ impl Balancer<'_, '_> {
             return;
         }
         let start = solver.random.below(1 << 16);
-        let fits = |&to: &Place| loads.allows(from, to) && solver.keeps_even_caps(base, from, to);
+        let fits = |&to: &Place| loads.allows(from, to) && solver.keeps_spread(base, from, to);
         // A replica in a crowded domain may go anywhere, since it has to leave this domain.
         let is_crowded = !solver.keeps_even_caps(base, from, from);
         let finer = if is_crowded { loads.domains(from).count().saturating_sub(1) } else { 0 };
-        let found = loads.domains(from).skip(finer).find_map(|places| {
+        let find = |places| {
             let near = lacking.within(places);
             let (last, first) = near.split_at(start.checked_rem(near.len())?);
             first.iter().chain(last).copied().take(NEARBY_TRIES).find(fits)
-        });
+        };
+        let found = match goal.map(CappedDomain::interval) {
+            Some((first, end)) => find(first.index()..end.into()),
+            None => loads.domains(from).skip(finer).find_map(find),
+        };
         let Some(to) = found else { return };
         loads.shift(from, to);
         self.tentative.add([Swap { base, from, to }], loads);
