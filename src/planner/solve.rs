@@ -37,7 +37,12 @@ impl Task<'_> {
     pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
         let (caps, fixed) = (&self.caps, std::mem::take(&mut survey.fixed_loads));
         let random = self.random(&survey.loads, &fixed);
-        let ties = TieBreakers { even: self.even.as_ref(), floors: &self.floors, random };
+        let ties = TieBreakers {
+            even: self.even.as_ref(),
+            floors: &self.floors,
+            hosts: &self.hosts,
+            random,
+        };
         let load_nodes =
             LoadNodes::new(&self.topology, &self.shares, caps, fixed, self.may_miss_bands);
         let lacking = survey.short.iter().map(|&(_, lacking)| i64::from(lacking)).sum::<i64>();

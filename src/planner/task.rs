@@ -8,7 +8,7 @@ use super::error::RebalanceError;
 use super::names::Ids;
 use super::roles::{NamedServices, Roles};
 use super::survey::{Intact, Survey};
-use crate::cluster::{Rules, ServiceIndex, Topology};
+use crate::cluster::{Level, Rules, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, TABLE_LIMIT, distinct};
 use crate::placement::{DomainCaps, Shares, Unsatisfiable};
 use crate::plan::{Origin, Plan, Proof, Settings};
@@ -46,6 +46,8 @@ pub(crate) struct Task<'a> {
     /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
     pub(super) even: Option<Caps>,
     pub(super) floors: Vec<Floors>,
+    /// The number of the host of each place. Empty if there are no floors.
+    pub(super) hosts: Vec<u16>,
     pub(crate) replicas: u16,
     /// Whether loads may have to be outside their bands.
     pub(crate) may_miss_bands: bool,
@@ -102,9 +104,11 @@ impl<'a> Task<'a> {
         let even =
             Some(caps_for(goal.rules().spread(true))).filter(|even| even.tiers != caps.tiers);
         let goal = named.resolve(goal, &mapping, &topology);
+        let floors = Floors::all(&topology, &shares, digits.count(), replicas);
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),
-            floors: Floors::all(&topology, &shares, digits.count(), replicas),
+            hosts: if floors.is_empty() { Vec::new() } else { hosts(&topology) },
+            floors,
             goal,
             mapping,
             places,
@@ -270,4 +274,10 @@ impl<'a> Task<'a> {
         let names = order.iter().map(|&id| self.name(id).into()).collect();
         (names, changes.into_iter().map(renumber).collect())
     }
+}
+
+/// The number of the host of each place.
+fn hosts(topology: &Topology) -> Vec<u16> {
+    let hosts = topology.domains(Level::Host).iter().zip(0..=u16::MAX);
+    hosts.flat_map(|(host, number)| host.members().map(move |_| number)).collect()
 }

@@ -44,7 +44,8 @@
 //!    these in passes over the table, without a search ([`direct`]).
 //! 5. Among the flows of minimum cost, the solver chooses one with few crowded bases ([`spread`]).
 //!    [`random`] numbers break other ties.
-//! 6. In a small plan, bases with several moves hand some over to bases without a move.
+//! 6. In a small plan, bases with several moves hand some over to bases without a move. So do bases
+//!    that give a new host too many in common with another ([`pairs`]).
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
 //! cost `new(t) - new(s)`. [`solver`] finds these arcs without looking at each `t`, so a search looks
@@ -141,6 +142,7 @@
 mod bases;
 mod direct;
 mod load_tree;
+mod pairs;
 mod random;
 mod search;
 mod solver;

@@ -22,6 +22,7 @@ pub(crate) struct Solver<'a> {
     /// The even caps; `None` if they are those of the rules.
     pub(crate) even: Option<&'a Caps>,
     pub(crate) floors: &'a [Floors],
+    pub(super) hosts: &'a [u16],
     /// The caps that searches and paths keep at the moment.
     pub(crate) cap_kind: CapKind,
     pub(super) crowding: Crowding,
@@ -53,7 +54,7 @@ impl<'a> Solver<'a> {
     /// the bases that then lack replicas, each with the number that it lacks.
     pub(crate) fn new(
         caps: &'a Caps,
-        TieBreakers { even, floors, random }: TieBreakers<'a>,
+        TieBreakers { even, floors, hosts, random }: TieBreakers<'a>,
         bases: Bases<'a>,
         tree: LoadTree,
         short: Vec<(u32, u16)>,
@@ -62,6 +63,7 @@ impl<'a> Solver<'a> {
             caps,
             even,
             floors,
+            hosts,
             cap_kind: CapKind::Rules,
             crowding: Crowding::default(),
             random,
@@ -111,6 +113,7 @@ impl<'a> Solver<'a> {
         if passes == 1 {
             self.spread_second_moves();
         }
+        self.separate_pairs();
         Some((self.bases, self.tree.potential))
     }
 
@@ -289,6 +292,8 @@ pub(crate) struct TieBreakers<'a> {
     /// The even caps; `None` if they are those of the rules.
     pub(crate) even: Option<&'a Caps>,
     pub(crate) floors: &'a [Floors],
+    /// The number of the host of each place. Empty if there are no floors.
+    pub(crate) hosts: &'a [u16],
     pub(crate) random: Random,
 }
 

@@ -296,16 +296,21 @@ impl<'a> Solver<'a> {
     fn take_over(&mut self, base: usize, giver: usize, from: Place) -> bool {
         for cell in 0..self.bases.width {
             let to = self.bases.row(giver)[cell];
-            let takes = self.bases.before.is_new(giver, cell, to)
-                && self.keeps_spread(base, from, to)
-                && self.keeps_spread(giver, to, from);
-            if takes {
+            if self.bases.before.is_new(giver, cell, to)
+                && self.can_take_over(base, giver, from, to)
+            {
                 self.bases.set(giver, cell, from);
                 self.bases.replace(base, from, to);
                 return true;
             }
         }
         false
+    }
+
+    /// Whether both bases keep their spread if `base` moves from one service to the other instead of
+    /// `giver`.
+    pub(super) fn can_take_over(&self, base: usize, giver: usize, from: Place, to: Place) -> bool {
+        self.keeps_spread(base, from, to) && self.keeps_spread(giver, to, from)
     }
 }
 
@@ -383,7 +388,7 @@ mod tests {
         let tree = LoadTree::new(vec![NodeSpec::ROOT; hosts.len() + 1], &vec![0; hosts.len()], 0);
         let mut solver = Solver::new(
             &caps,
-            TieBreakers { even: None, floors: &[], random: Random::new(0..0) },
+            TieBreakers { even: None, floors: &[], hosts: &[], random: Random::new(0..0) },
             held,
             tree,
             Vec::new(),

@@ -227,6 +227,7 @@ impl<'a> Problem<'a> {
         let is_repaired = unrepaired.incomplete == 0;
         if is_repaired {
             draft.solver.spread_second_moves();
+            draft.solver.separate_pairs();
             draft.aim_at_bands();
         }
         // The potentials prove nothing if some bases may not move. Nor do they if bases moved to make
