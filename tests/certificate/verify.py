@@ -7,8 +7,9 @@ LEVELS, VOID = ("root", "site", "rack", "host", "volume", "service"), (None, "",
 ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "removals", "waves",
           "lower_bound", "minimal", "certificate", "steps"}
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
-MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", "weight", "spread"},
-         "decommission": {"leaving", "bases", "strategy", "weight", "spread"}, "diff": set(),
+RULES = "weight", "spread", "max_load", "at_most_in"
+MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", *RULES},
+         "decommission": {"leaving", "bases", "strategy", *RULES}, "diff": set(),
          "undo": set(), "part": set()}
 def require(holds, message, error=SystemExit):  # ValueError where a file is bad, not the plan.
     if not holds: raise error(message)
@@ -72,13 +73,13 @@ def rise(leaves, top, limits):  # All leaves rise by weight, each until somethin
             amounts[leaf] = level * leaves[leaf]
             for x in above.pop(leaf): left[x] -= amounts[leaf]
     return amounts
-def fair_shares(paths, caps, unit, bases):  # The units rise alike, then the services by weight.
+def fair_shares(paths, cap, most, unit, bases):  # The units rise alike, then the services by weight.
     room, shares = Counter(), Counter()
     for x in sorted({path[:k] for path in paths for k in range(6)}, key=len, reverse=True):
-        room[x] = 1 if len(x) == 5 else min(caps[len(x)], room[x])
+        room[x] = min(bases, most.get(x[4], bases)) if x[4:] else min(bases * cap(x), room[x])
         if x: room[x[:-1]] += room[x]
-    require(room[()] == caps[0], f"the rules leave room for {room[()]} replicas of {caps[0]}")
-    limits = {x: Fraction(bases * most) for x, most in room.items()}
+    require(room[()] == bases * cap(()), f"the rules leave room for {room[()]} replicas")
+    limits = {x: Fraction(amount) for x, amount in room.items()}
     limits.update(rise({path[:unit]: 1 for path in paths}, 0, limits))
     for path, amount in rise(paths, unit, limits).items():
         shares.update({path[:k]: amount for k in range(1, 6)})
@@ -122,13 +123,21 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
             range(1, 5) and {level, *plan["at_most"]} <= {*LEVELS[1:5]}, "no such rule", ValueError)
     for depth, cap, _ in rules: caps[depth] = min(caps[depth], cap)
     weights = weigh(weights, plan)
-    shares = fair_shares({paths[n]: weights[n] for n in available}, caps, 0 if by_weight else unit, size)
+    named, most_load = plan.get("at_most_in", {}), plan.get("max_load", {})
+    require(all(type(n) is int and n > 0 for n in [*named.values(), *most_load.values()]), "a maximum", ValueError)
+    def own_cap(x):  # That of a named domain, if it is a rule.
+        cap = named.get(".".join(filter(None, x)) or "-", replicas) if 0 < len(x) < 5 else replicas
+        return cap if cap < replicas else 2**16
+    shares = fair_shares({paths[n]: weights[n] for n in available}, lambda x: min(caps[len(x)], own_cap(x)),
+                         most_load, 0 if by_weight else unit, size)
+    if named: rules += [(depth, -1, 2) for depth in (1, 2, 3, 4)]  # Own caps are written -1.
     if plan.get("spread"):  # The even caps, written 0, replace at_most above the volumes.
         rules = [r for r in rules if r[2] < 2 or r[0] == 4] + [(depth, 0, 2) for depth in (1, 2, 3)]
     def limit(x, cap):
         even = max(1, math.ceil(Fraction(shares[x]) / size))
-        return cap or (even if even < replicas else 2**16)
-    bands = {x: (math.floor(q * (1 - t)), math.ceil(q * (1 + t))) for x, q in shares.items()}
+        return own_cap(x) if cap < 0 else cap or (even if even < replicas else 2**16)
+    def top(x): return most_load.get(x[4], 2**62) if x[4:] else 2**62
+    bands = {x: (math.floor(q * (1 - t)), min(math.ceil(q * (1 + t)), top(x))) for x, q in shares.items()}
     chains = {n: [path[:k] for k in range(1, 6)] for n, path in paths.items()}
     def at(names): return Counter(x for n in names for x in chains.get(n, ()))
     for base, (*between, end) in states.items():
@@ -191,8 +200,10 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         fixed += [n for n in stay if n in available]
         loads += [n for _, n in placed]
     served, fixed, loads = at(choice), at(fixed), at(fixed + loads)
+    had = at(n for row in before for n in {*row}) if limited else fixed
+    require(all(loads[x] <= max(top(x), had[x]) for x in bands), "a load is above its maximum")
     for x, (low, high) in bands.items():
-        slope, most = p[x] - p[x[:-1]], total if x in served else 0
+        slope, most = p[x] - p[x[:-1]], min(total, max(top(x) - fixed[x], 0)) if x in served else 0
         turns = {0, most, low - fixed[x], high - fixed[x]}
         bound += min(price(x, fixed[x] + m) + m * slope for m in turns if 0 <= m <= most)
     bound, costs = bound + total * p[()], [price(x, loads[x]) for x in bands if price(x, loads[x])]

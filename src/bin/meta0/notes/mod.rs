@@ -4,6 +4,7 @@
 
 pub(crate) mod locations;
 pub(crate) mod meta0;
+mod pairs;
 pub(crate) mod plan;
 pub(crate) mod running;
 pub(crate) mod services;

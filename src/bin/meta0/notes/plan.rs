@@ -10,6 +10,7 @@ use meta0::{
 
 use crate::args::RuleArgs;
 use crate::failure::Failure;
+use crate::notes::pairs::pair_note;
 use crate::notes::{LAST_COPIES, Note, REMOVALS};
 use crate::safety::Transition;
 use crate::stopped::StoppedBases;
@@ -30,6 +31,7 @@ pub(crate) fn plan_notes(
         last_copies_note(transition.plan, stopped),
         waves_note(transition, checks),
         load_rise_note(transition, checks),
+        pair_note(transition, checks[1]),
     ];
     notes.into_iter().flatten().collect()
 }
