@@ -272,6 +272,26 @@ impl Floors {
         large.find(|domain| domain.count_in(row) < domain.cap.into()).copied()
     }
 
+    /// The cell whose replica should move to a domain in which the row is below the floor. `choose`
+    /// selects one among the places that pass a test.
+    ///
+    /// A replica beyond a floor comes first. One from a domain without a floor would leave the base
+    /// lacking that domain when it grows.
+    pub(crate) fn cell_for(
+        levels: &[Self],
+        row: &[Place],
+        goal: CappedDomain,
+        choose: impl Fn(&dyn Fn(Place) -> bool) -> Option<usize>,
+    ) -> Option<usize> {
+        let may_leave =
+            |from| !goal.has(from) && Self::confining(levels, row, from).has(goal.first);
+        let is_beyond = |from| {
+            let mut large = levels.iter().flat_map(|level| &level.large);
+            large.any(|domain| domain.has(from) && !domain.has(goal.first))
+        };
+        choose(&|from| may_leave(from) && is_beyond(from)).or_else(|| choose(&may_leave))
+    }
+
     /// The domain in which the replica at `from` has to stay, since the row would otherwise be below
     /// a floor. For [`Place::NONE`], the domain that a new replica has to be in.
     #[inline]

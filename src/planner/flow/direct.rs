@@ -298,10 +298,10 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
     fn move_to_floor(&mut self, base: usize) -> bool {
         let row = &self.rows[self.cells(base)];
         let Some(goal) = Floors::lacking(self.floors, row) else { return false };
-        let may_leave =
-            |from| !goal.has(from) && Floors::confining(self.floors, row, from).has(goal.first);
-        most_overloaded(row, self.excess, may_leave)
-            .is_some_and(|cell| self.move_into(base, cell, goal))
+        let cell = Floors::cell_for(self.floors, row, goal, |test| {
+            most_overloaded(row, self.excess, test)
+        });
+        cell.is_some_and(|cell| self.move_into(base, cell, goal))
     }
 
     /// Moves the replica in a cell to a service in a domain. Returns whether it could.

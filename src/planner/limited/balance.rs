@@ -170,16 +170,15 @@ impl Balancer<'_, '_> {
                 }
                 let (base, solver) = (base as usize, &self.draft.solver);
                 let row = solver.bases.row(base);
-                let goal = Floors::lacking(solver.floors, row);
-                let may_leave = |from| match goal {
-                    Some(goal) if !is_crowded => {
-                        !goal.has(from)
-                            && Floors::confining(solver.floors, row, from).has(goal.first)
-                    }
-                    _ => solver.even_caps().is_crowded(row, from),
+                let goal = Floors::lacking(solver.floors, row).filter(|_| !is_crowded);
+                let choose =
+                    |test: &dyn Fn(Place) -> bool| most_overloaded(row, &solver.tree.excess, test);
+                let cell = match goal {
+                    Some(goal) => Floors::cell_for(solver.floors, row, goal, choose),
+                    None => choose(&|from| solver.even_caps().is_crowded(row, from)),
                 };
-                if let Some(cell) = most_overloaded(row, &solver.tree.excess, may_leave) {
-                    self.move_replica(base, cell, goal.filter(|_| !is_crowded), lacking);
+                if let Some(cell) = cell {
+                    self.move_replica(base, cell, goal, lacking);
                 }
             }
         }

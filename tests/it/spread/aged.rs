@@ -84,6 +84,42 @@ fn a_growth_over_several_nights_crowds_no_base() {
     assert!(100 * worst_pair(&mapping) <= 135 * worst_pair(&bootstrap(&topology)));
 }
 
+/// The mapping after three equal sites got one host after the other, in plans of at most `most` moves.
+fn grown_in_turn(end: usize, most: usize) -> PrefixMapping {
+    let (mut mapping, options) =
+        (bootstrap(&hosts(0..12, 3)), RebalanceOptions::new(rules()).max_moves(most));
+    for topology in (13..=end).map(|end| hosts(0..end, 3)) {
+        let (fewest, mut moves) = (rebalance(&mapping, &topology).moves(), 0);
+        while moves < fewest {
+            let plan = mapping.rebalance(&topology, &options).unwrap();
+            assert!(!plan.is_empty() && plan.verify(&mapping, &topology).is_ok());
+            (mapping, moves) = (mapping.apply(&plan).unwrap(), moves + plan.moves());
+        }
+        assert_eq!((moves, rebalance(&mapping, &topology).moves()), (fewest, 0));
+    }
+    mapping
+}
+
+#[test]
+fn sites_that_grow_in_turn_end_spread_and_nearly_as_mixed_as_possible() {
+    // The last numbers are a tenth above those of a local search after each plan.
+    for (end, most, pair) in [(15, usize::MAX, 305), (15, 200, 330), (20, usize::MAX, 230)] {
+        let mapping = grown_in_turn(end, most);
+        assert!(100 * crowded(&mapping, &hosts(0..end, 3)) <= mapping.num_bases(), "{end}, {most}");
+        assert!(worst_pair(&mapping) <= pair, "{end}, {most}: {}", worst_pair(&mapping));
+    }
+}
+
+#[test]
+fn small_sites_that_grow_in_turn_survive_a_loss_again() {
+    let (digits, options) = (Digits::try_from(2).unwrap(), BootstrapOptions::new(rules()));
+    let mut mapping = PrefixMapping::bootstrap(&hosts(0..6, 3), digits, &options).unwrap();
+    for end in 7..=9 {
+        mapping = mapping.apply(&rebalance(&mapping, &hosts(0..end, 3))).unwrap();
+    }
+    assert_eq!(crowded(&mapping, &hosts(0..9, 3)), 0);
+}
+
 #[test]
 fn a_drain_crowds_no_base_in_any_way_to_plan_it() {
     let topology = hosts(0..20, 5);

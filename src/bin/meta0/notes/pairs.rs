@@ -20,13 +20,16 @@ pub(super) fn pair_note(transition: &Transition<'_>, is: &CheckReport) -> Option
     is.tolerated(Level::Host).filter(|&hosts| hosts == 1)?;
     let mut receivers = BTreeSet::new();
     for service in plan.changes().filter_map(|change| cluster.find(change.to?)) {
-        receivers.insert(cluster.domains(Level::Host)[cluster.domain_of(Level::Host, service)?].name());
+        receivers
+            .insert(cluster.domains(Level::Host)[cluster.domain_of(Level::Host, service)?].name());
         (receivers.len() <= MAX_RECEIVERS).then_some(())?;
     }
     receivers.first()?;
     let losses = worst_loss(after, Level::Host, 2, SEARCH_STEPS);
-    let worst = losses.worst().first().filter(|it| it.domains().any(|it| receivers.contains(it)))?;
-    let fresh = PrefixMapping::bootstrap(cluster, mapping.digits(), &BootstrapOptions::new(rules)).ok()?;
+    let worst =
+        losses.worst().first().filter(|it| it.domains().any(|it| receivers.contains(it)))?;
+    let fresh =
+        PrefixMapping::bootstrap(cluster, mapping.digits(), &BootstrapOptions::new(rules)).ok()?;
     let usual = stopped(&worst_loss((&fresh, cluster), Level::Host, 2, SEARCH_STEPS));
     // Among few bases, chance alone makes a difference of some times the square root.
     (worst.hurt() > usual + (usual / 2).max(3 * usual.isqrt() + 3)).then(|| {
