@@ -111,6 +111,7 @@ mod any_error;
 mod check;
 mod cluster;
 // The guide is text, for the documentation and its tests only.
+mod guards;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod mapping;
@@ -136,6 +137,7 @@ pub use cluster::{
     ToleranceError, Topology, TopologyError, count_prefixes, generate_prefixes,
     generate_short_prefixes, prefix_siblings, prefix_to_base, read_services,
 };
+pub use guards::{Confined, Mistake, Safety, ToleranceDrop};
 pub use mapping::{
     AssignError, JsonError, PrefixMapping, Rows, ServicesOf, SyntaxError, with_digits,
 };

@@ -471,6 +471,10 @@ impl fmt::Display for Plan {
             (_, 0) => moves(),
             _ => format!("{}, {removals}", moves()),
         };
-        padded(f, format_args!("{changes} in {}", count(self.ends.len(), "wave")))
+        let empty = match self.starting_empty.len() {
+            0 => String::new(),
+            bases => format!(", with {} starting empty", count(bases, "base")),
+        };
+        padded(f, format_args!("{changes} in {}{empty}", count(self.ends.len(), "wave")))
     }
 }

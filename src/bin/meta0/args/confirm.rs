@@ -1,22 +1,29 @@
-//! Checks for valid input that looks like a mistake, and the options that confirm it.
+//! The options that confirm input that looks like a mistake, and the hints that name them.
 //!
-//! The library plans for any valid input, even for a truncated dump or with a forgotten `--digits`.
-//! Such a plan can lose data. So commands that can write a plan reject this input unless an option
-//! confirms it. Other commands print a warning.
+//! Commands that can write a plan reject such input unless an option confirms it. Other commands
+//! print a warning.
+
+use std::cmp::max_by_key;
 
 use clap::{Args, ValueEnum};
-use meta0::{Base, Digits, Level, Naming, PrefixMapping, Rules, Topology, generate_prefixes};
+use meta0::{Base, Level, Mistake, Naming, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::args::rules::RuleArgs;
 use crate::failure::{Failure, missing_level_hint};
 use crate::notes::Note;
 use crate::stopped::StoppedBases;
 use crate::topology::has_level;
-use crate::words::{first_bases, first_names, grouped, plural, some_bases, sorted_names};
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
     "ns.meta1_digits of the namespace (`openio cluster local conf`, or /etc/oio/sds.conf.d/)";
+
+const DUMP_AGAIN: &str =
+    "dump the mapping again. If the bases never had services, confirm with --missing place";
+
+const LIST_AGAIN: &str = "list the services again. If the missing ones are gone, confirm with \
+                          --unknown evacuate. If they have new addresses, use `meta0 replace OLD NEW \
+                          --no-copy`";
 
 // The options that confirm input that looks like a mistake.
 #[derive(Debug, Clone, Copy, Default, Args)]
@@ -131,12 +138,8 @@ pub(crate) fn inspect(
 impl Inspector<'_> {
     /// Checks the mapping. `can_change` says which bases the command may change.
     pub(crate) fn inspect(&self, can_change: impl Fn(Base) -> bool) -> Inspection {
-        let warnings = [
-            self.check_missing(self.mapping, "the mapping"),
-            self.check_digits(self.mapping.coarser_digits()),
-            self.check_replicas(),
-        ];
-        let mut inspection = self.check_services(warnings, &can_change);
+        let (mistakes, mut inspection) = self.find(&can_change);
+        inspection.warnings = mistakes.iter().filter_map(|it| self.warning(it)).collect();
         let stuck = inspection.stopped.stuck.iter().copied();
         inspection.kept.extend(stuck.filter(|&base| can_change(base)));
         inspection.kept.sort_unstable();
@@ -150,144 +153,96 @@ impl Inspector<'_> {
         new: &PrefixMapping,
         can_change: impl Fn(Base) -> bool,
     ) -> Inspection {
-        let are_partial = [self.mapping, new].iter().all(|it| it.missing_bases().next().is_some());
-        let coarser = self.mapping.coarser_digits().zip(new.coarser_digits());
-        let warnings = [
-            self.check_missing(self.mapping, "OLD").filter(|_| !are_partial),
-            self.check_missing(new, "NEW").filter(|_| !are_partial),
-            self.check_digits(coarser.map(|(old, new)| old.max(new))),
-        ];
-        self.check_services(warnings, can_change)
+        let (old, mut inspection) = self.find(can_change);
+        let new = new.mistakes(self.cluster, &RebalanceOptions::default());
+        let is_missing = |it: &&Mistake| matches!(it, Mistake::MissingBases { .. });
+        let missing = match [&old, &new].map(|all| all.iter().find(is_missing)) {
+            [Some(it), None] => Some(("OLD", it)),
+            [None, Some(it)] => Some(("NEW", it)),
+            _ => None,
+        };
+        inspection.warnings.extend(missing.and_then(|(name, it)| {
+            self.warning(it).map(|note| Note { text: format!("{name}: {}", note.text), ..note })
+        }));
+        let fits = |it: &Mistake| {
+            if let Mistake::FewerDigits { fits, .. } = it { Some(*fits) } else { None }
+        };
+        let [old_digits, new_digits] =
+            [&old, &new].map(|all| all.iter().find(|it| fits(it).is_some()));
+        let finer =
+            old_digits.zip(new_digits).map(|(old, new)| max_by_key(old, new, |it| fits(it)));
+        let others = old
+            .iter()
+            .filter(|it| matches!(it, Mistake::UnknownServices { .. } | Mistake::DeadBases { .. }));
+        inspection
+            .warnings
+            .extend(finer.into_iter().chain(others).filter_map(|it| self.warning(it)));
+        inspection
     }
 
-    /// Adds the warnings about unknown services and dead bases to the `earlier` ones.
-    fn check_services(
-        &self,
-        earlier: [Option<Note>; 3],
-        can_change: impl Fn(Base) -> bool,
-    ) -> Inspection {
+    /// The mistakes, confirmed or not, and a result without warnings.
+    fn find(&self, can_change: impl Fn(Base) -> bool) -> (Vec<Mistake>, Inspection) {
         let stopped = StoppedBases::new((self.mapping, self.cluster));
-        let dead: Vec<_> = stopped.dead.iter().copied().filter(|&base| can_change(base)).collect();
-        let warnings = earlier.into_iter().chain([self.check_unknown(), self.check_dead(&dead)]);
+        let (dead, fixed): (Vec<_>, Vec<_>) =
+            stopped.dead.iter().partition(|&&base| can_change(base));
+        // The default replicas: a number that the user gives is no mistake.
+        let options = RebalanceOptions::default().drain(self.named).hold_bases(fixed);
         let kept = if self.confirm.dead == Dead::Recreate { Vec::new() } else { dead };
-        Inspection { warnings: warnings.flatten().collect(), kept, stopped }
+        (
+            self.mapping.mistakes(self.cluster, &options),
+            Inspection { warnings: Vec::new(), kept, stopped },
+        )
     }
 
-    /// Checks whether a mapping lacks bases. `name` stands for it in the warning.
-    fn check_missing(&self, mapping: &PrefixMapping, name: &str) -> Option<Note> {
-        let missing: Vec<_> = mapping.missing_bases().collect();
-        if missing.is_empty() || self.confirm.missing == Missing::Place {
-            return None;
-        }
-        let text = format!(
-            "{} of {} bases are missing from {name} ({}): is it a truncated dump?",
-            grouped(missing.len()),
-            grouped(mapping.num_bases()),
-            first_bases(&missing),
-        );
-        let hint = "dump the mapping again. If the bases never had services, confirm with --missing \
-                    place";
-        let Some(digits) = complete_digits(mapping) else {
-            return Some(Note::with_hint("missing", text, hint));
-        };
-        let text = format!("{text} It is complete with {}", plural(digits.get(), "digit"));
-        let hint = format!("use --digits {digits} if that is {DIGITS}. Otherwise {hint}");
-        Some(Note::with_hint("missing", text, hint))
-    }
-
-    /// Checks whether the mapping fits fewer digits. `coarser` is from
-    /// [`PrefixMapping::coarser_digits`].
-    fn check_digits(&self, coarser: Option<Digits>) -> Option<Note> {
-        let coarser = coarser?;
-        let digits = self.rules.digits();
-        let is_empty = self.mapping.names().len() == 0;
-        // All bases have the same services, so the mapping fits any number of digits.
-        let fits_all = coarser.get() == 0;
-        let is_confirmed = fits_all && self.rules.digits.is_some();
-        if self.confirm.coarser == Coarser::Split || is_empty || is_confirmed {
-            return None;
-        }
-        if fits_all {
-            let text = "all bases have the same services, so --digits can't be checked";
-            return Some(Note::with_hint("digits", text, format!("use --digits N, with {DIGITS}")));
-        }
-        let text = format!(
-            "the mapping looks like one with {}, not {digits}",
-            plural(coarser.get(), "digit")
-        );
-        let hint = format!(
-            "use --digits {coarser} if that is {DIGITS}. If it is {digits}, confirm with --coarser split"
-        );
-        Some(Note::with_hint("digits", text, hint))
-    }
-
-    /// Without --replicas, checks whether most bases have another number of replicas than the
-    /// default.
-    fn check_replicas(&self) -> Option<Note> {
-        if self.rules.replicas.is_some() {
-            return None;
-        }
-        let default = Rules::default().replicas();
-        // The number of bases by their number of replicas.
-        let mut bases = Vec::new();
-        for (_, services) in self.mapping {
-            if bases.len() <= services.len() {
-                bases.resize(services.len() + 1, 0);
+    /// The warning for a mistake, with the way to correct or confirm it. `None` if it is confirmed.
+    fn warning(&self, mistake: &Mistake) -> Option<Note> {
+        let (ConfirmArgs { missing, dead, unknown, coarser }, mut text) =
+            (self.confirm, mistake.to_string());
+        let (about, is_confirmed, hint) = match mistake {
+            Mistake::MissingBases { complete_with, .. } => {
+                let digits = complete_with
+                    .map(|it| format!("use --digits {it} if that is {DIGITS}. Otherwise "));
+                ("missing", missing == Missing::Place, digits.unwrap_or_default() + DUMP_AGAIN)
             }
-            bases[services.len()] += 1;
-        }
-        let all: usize = bases.iter().skip(1).sum();
-        let is_other = |replicas: usize| replicas > 0 && replicas != usize::from(default);
-        let mut counts = bases.into_iter().enumerate();
-        let (replicas, bases) = counts.find(|&(it, count)| is_other(it) && count * 2 > all)?;
-        let (bases, all, have) = (grouped(bases), plural(all, "base"), plural(replicas, "replica"));
-        let text = format!("{bases} of {all} have {have}, but --replicas is not given");
-        let hint =
-            format!("use --replicas {replicas} to keep this, or --replicas {default} to change it");
-        Some(Note::with_hint("replicas", text, hint))
-    }
-
-    /// Checks whether more than a tenth of all replicas are on unknown services.
-    fn check_unknown(&self) -> Option<Note> {
-        let is_unknown = |name: &str| {
-            self.cluster.find(name).is_none() && !self.named.iter().any(|named| named == name)
+            Mistake::FewerDigits { fits, .. } if fits.get() == 0 => {
+                let is_confirmed = coarser == Coarser::Split || self.rules.digits.is_some();
+                ("digits", is_confirmed, format!("use --digits N, with {DIGITS}"))
+            }
+            Mistake::FewerDigits { fits, digits, .. } => {
+                let hint = format!(
+                    "use --digits {fits} if that is {DIGITS}. If it is {digits}, confirm with --coarser split"
+                );
+                ("digits", coarser == Coarser::Split, hint)
+            }
+            Mistake::OtherReplicas { replicas, .. } => {
+                text += ", but --replicas is not given";
+                let default = Rules::default().replicas();
+                let hint = format!(
+                    "use --replicas {replicas} to keep this, or --replicas {default} to change it"
+                );
+                ("replicas", self.rules.replicas.is_some(), hint)
+            }
+            Mistake::UnknownServices { .. } => {
+                ("unknown", unknown == Unknown::Evacuate, LIST_AGAIN.to_owned())
+            }
+            Mistake::DeadBases { bases, .. } => {
+                ("dead", dead != Dead::Refuse, self.dead_hint(bases).to_owned())
+            }
+            _ => return Some(Note::new("input", text)),
         };
-        if self.confirm.unknown == Unknown::Evacuate || !self.mapping.names().any(is_unknown) {
-            return None;
-        }
-        let loads: Vec<_> = self.mapping.count_bases_by_service().collect();
-        let all: usize = loads.iter().map(|(_, bases)| bases).sum();
-        let unknown: Vec<_> =
-            loads.into_iter().filter(|&(name, bases)| bases > 0 && is_unknown(name)).collect();
-        let lost: usize = unknown.iter().map(|(_, bases)| bases).sum();
-        if lost * 10 <= all {
-            return None;
-        }
-        let (lost, all) = (grouped(lost), plural(all, "replica"));
-        let services = plural(unknown.len(), "service");
-        let names = first_names(sorted_names(unknown.iter().map(|(name, _)| name)));
-        let text = format!(
-            "{lost} of {all} are on {services} missing from the list ({names}): is it truncated, or \
-             for another namespace?"
-        );
-        let hint = "list the services again. If the missing ones are gone, confirm with --unknown \
-                    evacuate. If they have new addresses, use `meta0 replace OLD NEW --no-copy`";
-        Some(Note::with_hint("unknown", text, hint))
+        (!is_confirmed).then(|| Note::with_hint(about, text, hint))
     }
 
-    fn check_dead(&self, dead: &[Base]) -> Option<Note> {
-        let dead_ones = some_bases(dead, "base is dead", "bases are dead")?;
-        let text = dead_ones + ": none of their services is up, so nothing can be copied";
+    fn dead_hint(&self, dead: &[Base]) -> &'static str {
         let mut services = dead.iter().flat_map(|&base| self.mapping.services_of(base));
-        let hint = if services.any(|name| self.cluster.find(name).is_none()) {
+        if services.any(|name| self.cluster.find(name).is_none()) {
             "list the services again, since the list lacks some that hold these bases. If they are \
              gone, use --dead leave to keep the bases as they are, or --dead recreate to start them \
              empty on other services. Their data is then lost"
         } else {
             "use --dead leave to keep their services until one is up again, or --dead recreate to \
              start them empty on others. Their data is then lost"
-        };
-        (self.confirm.dead == Dead::Refuse).then(|| Note::with_hint("dead", text, hint))
+        }
     }
 }
 
@@ -297,12 +252,4 @@ pub(crate) fn require_level(cluster: &Topology, level: Level) -> Result<(), Fail
         return Ok(());
     }
     Err(Failure::new(format!("no location has a {level}")).hint(missing_level_hint(level)))
-}
-
-/// A smaller number of digits with which the mapping is complete, if there is one.
-fn complete_digits(mapping: &PrefixMapping) -> Option<Digits> {
-    let present = mapping.iter().filter(|(_, services)| services.len() > 0);
-    let present = present.map(|(base, _)| base.first_prefix());
-    let mut fewer = (0..mapping.digits().get()).filter_map(Digits::new);
-    fewer.find(|&digits| present.clone().eq(generate_prefixes(digits)))
 }

@@ -187,13 +187,14 @@ impl LoseArgs {
         let mut losses = None;
         if let Some((plan, after, check)) = &repair {
             let (before, target) = ((mapping, rest), plan.target(rest));
-            let (checks, replan) = ([None; 2], &replan);
+            let (safety, replan) =
+                (&plan.safety(mapping, rest, &RebalanceOptions::new(rules))?, &replan);
             losses = Losses::new(&Transition {
                 rules,
                 plan,
                 before,
                 after: (after, &target),
-                checks,
+                safety,
                 replan,
             });
             let is_restricted = !held.is_empty() || topology.put_locked().next().is_some();

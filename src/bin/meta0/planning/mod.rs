@@ -29,7 +29,7 @@ use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
 use crate::parallel::both;
 use crate::report::{Assessment, ReducedBases, Snapshot, Verdict};
-use crate::safety::{Crowding, Losses, Replan, Transition};
+use crate::safety::{Crowding, Losses, Replan, Spreads, Transition};
 use crate::stopped::StoppedBases;
 use crate::words::quoted_option;
 
@@ -146,30 +146,36 @@ impl<'a> PlanContext<'a> {
         let drained = [&self.leavers[..], options.get_drain()].concat();
         let services: Vec<_> = drained.iter().flat_map(|name| topology.select(name)).collect();
         let target = plan.target(topology).drained(&services);
-        let (result, (was, mut notes)) = both(
-            || {
-                mapping
-                    .apply(&plan)
-                    .map(|after| (after.check(&target, &check_options(options)), after))
-            },
-            || {
-                (
-                    mapping.check(topology, &check_options(options)),
-                    service_notes(&self.cluster, rules),
-                )
-            },
-        );
-        let (is, after) = result?;
-        let checks = [Some(&was), Some(&is)];
-        let transition =
-            Transition { rules, plan: &plan, before, after: (&after, &target), checks, replan };
-        let is_acceptable = is.is_clean() || is_restricted;
-        let stage = || is_acceptable.then(|| self.files.stage(&plan, before, &after)).transpose();
-        let compare = || {
-            let spreads = transition.spreads(plan.is_empty() && drained.is_empty());
-            (Losses::new(&transition), Crowding::new(&transition, &spreads), spreads)
+        let judge = || {
+            let safety = plan.safety(mapping, topology, &options.clone().drain(&self.leavers));
+            (
+                safety,
+                mapping.check(topology, &check_options(options)),
+                service_notes(&self.cluster, rules),
+            )
         };
-        let ((losses, crowding, spreads), staged) = both(compare, stage);
+        let stage = || {
+            let after = mapping.apply(&plan)?;
+            let is = after.check(&target, &check_options(options));
+            let is_acceptable = is.is_clean() || is_restricted;
+            let staged = is_acceptable.then(|| self.files.stage(&plan, before, &after)).transpose();
+            Ok::<_, Failure>((is, after, staged))
+        };
+        let ((safety, was, mut notes), result) = both(judge, stage);
+        let (safety, (is, after, staged)) = (safety?, result?);
+        let transition = Transition {
+            rules,
+            plan: &plan,
+            before,
+            after: (&after, &target),
+            safety: &safety,
+            replan,
+        };
+        let (losses, crowding) = (Losses::new(&transition), Crowding::new(&transition));
+        let spreads = Spreads {
+            before: Some(safety.spread_before.clone()),
+            now: safety.spread_after.clone(),
+        };
 
         let is_unconfirmed = self.input.confirm.unknown == Unknown::Refuse;
         notes.extend(unknown_services_note(&was, &drained).filter(|_| is_unconfirmed));

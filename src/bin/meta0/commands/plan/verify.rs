@@ -1,7 +1,7 @@
 //! `meta0 plan verify`: whether the claims of a plan are true.
 
 use clap::{Arg, Args};
-use meta0::{Goal, Naming, Verified, VerifyError};
+use meta0::{Goal, Naming, RebalanceOptions, ToleranceDrop, Verified, VerifyError};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};
@@ -9,7 +9,6 @@ use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
-use crate::safety::{ToleranceDrop, new_losses};
 use crate::words::grouped;
 
 const HELP: &str = "\
@@ -94,9 +93,8 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
             Failure::impossible("steps not verified", &error).hint(hint)
         })?),
     };
-    let after = mapping.apply(&plan)?;
-    let rules = plan.goal().map(Goal::rules).unwrap_or_default();
-    let losses = new_losses(rules, (&mapping, cluster), (&after, &plan.target(cluster)));
+    let options = RebalanceOptions::new(plan.goal().map(Goal::rules).unwrap_or_default());
+    let losses = plan.safety(&mapping, cluster, &options)?.losses;
     let verdict = if losses.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
     let steps_line = match steps {
         Some(0) => String::new(),
