@@ -38,7 +38,42 @@ pub(crate) use rows::{Tally, by_width, distinct, map_row, with_rows};
 /// The maximum number of cells of a table, including empty ones: 2^28, which take 512 MiB.
 pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 
-/// The services of each base.
+/// The services of each base, and the operations that plan their changes.
+///
+/// | task | method | result |
+/// |---|---|---|
+/// | create a mapping | [`bootstrap`](Self::bootstrap) | a valid, balanced and mixed mapping |
+/// | read and write one | [`from_json`](Self::from_json), [`to_json`](Self::to_json), [`from_rows`](Self::from_rows) | the format of OpenIO's meta0, or your own tables |
+/// | find its problems | [`check`](Self::check) | broken rules, uneven loads, and the losses that the cluster survives |
+/// | correct them | [`rebalance`](Self::rebalance) | the plan with the fewest moves |
+/// | empty services | [`decommission`](Self::decommission) | a plan that moves nothing else |
+/// | see the result of a plan | [`apply`](Self::apply) | the new mapping |
+///
+/// ```
+/// use meta0::{BootstrapOptions, CheckOptions, DecommissionOptions, RebalanceOptions};
+/// use meta0::{Digits, MinDist, PrefixMapping, Rules, Service, Topology};
+///
+/// let host = |n: u8| Service::new(format!("10.0.0.{n}:6001"), format!("host{n}.disk").parse().unwrap());
+/// let (five, six) = (Topology::new((1..=5).map(host))?, Topology::new((1..=6).map(host))?);
+/// let rules = Rules::new(3)?.min_dist(MinDist::HOST);
+/// let mapping = PrefixMapping::bootstrap(&five, Digits::try_from(2)?, &BootstrapOptions::new(rules))?;
+///
+/// // A sixth host joins, and gets its share.
+/// assert!(!mapping.check(&six, &CheckOptions::new(rules)).is_clean());
+/// let plan = mapping.rebalance(&six, &RebalanceOptions::new(rules))?;
+/// assert_eq!(plan.moves(), 128);
+/// let mapping = mapping.apply(&plan)?;
+///
+/// // The first host leaves.
+/// let plan = mapping.decommission(&six, ["host1"], &DecommissionOptions::new(rules))?;
+/// assert_eq!(mapping.apply(&plan)?.managed_bases("10.0.0.1:6001").count(), 0);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// [`mistakes`](Self::mistakes) guards against wrong input. [`replace`](Self::replace) and
+/// [`diff`](Self::diff) make other plans, and [`questions`](crate::questions) lists the what-ifs.
+///
+/// # As a value
 ///
 /// A mapping is a value without a link to a cluster. It names services by address or by service ID,
 /// and these names need not be in any topology.
@@ -48,8 +83,6 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 ///
 /// In memory, a mapping takes `2 * bases * replicas` bytes and its names, where `replicas` is that
 /// of the base that has, or had, the most.
-///
-/// # Examples
 ///
 /// ```
 /// use meta0::{Base, Digits, PrefixMapping};

@@ -1,8 +1,11 @@
 //! The operations that make a mapping or a plan, and the file with their options.
 
+// The order is that of the methods on the page of `PrefixMapping`.
 mod bootstrap;
-mod decommission;
+
 mod rebalance;
+
+mod decommission;
 mod replace;
 mod rules_file;
 

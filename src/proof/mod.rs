@@ -1,11 +1,15 @@
 //! The goal of a plan, and the certificate that no plan reaches it with fewer moves.
+//!
+//! [`Plan::verify`](crate::Plan::verify) checks a plan against both. To do this yourself, see the
+//! [guide](crate::guide::proof).
 
 mod certificate;
-mod goal;
+pub(crate) mod goal;
 
 pub use certificate::{Budget, Certificate, CertificateError};
-pub use goal::{DecommissionOptions, Goal, RebalanceOptions, Strategy};
+pub use goal::Goal;
 
 pub(crate) use certificate::{
     Counts, DOMAIN_WEIGHT, Numbers, Role, SERVICE_WEIGHT, Terms, WrongResult,
 };
+pub(crate) use goal::{DecommissionOptions, RebalanceOptions, Strategy};

@@ -1,21 +1,24 @@
 //! Carries out a plan on a running namespace, without I/O.
 //!
-//! | file | content |
-//! |---|---|
-//! | `checks.rs` | the checks before the first change |
-//! | `agenda.rs` | the jobs that the plan and the present mapping leave |
-//! | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
-//! | `meta0.rs` | how the mapping is read, so that it is up to date |
-//! | `database/` | the pure decision for one base, its conditions, and why it loses no write |
-//! | `job/`, `replicas.rs` | the work on one base: look, decide, act |
-//! | `late.rs` | the requests that may still take effect |
-//! | `hanging.rs` | the services that jobs don't ask, since a proxy would wait for them |
-//! | `run_mark.rs`, `running.rs` | the mark that tells others of a run |
-//! | `marks.rs` | what meta0 records for bases without a master |
-//! | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
-//! | `options.rs`, `report.rs` | the input and the results of a run |
-//! | `audit.rs`, `destroyed.rs` | a run without a plan: it finds and repairs missing and stray files |
-//! | `steps.rs` | the requests of a run when all goes well |
+//! A [`Run`] says which requests to send, and takes their answers. The
+//! [guide](crate::guide::carrying_out) has a complete program.
+
+// | file | content |
+// |---|---|
+// | `checks.rs` | the checks before the first change |
+// | `agenda.rs` | the jobs that the plan and the present mapping leave |
+// | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
+// | `meta0.rs` | how the mapping is read, so that it is up to date |
+// | `database/` | the pure decision for one base, its conditions, and why it loses no write |
+// | `job/`, `replicas.rs` | the work on one base: look, decide, act |
+// | `late.rs` | the requests that may still take effect |
+// | `hanging.rs` | the services that jobs don't ask, since a proxy would wait for them |
+// | `run_mark.rs`, `running.rs` | the mark that tells others of a run |
+// | `marks.rs` | what meta0 records for bases without a master |
+// | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
+// | `options.rs`, `report.rs` | the input and the results of a run |
+// | `audit.rs`, `destroyed.rs` | a run without a plan: it finds and repairs missing and stray files |
+// | `steps.rs` | the requests of a run when all goes well |
 
 mod agenda;
 mod audit;

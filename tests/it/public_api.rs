@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::{env, fs};
 
+use itertools::Itertools;
 use source::Source;
 
 /// Set, it writes the listing in place of comparing it.
@@ -34,6 +35,13 @@ fn the_public_api_is_as_listed() {
         "the public API has changed. Where that is meant, run the test with {UPDATE}=1\n\
          gone:\n{gone}\nnew:\n{new}"
     );
+}
+
+#[test]
+fn the_root_shows_few_names_and_each_name_has_one_place() {
+    let modules = Source::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).modules();
+    assert!(modules["meta0"].len() + modules.len() <= 40, "{:?}", modules["meta0"].keys());
+    assert!(modules.values().flat_map(|names| names.keys()).all_unique());
 }
 
 /// The lines that another text lacks, each with the item that it belongs to.

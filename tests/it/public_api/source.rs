@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use syn::token::Brace;
-use syn::{File, Item, ItemImpl, UseTree};
+use syn::{File, Item, ItemEnum, ItemImpl, ItemStruct, UseTree};
 
 use super::item::{Impl, has_cfg_test, header_of, is_public, members_of, name_of, text};
 
@@ -34,7 +34,7 @@ impl Source {
         source
     }
 
-    /// Every public item, ascending by name, with all that is public of it below.
+    /// The names of each module. Then every public item, ascending by name, with all that is public of it below.
     pub(super) fn listing(&self) -> String {
         let public = self.exports();
         let ours: BTreeSet<_> = self.files.values().flatten().filter_map(name_of).collect();
@@ -51,7 +51,12 @@ impl Source {
             let below = fields.into_iter().chain(below).map(|line| format!("    {line}\n"));
             format!("{}\n{}", header_of(item), below.collect::<String>())
         };
-        public.iter().map(item).collect::<Vec<_>>().join("\n")
+        let module = |(module, names): (String, BTreeMap<String, _>)| {
+            let names = names.into_keys().map(|name| format!("    {name}\n"));
+            format!("{module}\n{}", names.collect::<String>())
+        };
+        let modules = self.modules().into_iter().map(module);
+        modules.chain(public.iter().map(item)).collect::<Vec<_>>().join("\n")
     }
 
     fn item(&self, name: &str, path: &Path) -> &Item {
@@ -79,22 +84,54 @@ impl Source {
         blocks.filter(move |block| Impl(block).is_about(name, ours))
     }
 
-    /// The names that `src/lib.rs` exports, each with the file that has its item. It has
-    /// none of its own but the guide, which is text.
+    /// The names that the documentation shows, each with the file that has its item.
     fn exports(&self) -> BTreeMap<String, PathBuf> {
-        let mut exports = BTreeMap::new();
-        for item in &self.files[&self.root.join("lib.rs")] {
-            let Item::Use(used) = item else {
-                let is_text = matches!(item, Item::Mod(module) if module.ident == "guide");
-                assert!(is_text || !text(item).contains("pub "), "{}", text(item));
+        self.modules().into_values().flatten().collect()
+    }
+
+    /// The names of each public module, each with the file that has its item. The root is `meta0`.
+    /// Its hidden names are those of all modules, and the guide is only text.
+    pub(super) fn modules(&self) -> BTreeMap<String, BTreeMap<String, PathBuf>> {
+        let root = &self.files[&self.root.join("lib.rs")];
+        let mut modules = BTreeMap::from([("meta0".to_owned(), self.exported(root, &self.root))]);
+        for item in root {
+            let Item::Mod(module) = item else {
+                assert!(
+                    matches!(item, Item::Use(_)) || !text(item).contains("pub "),
+                    "{}",
+                    text(item)
+                );
                 continue;
             };
-            for path in paths(&used.tree).into_iter().filter(|_| is_public(&used.vis)) {
-                let (name, modules) = path.split_last().expect("a path has a name");
-                exports.insert(name.clone(), self.find(&self.root, modules, name));
-            }
+            let folder = self.root.join(module.ident.to_string());
+            let names = match &module.content {
+                _ if !is_public(&module.vis) || module.ident == "guide" => continue,
+                Some((_, items)) => self.exported(items, &self.root),
+                None => {
+                    let (path, items) = self.files.get_key_value(&folder.join("mod.rs")).unwrap();
+                    let own = items.iter().filter(|it| is_public_type(it)).filter_map(name_of);
+                    own.map(|name| (name, path.clone()))
+                        .chain(self.exported(items, &folder))
+                        .collect()
+                }
+            };
+            modules.insert(format!("meta0::{}", module.ident), names);
         }
-        exports
+        modules
+    }
+
+    /// The names that some items export by `pub use`. Their paths begin in a folder.
+    fn exported(&self, items: &[Item], folder: &Path) -> BTreeMap<String, PathBuf> {
+        let used = items.iter().filter_map(|item| match item {
+            Item::Use(used) if is_public(&used.vis) => Some(paths(&used.tree)),
+            _ => None,
+        });
+        let export = |path: Vec<String>| {
+            let (name, modules) = path.split_last().filter(|(name, _)| *name != "*")?;
+            let modules = modules.strip_prefix(&["crate".to_owned()]).unwrap_or(modules);
+            Some((name.clone(), self.find(folder, modules, name)))
+        };
+        used.flatten().filter_map(export).collect()
     }
 
     /// The file that has the item of a name, which a module below a folder has or
@@ -115,6 +152,10 @@ impl Source {
         let exported = exported.unwrap_or_else(|| panic!("{name} is not in {}", path.display()));
         self.find(&folder, &exported[..exported.len() - 1], name)
     }
+}
+
+fn is_public_type(item: &Item) -> bool {
+    matches!(item, Item::Struct(ItemStruct { vis, .. }) | Item::Enum(ItemEnum { vis, .. }) if is_public(vis))
 }
 
 fn parse(path: &Path) -> File {
@@ -147,7 +188,7 @@ fn paths(tree: &UseTree) -> Vec<Vec<String>> {
         }
         UseTree::Name(name) => vec![vec![name.ident.to_string()]],
         UseTree::Group(group) => group.items.iter().flat_map(paths).collect(),
-        // No item has such a name, so that an export of that kind is refused.
+        // No item has such a name, so that a renamed export is refused.
         UseTree::Rename(name) => vec![vec![format!("{} as {}", name.ident, name.rename)]],
         UseTree::Glob(_) => vec![vec!["*".to_owned()]],
     }
