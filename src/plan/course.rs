@@ -11,7 +11,7 @@ use serde::Serialize;
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::position::Position;
-use crate::plan::schedule::Senders;
+use crate::plan::senders::{Candidates, Senders};
 use crate::plan::{ApplyError, Origin, Plan};
 use crate::util::Shown;
 
@@ -51,10 +51,13 @@ impl Courses {
         Self { order: plan.order_by_base(), plan, before, senders: Senders::default() }
     }
 
-    /// Chooses the sender of each copy, among the services that are not in `down`.
-    pub(crate) fn with_senders(mut self, down: &Peers) -> Self {
+    /// Chooses the sender of each copy, among the services that are not in `down`. `sites` has
+    /// their locations, if these are known.
+    pub(crate) fn with_senders(mut self, down: &Peers, sites: Option<&Topology>) -> Self {
         let changes: Vec<_> = self.order.iter().map(|&at| self.plan.changes[at]).collect();
-        self.senders = Senders::live(&self.plan, &changes, &self.before, |it| !down.contains(it));
+        let is_up = |name: &str| !down.contains(name);
+        let candidates = Candidates::new(&self.plan, &changes, &self.before, is_up, sites);
+        self.senders = Senders::balanced(candidates);
         self
     }
 

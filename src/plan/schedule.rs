@@ -1,12 +1,12 @@
-//! Chooses the sender and the wave of each change.
+//! Chooses the wave of each change.
 //!
 //! Each change takes the first wave in which both its sender and its receiver have room.
 
 use std::collections::BTreeMap;
 
-use super::Plan;
-use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{Lists, PlanName, distinct_sorted};
+use super::senders::Senders;
+use crate::mapping::RawChange;
+use crate::util::{Lists, PlanName};
 
 /// Divides changes into waves. A wave has at most one change per base, and the limits of
 /// `capacity`. Changes of a base stay in order. Each change takes the first wave with room for it.
@@ -125,98 +125,6 @@ impl ServiceCapacity {
             }
         }
     }
-}
-
-/// The maximum number of passes of [`balance`]. Later passes gain little.
-const PASSES: usize = 8;
-
-/// The service that sends the copy of each change.
-///
-/// Any peer of a base that is up can send it. The copies are divided evenly among these peers, so
-/// that a drained service doesn't send all its bases alone. Waves, steps and runs use the same
-/// choice.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Senders {
-    /// The sender of each change, as an index into `names`. If nothing is copied, this is the
-    /// service that leaves. `None` if no such service is up.
-    pub(super) by_change: Vec<Option<u32>>,
-    pub(super) names: Vec<Box<str>>,
-}
-
-impl Senders {
-    /// Each change is sent by the service that loses the replica.
-    pub(super) fn leaving(plan: &Plan, changes: &[RawChange<PlanName>]) -> Self {
-        let from = |change: &RawChange<PlanName>| {
-            change.from.is_some().then(|| to_u32(change.from.index()))
-        };
-        Self { by_change: changes.iter().map(from).collect(), names: plan.names.clone() }
-    }
-
-    /// Chooses among the peers that are up. The changes must ascend by base. `mapping` is the one
-    /// before the plan, and has the names of the plan.
-    pub(super) fn live(
-        plan: &Plan,
-        changes: &[RawChange<PlanName>],
-        mapping: &PrefixMapping,
-        is_up: impl Fn(&str) -> bool,
-    ) -> Self {
-        let names = distinct_sorted(mapping.names().chain(plan.names.iter().map(|it| &**it)));
-        let is_up: Vec<bool> = names.iter().map(|name| is_up(name)).collect();
-        let place = |name: &str| to_u32(names.partition_point(|other| *other < name));
-        let mapping_places: Vec<_> = mapping.names().map(place).collect();
-        let plan_places: Vec<_> = plan.names.iter().map(|name| place(name)).collect();
-        let (mut choices, mut row) = (Lists::default(), Vec::new());
-        for same in changes.chunk_by(|a, b| a.base == b.base) {
-            row.clear();
-            if mapping.digits() == plan.digits {
-                let names = mapping.row(same[0].base.into()).iter();
-                row.extend(names.map(|name| mapping_places[name.index()]));
-            }
-            for change in same {
-                let from = plan_places.get(change.from.index());
-                row.retain(|name| Some(name) != from);
-                let others = if change.to.is_some() && plan.has_copies { &row[..] } else { &[] };
-                let peers = from.into_iter().chain(others).copied();
-                choices.push(peers.filter(|&peer| is_up[peer as usize]));
-                row.extend(plan_places.get(change.to.index()));
-            }
-        }
-        let by_change = balance(&choices, names.len());
-        Self { by_change, names: names.into_iter().map(Box::from).collect() }
-    }
-}
-
-/// Chooses one service from each list: the first of those that were chosen least often. The first
-/// pass is greedy, and later passes revise its choices.
-fn balance(choices: &Lists<u32>, services: usize) -> Vec<Option<u32>> {
-    let (mut chosen, mut loads) = (vec![None::<u32>; choices.len()], vec![0_usize; services]);
-    for _ in 0..PASSES {
-        let busy = loads.iter().filter(|&&load| load > 0).count();
-        let mean = loads.iter().sum::<usize>().div_ceil(busy.max(1));
-        let mut is_changed = false;
-        for (at, chosen) in chosen.iter_mut().enumerate() {
-            let load = |service: u32| loads[service as usize];
-            let least = choices.get(at).iter().copied().min_by_key(|&service| load(service));
-            // Above the mean, even a swap that only shifts the excess to another service is useful:
-            // that service may be able to shift it further.
-            let is_better = |&least: &u32| {
-                chosen.is_none_or(|it| load(least) + usize::from(load(it) <= mean) < load(it))
-            };
-            if let Some(least) = least.filter(is_better) {
-                loads[least as usize] += 1;
-                chosen.replace(least).into_iter().for_each(|old| loads[old as usize] -= 1);
-                is_changed = true;
-            }
-        }
-        if !is_changed {
-            break;
-        }
-    }
-    chosen
-}
-
-fn to_u32(place: usize) -> u32 {
-    u32::try_from(place).expect("a plan and a mapping have fewer than 2^32 names")
 }
 
 #[cfg(test)]

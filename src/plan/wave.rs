@@ -9,7 +9,8 @@ use std::fmt;
 use serde::Serialize;
 
 use super::Plan;
-use super::schedule::{Capacity, Senders, arrange};
+use super::schedule::{Capacity, arrange};
+use super::senders::{Candidates, Senders};
 use crate::cluster::{Base, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{PlanName, Shown, padded};
@@ -144,9 +145,9 @@ impl Plan {
 
     /// Like [`Plan::max_per_service`], but for the services that really send the copies.
     ///
-    /// - Each peer of a base that is up can [send its copy](Plan::steps), and the copies are
-    ///   divided evenly among them. The limit applies to this service, not to the one that loses
-    ///   the replica. So a drain takes far fewer waves.
+    /// - A peer that is up [sends each copy](Plan::steps), from the site of the receiver if one is
+    ///   there. The copies are divided evenly among these peers. The limit applies to the sender,
+    ///   not to the service that loses the replica. So a drain can take far fewer waves.
     /// - The first changes of [bases without a quorum](PrefixMapping::bases_to_revive) that still
     ///   have a replica up are placed first. So they get the first waves with room. Other changes
     ///   share these waves.
@@ -182,9 +183,9 @@ impl Plan {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Self {
-        let is_up = |name: &str| topology.find(name).is_some_and(|it| topology.at(it).is_up());
         let senders = |plan: &Self, changes: &[_]| {
-            Senders::live(plan, changes, &mapping.renamed(&plan.aliases), is_up)
+            let mapping = mapping.renamed(&plan.aliases);
+            Senders::balanced(Candidates::in_cluster(plan, changes, &mapping, topology))
         };
         let has_same_digits = mapping.digits() == self.digits;
         let first = if has_same_digits { mapping.bases_to_revive(topology) } else { Vec::new() };

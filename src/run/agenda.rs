@@ -69,7 +69,7 @@ impl Agenda {
             is_back: options.back,
             is_settling: options.settle,
             left_out: foreign,
-            ..Self::whole(courses.with_senders(dead))
+            ..Self::whole(courses.with_senders(dead, options.sites.as_ref()))
         };
         let is_begun = |it: Standing| it.row != it.course.rows[0];
         agenda.is_resumed =

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::run_mark::RunMark;
+use crate::cluster::Topology;
 
 /// The options of a [`Run`](crate::Run), which has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,6 +21,7 @@ pub struct RunOptions {
     pub(super) allow_changed: bool,
     pub(super) clients_stopped: bool,
     pub(super) mark: Option<RunMark>,
+    pub(super) sites: Option<Topology>,
 }
 
 impl RunOptions {
@@ -39,6 +41,7 @@ impl RunOptions {
             allow_changed: false,
             clients_stopped: false,
             mark: None,
+            sites: None,
         }
     }
 
@@ -114,6 +117,13 @@ impl RunOptions {
     #[must_use]
     pub fn clients_stopped(self, clients_stopped: bool) -> Self {
         Self { clients_stopped, ..self }
+    }
+
+    /// Tells the run the site of each service. It then sends each copy from the site of its
+    /// receiver, if a peer there has the master's version. Only the locations of `topology` count.
+    #[must_use]
+    pub fn sites(self, topology: Topology) -> Self {
+        Self { sites: Some(topology), ..self }
     }
 
     /// Leaves this mark in the namespace while a plan runs, and refuses to begin beside the mark of

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::agenda::Agenda;
 use super::meta0::VERSION_KEY;
 use super::{Next, Run, RunOptions, batches};
-use crate::cluster::{Base, Topology};
+use crate::cluster::{Base, Level, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError, has_quorum};
 use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
@@ -15,8 +15,8 @@ use crate::proxy::{
 };
 
 impl Plan {
-    /// Returns the requests that a [`Run`] with default options sends after its checks, if all goes
-    /// well and every base is in use.
+    /// Returns the requests that a [`Run`] sends after its checks, if all goes well and every base
+    /// is in use. Its options are the defaults, with the [sites](RunOptions::sites) of `topology`.
     ///
     /// They are for review. **Don't send them as a list:** a run decides by the answers whether it
     /// may drop a peer or remove a file. Without that, a service that restarts can lose writes.
@@ -67,14 +67,15 @@ impl Plan {
         topology: &'a Topology,
         namespace: &str,
     ) -> Result<impl Iterator<Item = Step> + use<'a>, ApplyError> {
-        self.rehearse(mapping, topology, percent_encode(namespace))
+        self.rehearse(mapping, topology, Some(topology), percent_encode(namespace))
     }
 
     /// Checks that the steps in a plan file are those of [`Plan::steps`] for a mapping and the
     /// current services. Returns their number, which is 0 for a file without steps.
     ///
     /// Steps depend on which services are up. After a change, write new ones with
-    /// [`Plan::write_json_with_steps`].
+    /// [`Plan::write_json_with_steps`]. The steps of a run that doesn't know the
+    /// [sites](RunOptions::sites) are accepted too.
     ///
     /// `text` must be accepted by [`Plan::from_json`]. If it ends without steps, it is not read again.
     ///
@@ -113,7 +114,13 @@ impl Plan {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Result<usize, PlanFileError> {
-        Self::compare_steps(text.as_ref(), |namespace| self.rehearse(mapping, topology, namespace))
+        let compare = |sites| {
+            Self::compare_steps(text.as_ref(), |name| self.rehearse(mapping, topology, sites, name))
+        };
+        compare(Some(topology)).or_else(|error| {
+            let has_sites = topology.domains(Level::Site).len() > 1;
+            has_sites.then(|| compare(None).ok()).flatten().ok_or(error)
+        })
     }
 
     /// `namespace` is percent-encoded.
@@ -121,6 +128,7 @@ impl Plan {
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
+        sites: Option<&Topology>,
         namespace: String,
     ) -> Result<Rehearsal, ApplyError> {
         let left_out = self.bases_without_steps(mapping, topology)?;
@@ -128,7 +136,7 @@ impl Plan {
         let down = self.down_in(&mapping, topology);
         let plan = self.clone().starting_on(&mapping, topology);
         let mut agenda =
-            Agenda::whole(Courses::starting_at(plan, mapping.clone()).with_senders(&down));
+            Agenda::whole(Courses::starting_at(plan, mapping.clone()).with_senders(&down, sites));
         agenda.left_out = left_out.into_iter().map(|(base, _)| base).collect();
         Ok(Rehearsal::new(agenda, &RunOptions::new(""), namespace, mapping, down))
     }

@@ -39,6 +39,7 @@ mod stories;
 #[cfg(unix)]
 mod terminal;
 mod tour;
+mod traffic;
 mod undamaged;
 mod verdict;
 mod weights;

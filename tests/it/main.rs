@@ -51,6 +51,7 @@ mod restricted;
 mod rules;
 mod scale;
 mod scenario;
+mod senders;
 mod services;
 mod share;
 mod spread;

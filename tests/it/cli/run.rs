@@ -4,6 +4,7 @@
 mod live;
 mod process;
 mod real;
+mod sites;
 mod watching;
 
 use std::fs;

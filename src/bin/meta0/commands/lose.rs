@@ -18,8 +18,8 @@ use crate::input::Placement;
 use crate::notes::Note;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Assessment, Cell, ClusterView, Fact, Medium, PlanCounts, Report, Section, Snapshot, Table,
-    Verdict, survived_losses,
+    Assessment, Cell, ClusterView, Copies, Fact, Medium, PlanCounts, Report, Section, Snapshot,
+    Table, Verdict, survived_losses,
 };
 use crate::safety::{Losses, Transition};
 use crate::stopped::StoppedBases;
@@ -99,6 +99,8 @@ struct Json<'a> {
     loss: Option<&'a Loss>,
     #[serde(flatten)]
     plan: Option<PlanCounts>,
+    #[serde(flatten)]
+    copies: Option<Copies>,
     #[serde(skip_serializing_if = "Option::is_none")]
     losses: Option<&'a Losses>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -184,6 +186,7 @@ impl LoseArgs {
             let options = RebalanceOptions::new(rules).tolerance(rule_args.tolerance());
             mapping.rebalance(rest, &options.hold_bases(held.clone())).map_err(|it| it.to_string())
         };
+        let copies = loss.plan().and_then(|plan| Copies::new(plan, (mapping, rest)));
         let mut losses = None;
         if let Some((plan, after, check)) = &repair {
             let (before, target) = ((mapping, rest), plan.target(rest));
@@ -203,6 +206,7 @@ impl LoseArgs {
                 before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
                 held_bases: held,
                 plan: Some(plan),
+                copies,
                 losses: losses.as_ref(),
                 notes: stopped.note(&immovable, before, rules).into_iter().collect(),
                 ..Assessment::new("lose", verdict, subject, rule_args, rules)
@@ -210,7 +214,7 @@ impl LoseArgs {
             add_repair(&mut report, assessment.report(self.report.all), &loss);
         }
         let (plan, losses) = (loss.plan().map(PlanCounts::new), losses.as_ref());
-        let json = Json { loss: Some(&loss), plan, losses, restart: None };
+        let json = Json { loss: Some(&loss), plan, copies, losses, restart: None };
         report.publish(&json, self.report.format, &self.page)
     }
 

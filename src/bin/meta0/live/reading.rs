@@ -5,7 +5,7 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use meta0::{Answer, Digits, Meta0Request, MissingLocation, Request};
+use meta0::{Answer, Digits, Meta0Request, MissingLocation, Request, Topology};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::{Namespace, Proxy};
@@ -120,6 +120,12 @@ impl Namespace {
             Meta0Request::Services { without_location }
         };
         self.read::<Vec<IgnoredAny>>("list of services", &request.into())
+    }
+
+    /// The services that the conscience lists, if it answers. No proxy is set aside, since a run has
+    /// to flush all of them.
+    pub(crate) fn topology(&self) -> Option<Topology> {
+        self.clone().services(false).and_then(|list| list.read_topology()).ok()
     }
 
     /// The mapping. `None` if the namespace has none yet.

@@ -10,7 +10,7 @@ use crate::args::ReportArgs;
 use crate::failure::Failure;
 use crate::notes::Note;
 use crate::planning::files::{NO_FILE_WRITTEN, PlanFiles};
-use crate::report::{Cell, PlanCounts, Report, Table, Verdict, WIDE};
+use crate::report::{Cell, Copies, PlanCounts, Report, Table, Verdict, WIDE};
 use crate::terminal::STRONG;
 use crate::topology::find_service;
 use crate::words::{if_any, plural};
@@ -61,12 +61,17 @@ impl Difference<'_> {
             services: Vec<Row<'a>>,
             #[serde(flatten)]
             plan: PlanCounts,
+            #[serde(flatten)]
+            copies: Option<Copies>,
         }
         let staged = files.stage(self.plan, (self.old, up), self.new)?;
         let (digits, plan, services) =
             (self.plan.digits(), PlanCounts::new(self.plan), self.rows());
-        let text = self.text(&services, &staged.describe(NO_FILE_WRITTEN), args.all);
-        let json = Json { digits, bases: digits.count(), services, plan };
+        let copies = self.cluster.and_then(|cluster| Copies::new(self.plan, (self.old, cluster)));
+        let traffic =
+            copies.filter(Copies::are_any).map(|it| format!("{it}\n")).unwrap_or_default();
+        let text = self.text(&services, &(traffic + &staged.describe(NO_FILE_WRITTEN)), args.all);
+        let json = Json { digits, bases: digits.count(), services, plan, copies };
         let report = Report::new("diff", Verdict::DONE, text).warnings(self.warnings);
         report.print_and_commit(&json, args.format, staged)
     }
@@ -101,7 +106,7 @@ impl Difference<'_> {
         }
     }
 
-    /// The report as text. `outcome` are the lines about written files.
+    /// The report as text. `outcome` are the lines about copies and written files.
     fn text(&self, rows: &[Row<'_>], outcome: &str, all: bool) -> String {
         let plan = self.plan;
         if plan.is_empty() {

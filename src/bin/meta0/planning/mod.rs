@@ -28,7 +28,7 @@ use crate::notes::running::run_note;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
 use crate::parallel::both;
-use crate::report::{Assessment, ReducedBases, Snapshot, Verdict};
+use crate::report::{Assessment, Copies, ReducedBases, Snapshot, Verdict};
 use crate::safety::{Crowding, Losses, Transition};
 use crate::stopped::StoppedBases;
 use crate::words::quoted_option;
@@ -189,6 +189,7 @@ impl<'a> PlanContext<'a> {
             held_bases: &Vec::from_iter(BTreeSet::from_iter(options.get_hold_bases().to_vec())),
             reduced: ReducedBases::new(subject.placement, rules.replicas(), &is),
             plan: Some(&plan),
+            copies: Copies::new(&plan, before),
             losses: losses.as_ref(),
             crowding: crowding.as_ref(),
             spreads: Some(&spreads),

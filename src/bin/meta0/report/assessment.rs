@@ -8,6 +8,7 @@ use crate::args::{RuleArgs, RulesSource};
 use crate::notes::meta0::stale_meta0_note;
 use crate::notes::{LAST_COPIES, Note, REMOVALS, to_text};
 use crate::report::cluster::{ClusterView, Details, Snapshot};
+use crate::report::copies::Copies;
 use crate::report::outage::Outage;
 use crate::report::sentences::{
     ReducedBases, have, kept_data, proof_lines, rules_text, stopped_phrases, survived_losses,
@@ -36,6 +37,7 @@ pub(crate) struct Assessment<'a> {
     pub(crate) held_bases: &'a [Base],
     pub(crate) reduced: ReducedBases,
     pub(crate) plan: Option<&'a Plan>,
+    pub(crate) copies: Option<Copies>,
     pub(crate) losses: Option<&'a Losses>,
     pub(crate) crowding: Option<&'a Crowding>,
     pub(crate) spreads: Option<&'a Spreads>,
@@ -70,6 +72,7 @@ impl<'a> Assessment<'a> {
             held_bases: &[],
             reduced: ReducedBases::default(),
             plan: None,
+            copies: None,
             losses: None,
             crowding: None,
             spreads: None,
@@ -125,6 +128,7 @@ impl<'a> Assessment<'a> {
             spread_before: if is_new { spread_before } else { spread },
             spread_after: spread.filter(|_| is_new),
             plan: self.plan.map(PlanCounts::new),
+            copies: self.copies,
             losses: self.losses,
             crowding: self.crowding,
             stale_meta0: self.stale_meta0,
@@ -262,6 +266,7 @@ impl<'a> Assessment<'a> {
         let data = self.spreads.map(|it| kept_data(&it.now, state, topology));
         let data_before =
             self.spreads.and_then(|it| Some(kept_data(it.before.as_ref()?, before?, topology)));
+        let copies = self.copies.filter(Copies::are_any);
         let facts = [
             ("cluster", self.cluster()),
             ("mapping", self.mapping()),
@@ -275,6 +280,7 @@ impl<'a> Assessment<'a> {
             ("data", data.clone().unwrap_or_default()),
             ("  before", data_before.filter(|it| Some(it) != data.as_ref()).unwrap_or_default()),
             ("spread", self.crowded().unwrap_or_default()),
+            ("traffic", copies.map(|it| it.to_string()).unwrap_or_default()),
         ];
         let facts = facts.into_iter().filter(|(_, text)| !text.is_empty());
         let facts = facts.map(|(title, text)| match title {
@@ -357,6 +363,8 @@ struct Json<'a> {
     spread_after: Option<&'a Spread>,
     #[serde(flatten)]
     plan: Option<PlanCounts>,
+    #[serde(flatten)]
+    copies: Option<Copies>,
     #[serde(skip_serializing_if = "Option::is_none")]
     losses: Option<&'a Losses>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -3,6 +3,7 @@
 
 mod assessment;
 mod cluster;
+mod copies;
 mod html;
 mod loads;
 mod outage;
@@ -17,6 +18,7 @@ use serde::Serialize;
 
 pub(crate) use self::assessment::Assessment;
 pub(crate) use self::cluster::{ClusterView, Snapshot};
+pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::sentences::{

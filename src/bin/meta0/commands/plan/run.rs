@@ -145,10 +145,13 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     live.require("plan run")?;
     live.namespace = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
     let (namespace, mark) = (live.find("plan run")?, args.mark());
+    let sites = namespace.topology();
+    let has_sites = sites.is_some();
+    let options = sites.into_iter().fold(args.options(&namespace), RunOptions::sites);
     // A dry run only tells of another run.
-    let options = args.options(&namespace);
     let run = Run::new(&plan, &if args.dry_run { options } else { options.mark(mark.clone()) });
-    let subject = Reporter { args, namespace: &namespace, waves: plan.waves().len(), mark };
+    let waves = plan.waves().len();
+    let subject = Reporter { args, namespace: &namespace, waves, mark, has_sites };
     let mut driver = Driver::new(run, &namespace, args.jobs);
     drop(plan);
     let preview = match driver.until_event(|_| {}) {
@@ -276,6 +279,8 @@ struct Reporter<'a> {
     /// The number of waves of the plan.
     waves: usize,
     mark: RunMark,
+    /// Whether the run knows the sites of the services.
+    has_sites: bool,
 }
 
 #[derive(Serialize)]
@@ -401,6 +406,8 @@ impl Reporter<'_> {
             let text = "a run flushes only the proxies that sds.conf names: clients of others can get errors";
             notes.push(Note::with_hint("proxies", text, "name every proxy with --proxy"));
         }
+        let no_sites = "the list of services can't be read, so copies are sent from any site";
+        notes.extend((!self.has_sites).then(|| Note::new("sites", no_sites)));
         let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
         notes.extend(self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept)));
         notes

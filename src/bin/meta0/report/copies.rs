@@ -1,0 +1,45 @@
+//! The copies of a plan that cross sites.
+
+use std::fmt;
+
+use meta0::{Level, Plan};
+use serde::Serialize;
+
+use crate::input::Placement;
+use crate::words::{agree, grouped};
+
+/// Prints as a sentence. Serializes as the key `cross_site_copies`, for a flattened field.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(crate) struct Copies {
+    #[serde(rename = "cross_site_copies")]
+    crossing: usize,
+    #[serde(skip)]
+    all: usize,
+}
+
+impl Copies {
+    /// Counts the copies of a plan for this placement. `None` if the cluster has one site.
+    pub(crate) fn new(plan: &Plan, (mapping, cluster): Placement<'_>) -> Option<Self> {
+        (cluster.domains(Level::Site).len() > 1).then(|| Self {
+            crossing: plan.cross_site_copies(mapping, cluster),
+            all: if plan.has_copies() { plan.moves() } else { 0 },
+        })
+    }
+
+    /// Whether the plan copies anything.
+    pub(crate) const fn are_any(&self) -> bool {
+        self.all > 0
+    }
+}
+
+impl fmt::Display for Copies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let all = agree(self.all, "copy", "copies");
+        let verb = if self.crossing == 1 { "crosses" } else { "cross" };
+        let crossing = grouped(self.crossing);
+        write!(
+            f,
+            "{crossing} of {all} {verb} sites; not counted: a second transfer from the master of each base"
+        )
+    }
+}

@@ -1,0 +1,171 @@
+//! Chooses the service that sends the copy of each change.
+//!
+//! Any peer of a base that is up can send it. Traffic between sites is slow or paid, so the peers in
+//! the site of the receiver come first. The copies are divided evenly among these peers, so that a
+//! drained service doesn't send all its bases alone. Waves, steps and runs use the same choice.
+
+use super::Plan;
+use crate::cluster::{Level, Topology};
+use crate::mapping::{PrefixMapping, RawChange};
+use crate::util::{Lists, PlanName, distinct_sorted};
+
+/// The maximum number of passes of [`balance`]. Later passes gain little.
+const PASSES: usize = 8;
+
+/// The service that sends the copy of each change.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Senders {
+    /// The sender of each change, as an index into `names`. If nothing is copied, this is the
+    /// service that leaves. `None` if no such service is up.
+    pub(super) by_change: Vec<Option<u32>>,
+    pub(super) names: Vec<Box<str>>,
+}
+
+impl Senders {
+    /// Each change is sent by the service that loses the replica.
+    pub(super) fn leaving(plan: &Plan, changes: &[RawChange<PlanName>]) -> Self {
+        let from = |change: &RawChange<PlanName>| {
+            change.from.is_some().then(|| to_u32(change.from.index()))
+        };
+        Self { by_change: changes.iter().map(from).collect(), names: plan.names.clone() }
+    }
+
+    /// Divides the changes evenly among their candidates.
+    pub(super) fn balanced(Candidates { by_change, names, .. }: Candidates<'_>) -> Self {
+        let by_change = balance(&by_change, names.len());
+        Self { by_change, names: names.into_iter().map(Box::from).collect() }
+    }
+}
+
+/// The services that may send each change: the peers that are up, and of these only the ones in the
+/// site of the receiver, if there are any.
+pub(super) struct Candidates<'a> {
+    /// Indices into `names`.
+    by_change: Lists<u32>,
+    names: Vec<&'a str>,
+    /// The number of copies whose candidates are all in other sites than the receiver.
+    crossing: usize,
+}
+
+impl<'a> Candidates<'a> {
+    /// The changes must ascend by base. `mapping` is the one before the plan, and has the names of
+    /// the plan. Without `sites`, all services count as one site.
+    pub(super) fn new(
+        plan: &'a Plan,
+        changes: &[RawChange<PlanName>],
+        mapping: &'a PrefixMapping,
+        is_up: impl Fn(&str) -> bool,
+        sites: Option<&Topology>,
+    ) -> Self {
+        let names = distinct_sorted(mapping.names().chain(plan.names.iter().map(|it| &**it)));
+        let is_up: Vec<bool> = names.iter().map(|name| is_up(name)).collect();
+        let site_of = |name: &&str| sites?.domain_of(Level::Site, sites?.find(name)?);
+        let sites: Vec<_> = names.iter().map(site_of).collect();
+        let place = |name: &str| to_u32(names.partition_point(|other| *other < name));
+        let mapping_places: Vec<_> = mapping.names().map(place).collect();
+        let plan_places: Vec<_> = plan.names.iter().map(|name| place(name)).collect();
+        let (mut by_change, mut crossing, mut row) = (Lists::default(), 0, Vec::new());
+        for same in changes.chunk_by(|a, b| a.base == b.base) {
+            row.clear();
+            if mapping.digits() == plan.digits {
+                let names = mapping.row(same[0].base.into()).iter();
+                row.extend(names.map(|name| mapping_places[name.index()]));
+            }
+            for change in same {
+                let [from, to] = [change.from, change.to].map(|it| plan_places.get(it.index()));
+                row.retain(|name| Some(name) != from);
+                let receiver = to.filter(|_| plan.has_copies);
+                let others = if receiver.is_some() { &row[..] } else { &[] };
+                let peers = from.into_iter().chain(others).copied();
+                let peers = peers.filter(|&peer| is_up[peer as usize]);
+                let site = receiver.and_then(|&receiver| sites[receiver as usize]);
+                let is_near = |&peer: &u32| site.is_none() || sites[peer as usize] == site;
+                if peers.clone().any(|peer| is_near(&peer)) {
+                    by_change.push(peers.filter(is_near));
+                } else {
+                    crossing += usize::from(peers.clone().next().is_some());
+                    by_change.push(peers);
+                }
+                row.extend(to);
+            }
+        }
+        Self { by_change, names, crossing }
+    }
+
+    /// The candidates among the services that are up in a topology.
+    pub(super) fn in_cluster(
+        plan: &'a Plan,
+        changes: &[RawChange<PlanName>],
+        mapping: &'a PrefixMapping,
+        topology: &Topology,
+    ) -> Self {
+        let is_up = |name: &str| topology.find(name).is_some_and(|it| topology.at(it).is_up());
+        Self::new(plan, changes, mapping, is_up, Some(topology))
+    }
+}
+
+impl Plan {
+    /// The number of copies that are sent from one site to another, since no peer in the site of
+    /// the receiver is up.
+    ///
+    /// `mapping` is the one that the plan is for. Only the copies of [`Plan::steps`] count. After
+    /// each, OpenIO transfers the base again from its master, which can be in any site.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let service = |name: &str| Service::new(name, format!("{}.r.{name}.d", &name[..1]).parse().unwrap());
+    /// let cluster = Topology::new(["a1", "a2", "b1"].map(service))?;
+    /// let old = PrefixMapping::from_json(r#"{"00AF": ["a1", "b1"]}"#, Digits::MAX)?;
+    /// let new = PrefixMapping::from_json(r#"{"00AF": ["a2", "b1"]}"#, Digits::MAX)?;
+    ///
+    /// let plan = old.diff(&new)?;
+    /// assert_eq!(plan.cross_site_copies(&old, &cluster), 0);
+    /// assert_eq!(plan.cross_site_copies(&old, &cluster.with_up("a1", false)?), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn cross_site_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {
+        if topology.domains(Level::Site).len() < 2 {
+            return 0;
+        }
+        let mut changes = self.changes.clone();
+        changes.sort_by_key(|change| change.base);
+        Candidates::in_cluster(self, &changes, &mapping.renamed(&self.aliases), topology).crossing
+    }
+}
+
+/// Chooses one service from each list: the first of those that were chosen least often. The first
+/// pass is greedy, and later passes revise its choices.
+fn balance(choices: &Lists<u32>, services: usize) -> Vec<Option<u32>> {
+    let (mut chosen, mut loads) = (vec![None::<u32>; choices.len()], vec![0_usize; services]);
+    for _ in 0..PASSES {
+        let busy = loads.iter().filter(|&&load| load > 0).count();
+        let mean = loads.iter().sum::<usize>().div_ceil(busy.max(1));
+        let mut is_changed = false;
+        for (at, chosen) in chosen.iter_mut().enumerate() {
+            let load = |service: u32| loads[service as usize];
+            let least = choices.get(at).iter().copied().min_by_key(|&service| load(service));
+            // Above the mean, even a swap that only shifts the excess to another service is useful:
+            // that service may be able to shift it further.
+            let is_better = |&least: &u32| {
+                chosen.is_none_or(|it| load(least) + usize::from(load(it) <= mean) < load(it))
+            };
+            if let Some(least) = least.filter(is_better) {
+                loads[least as usize] += 1;
+                chosen.replace(least).into_iter().for_each(|old| loads[old as usize] -= 1);
+                is_changed = true;
+            }
+        }
+        if !is_changed {
+            break;
+        }
+    }
+    chosen
+}
+
+fn to_u32(place: usize) -> u32 {
+    u32::try_from(place).expect("a plan and a mapping have fewer than 2^32 names")
+}
