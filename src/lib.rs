@@ -65,7 +65,7 @@
 //! | [`rebalance`](PrefixMapping::rebalance) | the plan with the fewest moves to a valid and balanced mapping |
 //! | [`rebalance_curve`](PrefixMapping::rebalance_curve) | the best result for each number of moves |
 //! | [`decommission`](PrefixMapping::decommission) | the plan that takes bases off services and moves nothing else |
-//! | [`replace`](PrefixMapping::replace) | the plan that gives the replicas of old services to new ones |
+//! | [`replace`](PrefixMapping::replace), [`replace_pairs`](PrefixMapping::replace_pairs) | the plan that gives the replicas of old services to new ones |
 //! | [`lose`](PrefixMapping::lose), [`worst_losses`](PrefixMapping::worst_losses) | the effects of a loss, and the plan that repairs the mapping; the worst losses |
 //! | [`rolling_restart`](PrefixMapping::rolling_restart) | rounds in which services can restart while every base keeps its quorum |
 //! | [`compare_rules`](PrefixMapping::compare_rules), [`ways_to_outlive`](PrefixMapping::ways_to_outlive) | the costs and benefits of other rules; the smallest changes with which every base survives a loss |
@@ -141,7 +141,7 @@ pub use mapping::{
 };
 pub use operations::{
     BootstrapError, BootstrapOptions, DecommissionError, Degradation, Naming, Prepared,
-    ReaddressError, ReplaceError, RulesFile, RulesFileError, Setup, Stuck,
+    ReaddressError, ReplaceError, ReplaceOptions, RulesFile, RulesFileError, Setup, Stuck,
 };
 pub use placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 pub use plan::{

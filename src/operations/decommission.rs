@@ -149,7 +149,7 @@ impl PrefixMapping {
         self.plan_decommission(topology, services, options, solve)
     }
 
-    fn plan_decommission(
+    pub(super) fn plan_decommission(
         &self,
         topology: &Topology,
         services: impl IntoIterator<Item: AsRef<str>>,

@@ -2,14 +2,16 @@
 
 mod bootstrap;
 mod decommission;
+mod readdress;
 mod rebalance;
 mod replace;
 mod rules_file;
 
 pub use bootstrap::{BootstrapError, BootstrapOptions};
 pub use decommission::{DecommissionError, Stuck};
+pub use readdress::ReaddressError;
 pub use rebalance::Prepared;
-pub use replace::{ReaddressError, ReplaceError};
+pub use replace::{ReplaceError, ReplaceOptions};
 pub use rules_file::{Degradation, Naming, RulesFile, RulesFileError, Setup};
 
 pub(crate) use rules_file::{names, read_cluster, whole};

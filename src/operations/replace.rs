@@ -1,8 +1,5 @@
 //! Replaces services by others, and keeps their replicas together.
 //!
-//! If servers only get new addresses, they keep their data, and [`PrefixMapping::readdress`] just
-//! replaces the names. The rest of this text is about [`PrefixMapping::replace`].
-//!
 //! # The problem
 //!
 //! When a disk or host is exchanged, its replicas should go to the new one, so that one machine is
@@ -20,17 +17,48 @@
 //!
 //! A rebalance that drains the old services is planned too. If the replacement doesn't have more
 //! moves, the proof of this rebalance is valid for both.
+//!
+//! With [`ReplaceOptions::only`], step 2 is a decommission of the old services. The plan then is a
+//! decommission with a strategy of its own, and is verified as one.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use thiserror::Error;
 
-use crate::cluster::{ServiceIndex, Topology};
+use super::decommission::DecommissionError;
+use crate::cluster::{Base, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Origin, Plan};
-use crate::planner::{RebalanceError, Role, Selection, Task, count_moves};
-use crate::proof::{Goal, RebalanceOptions};
-use crate::util::{Shown, plural};
+use crate::planner::{RebalanceError, Role, Selection, Survey, Task, count_moves};
+use crate::proof::{DecommissionOptions, Goal, RebalanceOptions};
+use crate::util::plural;
+
+/// Options of [`PrefixMapping::replace_pairs`], which has an example.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReplaceOptions {
+    rebalance: RebalanceOptions,
+    only: bool,
+}
+
+impl ReplaceOptions {
+    /// Creates options with the rules and the restrictions of a rebalance.
+    #[must_use]
+    pub const fn new(rebalance: RebalanceOptions) -> Self {
+        Self { rebalance, only: false }
+    }
+
+    /// Sets whether only the replicas of the old services move. Defaults to false.
+    ///
+    /// Those that the rules don't allow on their new service are placed as by a
+    /// [decommission](PrefixMapping::decommission). Nothing else is repaired or balanced. The plan
+    /// has the goal of a decommission and no certificate; [`Plan::verify`] proves that no plan has
+    /// fewer moves.
+    #[must_use]
+    pub const fn only(mut self, only: bool) -> Self {
+        self.only = only;
+        self
+    }
+}
 
 impl PrefixMapping {
     /// Plans to replace services by others.
@@ -47,7 +75,8 @@ impl PrefixMapping {
     /// [certificate](Plan::certificate) of this rebalance. Otherwise it has no goal and no proof,
     /// like a [diff](PrefixMapping::diff).
     ///
-    /// This takes as long as two rebalances.
+    /// This takes as long as two rebalances. [`PrefixMapping::replace_pairs`] takes several pairs,
+    /// and can leave the rest of the mapping as it is.
     ///
     /// # Errors
     ///
@@ -80,18 +109,133 @@ impl PrefixMapping {
         new: &str,
         options: &RebalanceOptions,
     ) -> Result<Plan, ReplaceError> {
-        if options.get_max_moves().is_some() || options.get_max_moves_per_base().is_some() {
+        self.replace_pairs(topology, [(old, new)], &ReplaceOptions::new(options.clone()))
+    }
+
+    /// Like [`PrefixMapping::replace`], for several pairs of an old and a new name in one plan.
+    ///
+    /// # Errors
+    ///
+    /// Those of `replace`. Also if a service is in two pairs, or if only the old services are to
+    /// lose replicas and one of these has no place.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{
+    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, ReplaceOptions, Rules, Service,
+    ///     Topology,
+    /// };
+    ///
+    /// let host = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
+    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// let old = Topology::new((1..=4).map(host))?;
+    /// let mapping = PrefixMapping::bootstrap(&old, digits, &BootstrapOptions::new(rules))?;
+    ///
+    /// // Four new hosts are up. Two take over, and the others stay empty.
+    /// let all = Topology::new((1..=8).map(host))?;
+    /// let options = ReplaceOptions::new(RebalanceOptions::new(rules)).only(true);
+    /// let plan = mapping.replace_pairs(&all, [("host1", "host5"), ("host2", "host6")], &options)?;
+    /// assert_eq!(plan.moves(), 2 * 192);
+    /// assert!(plan.verify(&mapping, &all)?.is_minimal());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn replace_pairs<O: AsRef<str>, N: AsRef<str>>(
+        &self,
+        topology: &Topology,
+        pairs: impl IntoIterator<Item = (O, N)>,
+        options: &ReplaceOptions,
+    ) -> Result<Plan, ReplaceError> {
+        let names: Vec<_> = pairs.into_iter().collect();
+        let names: Vec<_> = names.iter().map(|(old, new)| (old.as_ref(), new.as_ref())).collect();
+        let rebalance = options.rebalance.clone().drain(names.iter().map(|(old, _)| old));
+        let goal = Goal::Rebalance(rebalance.clone());
+        if goal.limits_moves() {
             return Err(ReplaceError::Limited);
         }
-        let options = options.clone().drain([old]);
-        let goal = Goal::Rebalance(options.clone());
         let task = Task::new(self, topology, goal)?;
-        let pairs = Pairs::new(&task.mapping, topology, old, new)?;
-        if let Some(&closed) = pairs.new.iter().find(|&&new| !task.may_get(new)) {
-            let service = topology.at(closed).address().to_owned();
-            return Err(ReplaceError::Closed { service });
+        let pairs = Pairs::new(&task, topology, &names)?;
+        if options.only {
+            Ok(pairs.plan_alone(self, topology, &rebalance)?)
+        } else {
+            Ok(pairs.plan_with_rebalance(&task, topology, &rebalance)?)
         }
-        let after = pairs.replace(&task, topology, &options)?;
+    }
+}
+
+/// The old services and their replacements.
+#[derive(Default)]
+struct Pairs<'a> {
+    /// The names of the old services in the mapping.
+    old: Vec<&'a str>,
+    new: Vec<ServiceIndex>,
+}
+
+impl<'a> Pairs<'a> {
+    /// Resolves pairs of names. Fails unless each old service has a new one of its own, which can
+    /// receive replicas.
+    fn new(
+        task: &'a Task<'_>,
+        topology: &'a Topology,
+        names: &[(&str, &str)],
+    ) -> Result<Self, ReplaceError> {
+        let mut pairs = Self::default();
+        for (old, new) in names {
+            pairs.add(&task.mapping, topology, old, new)?;
+        }
+        let address = |service| topology.at(service).address();
+        let mut all = pairs.old.iter().copied().chain(pairs.new.iter().copied().map(address));
+        let mut seen = BTreeSet::new();
+        if let Some(service) = all.find(|name| !seen.insert(*name)) {
+            return Err(ReplaceError::Repeated { service: service.to_owned() });
+        }
+        match pairs.new.iter().find(|&&new| !task.may_get(new)) {
+            Some(&closed) => Err(ReplaceError::Closed { service: address(closed).to_owned() }),
+            None => Ok(pairs),
+        }
+    }
+
+    /// Pairs the services of two names in the order of their locations.
+    fn add(
+        &mut self,
+        mapping: &'a PrefixMapping,
+        topology: &'a Topology,
+        old: &str,
+        new: &str,
+    ) -> Result<(), ReplaceError> {
+        let select = |name: &str| Selection::new(mapping, topology, &[name.to_owned()]);
+        let in_order = |services: &[ServiceIndex]| -> Vec<ServiceIndex> {
+            let places = topology.by_location().iter();
+            places.filter(|service| services.binary_search(service).is_ok()).copied().collect()
+        };
+        let (leaving, joining) = (select(old)?, select(new)?);
+        if let Some(&unknown) = joining.unknown.first() {
+            return Err(ReplaceError::Closed { service: mapping.name(unknown).to_owned() });
+        }
+        let is_both = |service: &&ServiceIndex| leaving.services.binary_search(service).is_ok();
+        if let Some(&service) = joining.services.iter().find(is_both) {
+            return Err(ReplaceError::Same { service: topology.at(service).address().to_owned() });
+        }
+        let (old, new) = (leaving.services.len() + leaving.unknown.len(), joining.services.len());
+        if old != new {
+            return Err(ReplaceError::Unpaired { old, new });
+        }
+        let known = in_order(&leaving.services).into_iter().map(|it| topology.at(it).address());
+        self.old.extend(known.chain(leaving.unknown.iter().map(|&name| mapping.name(name))));
+        self.new.extend(in_order(&joining.services));
+        Ok(())
+    }
+
+    /// Plans the exchange and a rebalance. `task` is that of the rebalance alone.
+    fn plan_with_rebalance(
+        &self,
+        task: &Task<'_>,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Result<Plan, RebalanceError> {
+        let exchanged = self.exchange(task, topology, options);
+        let rest = exchanged.rebalance(topology, options)?;
+        let after = exchanged.apply(&rest).expect("the plan is for this mapping");
         let whole = task.solve(task.survey());
         // With held services, the exchange can break other rules than a rebalance would. Then the
         // changes of the rebalance are used.
@@ -104,55 +248,44 @@ impl PrefixMapping {
         let proof = task.prove(&whole);
         Ok(task.plan(changes, Some(proof)))
     }
-}
 
-/// The old services and their replacements.
-struct Pairs<'a> {
-    /// The names of the old services in the mapping.
-    old: Vec<&'a str>,
-    new: Vec<ServiceIndex>,
-}
-
-impl<'a> Pairs<'a> {
-    /// Pairs services in the order of their locations.
-    fn new(
-        mapping: &'a PrefixMapping,
-        topology: &'a Topology,
-        old: &str,
-        new: &str,
-    ) -> Result<Self, ReplaceError> {
-        let select = |name: &str| Selection::new(mapping, topology, &[name.to_owned()]);
-        let in_order = |services: &[ServiceIndex]| -> Vec<ServiceIndex> {
-            let places = topology.by_location().iter();
-            places.filter(|service| services.binary_search(service).is_ok()).copied().collect()
-        };
-        let (leaving, joining) = (select(old)?, select(new)?);
-        if let Some(&unknown) = joining.unknown.first() {
-            return Err(ReplaceError::Closed { service: mapping.name(unknown).to_owned() });
-        }
-        let known = in_order(&leaving.services).into_iter().map(|it| topology.at(it).address());
-        let unknown = leaving.unknown.iter().map(|&name| mapping.name(name));
-        let pairs = Self { old: known.chain(unknown).collect(), new: in_order(&joining.services) };
-        let is_both = |service: &&ServiceIndex| leaving.services.binary_search(service).is_ok();
-        if let Some(&service) = joining.services.iter().find(is_both) {
-            return Err(ReplaceError::Same { service: topology.at(service).address().to_owned() });
-        }
-        match (pairs.old.len(), pairs.new.len()) {
-            (old, new) if old != new => Err(ReplaceError::Unpaired { old, new }),
-            _ => Ok(pairs),
-        }
-    }
-
-    /// The mapping after the exchange and a rebalance.
-    fn replace(
+    /// Plans the exchange, and a decommission of the replicas that it leaves on the old services.
+    fn plan_alone(
         &self,
-        task: &Task<'_>,
+        mapping: &PrefixMapping,
         topology: &Topology,
         options: &RebalanceOptions,
-    ) -> Result<PrefixMapping, RebalanceError> {
-        let exchanged = self.exchange(task, topology, options);
-        let plan = exchanged.rebalance(topology, options)?;
-        Ok(exchanged.apply(&plan).expect("the plan is for this mapping"))
+    ) -> Result<Plan, DecommissionError> {
+        let solve = |task: &Task<'_>, _: Survey<'_>| {
+            let exchanged = self.exchange(task, topology, options);
+            let rest = self.decommission_options(&exchanged, options);
+            let rest = exchanged.decommission(topology, &self.old, &rest)?;
+            let after = exchanged.apply(&rest).expect("the plan is for this mapping");
+            Ok(task.changes_to(&after).into())
+        };
+        let options = self.decommission_options(&mapping.resolve(topology), options);
+        mapping.plan_decommission(topology, &self.old, &options, solve)
+    }
+
+    /// The options of a decommission of the old services with the same restrictions. It can't hold
+    /// bases, so it names the others.
+    fn decommission_options(
+        &self,
+        mapping: &PrefixMapping,
+        options: &RebalanceOptions,
+    ) -> DecommissionOptions {
+        let decommission = DecommissionOptions::new(options.get_rules())
+            .tolerance(options.get_tolerance())
+            .drain(options.get_drain())
+            .hold(options.get_hold());
+        let held: BTreeSet<_> = options.get_hold_bases().iter().collect();
+        if held.is_empty() {
+            return decommission;
+        }
+        let is_freed = |base: &Base| {
+            !held.contains(base) && mapping.services_of(*base).any(|name| self.old.contains(&name))
+        };
+        decommission.bases(mapping.digits().bases().filter(is_freed))
     }
 
     /// The mapping in which each new service has the replicas of its old one, where the rules allow
@@ -253,81 +386,14 @@ pub enum ReplaceError {
         "the moves of a replacement can't be limited: it moves all replicas of the old services"
     )]
     Limited,
-}
-
-impl PrefixMapping {
-    /// Plans to give services new addresses, from pairs of an old and a new address.
-    ///
-    /// The services already have their data, so the [steps](Plan::steps) of the plan copy nothing.
-    ///
-    /// # Errors
-    ///
-    /// [`ReaddressError`] if the mapping doesn't have an old address, or if a changed base would
-    /// have an address twice.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping, Service, StepKind, Topology};
-    ///
-    /// let digits = Digits::try_from(0)?;
-    /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);
-    /// let old = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.0.0.3:6001"]}"#)?;
-    /// let plan = old.readdress([("10.0.0.3:6001", "10.9.0.3:6001")])?;
-    /// let new = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.9.0.3:6001"]}"#)?;
-    /// assert_eq!(old.apply(&plan)?, new);
-    ///
-    /// let today = Topology::new([
-    ///     Service::new("10.0.0.1:6001", "h1.d".parse()?),
-    ///     Service::new("10.0.0.2:6001", "h2.d".parse()?),
-    ///     Service::new("10.9.0.3:6001", "h3.d".parse()?),
-    /// ])?;
-    /// assert!(plan.steps(&old, &today, "NS")?.all(|step| step.kind() != StepKind::Copy));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    pub fn readdress<O: Into<String>, N: Into<String>>(
-        &self,
-        pairs: impl IntoIterator<Item = (O, N)>,
-    ) -> Result<Plan, ReaddressError> {
-        let pairs: BTreeMap<String, String> =
-            pairs.into_iter().map(|(old, new)| (old.into(), new.into())).collect();
-        let is_held = |name: &str| self.names().any(|other| other == name);
-        if let Some(address) = pairs.keys().find(|old| !is_held(old)) {
-            return Err(ReaddressError::Unknown { address: address.clone() });
-        }
-        let mut new = self.clone();
-        for base in self.digits().bases() {
-            let row = self.services_of(base);
-            if !row.clone().any(|name| pairs.contains_key(name)) {
-                continue;
-            }
-            let row: Vec<_> =
-                row.map(|name| pairs.get(name).map_or(name, String::as_str)).collect();
-            new.assign_services(base, row)
-                .map_err(|_| ReaddressError::Taken { base: base.first_prefix().to_string() })?;
-        }
-        let plan = self.diff(&new).map_err(|_| ReaddressError::TooMany)?;
-        Ok(plan.without_copies())
-    }
-}
-
-/// The reason why services can't get new addresses.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
-pub enum ReaddressError {
-    /// The mapping doesn't have an old address.
-    #[error("no base is on {}", Shown(address))]
-    Unknown {
-        /// The address.
-        address: String,
+    /// A service is in two pairs.
+    #[error("service {service} is in two pairs: name each service once")]
+    Repeated {
+        /// The address of the service.
+        service: String,
     },
-    /// A base would have two replicas at one address.
-    #[error("base {base} would have two replicas on one address")]
-    Taken {
-        /// The first prefix of the base.
-        base: String,
-    },
-    /// The mapping would have too many services.
-    #[error("a mapping can have at most 65535 services")]
-    TooMany,
+    /// [Only](ReplaceOptions::only) the replicas of the old services may move, and that is not
+    /// possible.
+    #[error(transparent)]
+    Decommission(#[from] DecommissionError),
 }

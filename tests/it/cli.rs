@@ -27,6 +27,7 @@ mod plan;
 mod plan_file;
 mod questions;
 mod rebalance;
+mod replace;
 mod reports;
 mod rest_undo;
 mod restrictions;

@@ -1,7 +1,10 @@
 //! `replace`: services take the place of others, like for like.
 
 use itertools::Itertools;
-use meta0::{Level, RebalanceOptions, ReplaceError, Rules, Service, Topology};
+use meta0::{
+    DecommissionError, DecommissionOptions, Level, Plan, RebalanceOptions, ReplaceError,
+    ReplaceOptions, Rules, Service, Topology,
+};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
@@ -135,6 +138,77 @@ fn what_does_not_pair_up_is_refused() {
     assert_eq!(refused("a1", "x").to_string(), "no service or location is named \"x\"");
     let limited = before.replace(&topology, "a1", "n", &options.clone().max_moves(3));
     assert_eq!(limited, Err(ReplaceError::Limited));
+}
+
+#[test]
+fn only_the_replicas_of_old_services_move_on_request() {
+    let mut planned = 0;
+    for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
+        let Some((topology, old)) = grown(seed, &instance) else { return };
+        let before = instance.mapping.resolve(&topology);
+        let held = before.digits().bases().filter(|it| seed % 4 == 0 && it.index() % 3 == 0);
+        let held = held.collect_vec();
+        let options = RebalanceOptions::new(instance.rules).hold_bases(held.clone());
+        let options = ReplaceOptions::new(options).only(true);
+        let plan = before.replace_pairs(&topology, [(&old, "new")], &options);
+        if held.is_empty() {
+            let emptied =
+                before.decommission(&topology, [&old], &DecommissionOptions::new(instance.rules));
+            assert_eq!(plan.as_ref().map(Plan::moves).ok(), emptied.as_ref().map(Plan::moves).ok());
+        }
+        let Ok(plan) = plan else { return };
+        assert!(plan.changes().all(|it| it.from == Some(&old) && !held.contains(&it.base)));
+        let after = before.apply(&plan).unwrap();
+        let mut left = after.iter().filter(|(_, row)| row.clone().contains(&old.as_str()));
+        assert!(left.all(|(base, _)| held.contains(&base)));
+        let read = Plan::from_json(plan.to_json()).unwrap();
+        assert!(read.verify(&before, &topology).unwrap().is_minimal());
+        planned += 1;
+    });
+    assert!(planned > 1_000, "{planned}");
+}
+
+#[test]
+fn several_pairs_are_replaced_in_one_plan() {
+    let topology = topology("a=h1.v b=h2.v c=h3.v m=h7.v n=h8.v idle=h9.v");
+    let before = filled(1, &["a", "c"], "0: b c | 1: b c");
+    let options = ReplaceOptions::new(RebalanceOptions::new(rules()));
+    let pairs = [("a", "n"), ("h2", "h7")];
+    let only = before.replace_pairs(&topology, pairs, &options.clone().only(true)).unwrap();
+    let moves = only.count_changes_between(|name| name);
+    assert_eq!(moves, [(Some("a"), Some("n"), 14), (Some("b"), Some("m"), 2)]);
+    let balanced = before.replace_pairs(&topology, pairs, &options).unwrap();
+    let after = before.apply(&balanced).unwrap();
+    let loads = after.count_bases_by_service().filter(|(_, load)| *load > 0).collect_vec();
+    assert_eq!(loads, [("c", 8), ("idle", 8), ("m", 8), ("n", 8)]);
+    for (second, service) in [(("b", "n"), "n"), (("a", "m"), "a"), (("n", "m"), "n")] {
+        let refused = before.replace_pairs(&topology, [("a", "n"), second], &options);
+        assert_eq!(refused, Err(ReplaceError::Repeated { service: service.to_owned() }));
+    }
+}
+
+#[test]
+fn a_replica_that_does_not_fit_its_new_service_goes_elsewhere_or_is_refused() {
+    let topology = topology("dead=h1.v!down b=h2.v n=h2.w c=h3.v d=h4.v");
+    let before = filled(1, &["dead", "c"], "0: dead b");
+    let replace = |held: &[&str]| {
+        let options = ReplaceOptions::new(RebalanceOptions::new(rules()).hold(held)).only(true);
+        before.replace_pairs(&topology, [("dead", "n")], &options)
+    };
+    let plan = replace(&[]).unwrap();
+    let moves = plan.count_changes_between(|name| name);
+    assert_eq!(moves, [(Some("dead"), Some("d"), 1), (Some("dead"), Some("n"), 15)]);
+    let refused = replace(&["c", "d"]).unwrap_err();
+    assert!(matches!(refused, ReplaceError::Decommission(DecommissionError::NowhereToGo { .. })));
+}
+
+#[test]
+fn a_service_that_only_the_mapping_knows_is_replaced_alone() {
+    let topology = topology("b=h2.v1 n=h9.v1 idle=h8.v1");
+    let before = filled(1, &["b", "dead"], "");
+    let options = ReplaceOptions::new(RebalanceOptions::new(rules())).only(true);
+    let plan = before.replace_pairs(&topology, [("dead", "n")], &options).unwrap();
+    assert_eq!(plan.count_changes_between(|name| name), [(Some("dead"), Some("n"), 16)]);
 }
 
 /// Two replicas on different hosts.

@@ -129,6 +129,10 @@ impl Failure {
             | AnyError::Replace(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))) => {
                 Self::unsatisfiable(&proof, cluster, drained)
             }
+            AnyError::Replace(ReplaceError::Decommission(
+                error @ DecommissionError::NowhereToGo { .. },
+            )) => Self::impossible(what, &error)
+                .hint("leave out --only: other replicas can then move to make room"),
             error => Self::because(what, &error),
         }
     }

@@ -221,6 +221,20 @@ impl<'a> Naming<'a> {
         list: &str,
         replaced: Option<&[String; 2]>,
     ) -> Result<Topology, InputError> {
+        self.weigh_with_pairs(file, list, replaced.map_or(&[], slice::from_ref))
+    }
+
+    /// Like [`Naming::weigh`], for several pairs of an old and a new service.
+    ///
+    /// # Errors
+    ///
+    /// Those of `weigh`.
+    pub fn weigh_with_pairs(
+        self,
+        file: &RulesFile,
+        list: &str,
+        replaced: &[[String; 2]],
+    ) -> Result<Topology, InputError> {
         let (topology, tag) = (self.cluster, file.weight_from.as_ref());
         if file.weights().is_empty() && tag.is_none() && !topology.has_weights() {
             return Ok(topology.clone());
@@ -265,7 +279,7 @@ impl<'a> Naming<'a> {
     /// paired in the order of their locations.
     fn set_defaults(
         self,
-        replaced: Option<&[String; 2]>,
+        replaced: &[[String; 2]],
         numbers: &[Option<DecimalWeight>],
         weights: &mut [NonZeroU16],
     ) {
@@ -275,18 +289,19 @@ impl<'a> Naming<'a> {
         let usual = with_weights(self.cluster, weights).without(&planned).usual_weight();
         let has_no_number = |it: &&ServiceIndex| numbers[it.index()].is_none();
         planned.iter().filter(has_no_number).for_each(|it| weights[it.index()] = usual);
-        let Some(replaced) = replaced else { return };
-        let [old, new] = replaced.each_ref().map(|name| {
-            let mut named = self.services("", slice::from_ref(name)).unwrap_or_default();
-            named.sort_by_key(|it| self.cluster.services()[it.index()].location());
-            named
-        });
-        let old_weights: Vec<_> = old.iter().map(|it| weights[it.index()]).collect();
-        let are_equal = old_weights.iter().all(|weight| *weight == old_weights[0]);
-        if are_equal || old.len() == new.len() {
-            let pairs = new.iter().zip(old_weights.into_iter().cycle());
-            for (service, weight) in pairs.filter(|(service, _)| has_no_number(service)) {
-                weights[service.index()] = weight;
+        for pair in replaced {
+            let [old, new] = pair.each_ref().map(|name| {
+                let mut named = self.services("", slice::from_ref(name)).unwrap_or_default();
+                named.sort_by_key(|it| self.cluster.services()[it.index()].location());
+                named
+            });
+            let old_weights: Vec<_> = old.iter().map(|it| weights[it.index()]).collect();
+            let are_equal = old_weights.iter().all(|weight| *weight == old_weights[0]);
+            if are_equal || old.len() == new.len() {
+                let pairs = new.iter().zip(old_weights.into_iter().cycle());
+                for (service, weight) in pairs.filter(|(service, _)| has_no_number(service)) {
+                    weights[service.index()] = weight;
+                }
             }
         }
     }

@@ -104,9 +104,9 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "TAG", value_parser = name())]
     pub(crate) weight_from: Option<String>,
 
-    /// The old and the new service of `meta0 replace`. The new one gets the weight of the old one.
+    /// The old and the new services of `meta0 replace`. A new one gets the weight of its old one.
     #[arg(skip)]
-    pub(crate) replaced: Option<[String; 2]>,
+    pub(crate) replaced: Vec<[String; 2]>,
 
     /// Whether other rules need the statistics in the list of services.
     #[arg(skip)]
@@ -341,7 +341,7 @@ impl RuleArgs {
     ) -> Result<Topology, Failure> {
         let naming = Naming { cluster: &cluster.topology, mapping };
         let weighed =
-            naming.weigh(&self.to_file_for(naming), &cluster.list, self.replaced.as_ref());
+            naming.weigh_with_pairs(&self.to_file_for(naming), &cluster.list, &self.replaced);
         weighed.map_err(|mut error| {
             error.key = match error.key.strip_prefix("weight_from") {
                 Some(tag) => format!("--weight-from{tag}"),

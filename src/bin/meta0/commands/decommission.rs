@@ -143,6 +143,7 @@ impl<'a> Decommission<'a> {
             mapping,
             stopped,
             options,
+            is_partial: true,
         };
         Ok((Self { context, leavers: named, strategy: args.strategy }, bases))
     }

@@ -74,7 +74,11 @@ pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
         let curve = curve.map_err(|error| context.refused(error.into()))?;
         return report_curve(&curve, &context, &args.plan);
     }
-    context.plan("rebalance", |options| Ok(mapping.rebalance(topology, &options)?))
+    context.plan(
+        "rebalance",
+        |options| Ok(mapping.rebalance(topology, &options)?),
+        |_, _| Ok(Vec::new()),
+    )
 }
 
 /// Reports the result for each number of moves.

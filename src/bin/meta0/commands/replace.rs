@@ -1,22 +1,30 @@
 //! `meta0 replace`: moves replicas from old services to new ones.
 
 use std::net::{IpAddr, SocketAddr};
-use std::slice;
 
 use clap::Args;
-use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
+use meta0::{
+    CheckOptions, Naming, Plan, PrefixMapping, ReaddressError, RebalanceOptions, ReplaceError,
+    ReplaceOptions, Topology,
+};
 
 use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::failure::{Failure, RejectedName};
 use crate::notes::Note;
+use crate::notes::plan::weight_note;
 use crate::planning::{Difference, PlanContext, PlanFiles};
 use crate::report::Verdict;
 use crate::topology::{find_service, is_up};
+use crate::words::{grouped, plural};
 
 const HELP: &str = "\
 Example: see what a new host would receive, before it exists:
   meta0 replace par1.r01.h01 par1.r01.h99 --add 'par1.r01.h99.d{1..5}' \\
     --services services.json --mapping mapping.json --min-dist 2
+
+Example: two new hosts take over from two old ones, and nothing else moves:
+  meta0 replace old1 new1 old2 new2 --only \\
+    --services services.json --mapping mapping.json --min-dist 2 --plan plan.json
 
 Example: two servers have new addresses and kept their disks:
   meta0 replace 10.0.1.1 10.9.1.1 10.0.1.2 10.9.1.2 --no-copy \\
@@ -25,10 +33,10 @@ Example: two servers have new addresses and kept their disks:
 /// Move the replicas of old services to new ones.
 ///
 /// Each replica goes from the old service to the new one where the rules allow it. The fewest
-/// further moves make the mapping valid and balanced.
+/// further moves make the mapping valid and balanced, unless --only is given.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT add no-copy plan html")))]
+#[command(mut_args(|option| order(option, "INPUT add only no-copy plan html")))]
 pub(crate) struct ReplaceArgs {
     /// Old service: address, ID, or location of several services
     #[arg(value_parser = name())]
@@ -38,9 +46,13 @@ pub(crate) struct ReplaceArgs {
     #[arg(value_parser = name())]
     new: String,
 
-    /// More pairs, only with --no-copy
-    #[arg(value_name = "OLD NEW", requires = "no_copy")]
+    /// More pairs
+    #[arg(value_name = "OLD NEW", value_parser = name())]
     more: Vec<String>,
+
+    /// Move only the replicas of the old services: repair and balance nothing else
+    #[arg(long, help_heading = "Limits", conflicts_with = "no_copy")]
+    only: bool,
 
     /// Copy nothing: the servers have new addresses and kept their data
     #[arg(long, help_heading = "Limits")]
@@ -55,22 +67,101 @@ pub(crate) struct ReplaceArgs {
 }
 
 pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
+    args.input.rules.replaced = args.pairs()?;
     args.input.open()?;
-    args.input.rules.replaced = Some([args.old.clone(), args.new.clone()]);
     if args.no_copy {
         return readdress(&args);
     }
-    let context = PlanContext::new(&args.input, &args.plan, slice::from_ref(&args.old))?;
-    let (topology, mapping) = (&context.cluster.topology, &context.mapping);
-    let naming = Naming { cluster: topology, mapping: Some(mapping) };
-    if naming.find(&args.new)?.is_empty() {
-        let rejected = RejectedName::Service { option: String::new(), name: args.new.clone() };
-        return Err(Failure::new(format!("no service or location is named {:?}", args.new))
+    let rule_args = &args.input.rules;
+    let old: Vec<_> = rule_args.replaced.iter().map(|[old, _]| old.clone()).collect();
+    let context = PlanContext::new(&args.input, &args.plan, &old)?;
+    let context = PlanContext { is_partial: args.only, ..context };
+    let pairs = rule_args.replaced.iter().map(|pair| exact_names(pair, context.naming()));
+    let replacement = Replacement { context: &context, pairs: pairs.collect::<Result<_, _>>()? };
+    let notes = |plan: &Plan, options: &RebalanceOptions| {
+        let balance = (!args.only).then(|| replacement.balance_note(plan, options));
+        let mut notes = Vec::from_iter(balance.flatten());
+        for [_, new] in &rule_args.replaced {
+            notes.extend(weight_note(new, rule_args, context.naming())?);
+        }
+        Ok(notes)
+    };
+    context.plan("replace", |options| replacement.plan(options, args.only), notes)
+}
+
+impl ReplaceArgs {
+    /// The old and the new name of each pair.
+    fn pairs(&self) -> Result<Vec<[String; 2]>, Failure> {
+        let (more, []) = self.more.as_chunks() else {
+            return Err(Failure::new(format!("{} names are not pairs", self.more.len() + 2))
+                .hint("name an old and a new one for each server: OLD NEW OLD NEW"));
+        };
+        Ok([&[[self.old.clone(), self.new.clone()]], more].concat())
+    }
+}
+
+/// The names of a pair as the library takes them.
+fn exact_names([old, new]: &[String; 2], naming: Naming<'_>) -> Result<(String, String), Failure> {
+    if naming.find(new)?.is_empty() {
+        let rejected = RejectedName::Service { option: String::new(), name: new.clone() };
+        return Err(Failure::new(format!("no service or location is named {new:?}"))
             .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
             .caused_by(rejected));
     }
-    let (old, new) = (naming.one(&args.old)?, naming.one(&args.new)?);
-    context.plan("replace", |options| mapping.replace(topology, &old, &new, &options))
+    Ok((naming.one(old)?, naming.one(new)?))
+}
+
+/// The input of a replacement that copies data.
+struct Replacement<'a> {
+    context: &'a PlanContext<'a>,
+    /// The exact names of the old and the new services.
+    pairs: Vec<(String, String)>,
+}
+
+impl Replacement<'_> {
+    fn plan(&self, options: RebalanceOptions, only: bool) -> Result<Plan, ReplaceError> {
+        let PlanContext { mapping, cluster, .. } = self.context;
+        let options = ReplaceOptions::new(options).only(only);
+        mapping.replace_pairs(&cluster.topology, self.pairs.iter().cloned(), &options)
+    }
+
+    /// A note about the moves that a plan with `--only` doesn't have.
+    fn balance_note(&self, plan: &Plan, options: &RebalanceOptions) -> Option<Note> {
+        let only = self.plan(options.clone(), true).ok()?;
+        let (all, needed) = (plural(plan.moves(), "move"), plural(only.moves(), "move"));
+        let text = match plan.moves().saturating_sub(only.moves()) {
+            0 => {
+                let diverted = self.received(&only).saturating_sub(self.received(plan));
+                let diverted = grouped(Some(diverted).filter(|&moves| moves > 0)?);
+                format!("for balance, other services than the new ones get {diverted} of {all}")
+            }
+            more => {
+                let repairs =
+                    if self.leaves_breaches(&only, options) { " and repairs" } else { "" };
+                let verb = if more == 1 { "is" } else { "are" };
+                format!("{} of {all} {verb} for balance{repairs}", grouped(more))
+            }
+        };
+        let hint = format!("--only replaces the old services and moves nothing else: {needed}");
+        Some(Note::with_hint("balance", text, hint))
+    }
+
+    /// The number of replicas that the new services receive.
+    fn received(&self, plan: &Plan) -> usize {
+        let cluster = &self.context.cluster.topology;
+        let new: Vec<_> = self.pairs.iter().flat_map(|(_, new)| cluster.select(new)).collect();
+        let is_new = |name| cluster.find(name).is_some_and(|service| new.contains(&service));
+        let changes = plan.count_changes_between(is_new).into_iter();
+        changes.filter(|(_, to, _)| *to == Some(true)).map(|(.., count)| count).sum()
+    }
+
+    /// Whether some bases are invalid after a plan.
+    fn leaves_breaches(&self, plan: &Plan, options: &RebalanceOptions) -> bool {
+        let PlanContext { mapping, cluster, .. } = self.context;
+        let (target, check) =
+            (plan.target(&cluster.topology), CheckOptions::new(options.get_rules()));
+        mapping.apply(plan).is_ok_and(|after| !after.check(&target, &check).is_valid())
+    }
 }
 
 /// Plans the change of addresses for `--no-copy`. The input isn't checked for dead bases and
@@ -78,12 +169,7 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
 fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
     let files = PlanFiles::from_args(&args.plan, &args.input)?;
     let (cluster, before) = args.input.read()?;
-    let names: Vec<_> = [&args.old, &args.new].into_iter().chain(&args.more).collect();
-    let (pairs, []) = names.as_chunks() else {
-        return Err(Failure::new(format!("{} addresses are not pairs", names.len()))
-            .hint("name an old and a new address for each server: OLD NEW OLD NEW"));
-    };
-    let pairs = pairs.iter().map(|[old, new]| addresses(&before, old, new));
+    let pairs = args.input.rules.replaced.iter().map(|[old, new]| addresses(&before, old, new));
     let pairs = pairs.collect::<Result<Vec<_>, _>>()?.concat();
     reject_absent(&pairs, &cluster.topology)?;
     let warnings = still_up(&pairs, &cluster.topology).into_iter().chain(cluster.obsolete);

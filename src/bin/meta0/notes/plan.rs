@@ -182,10 +182,13 @@ pub(crate) fn refill_note(
     }))
 }
 
-/// A note if a new service inherits the weight of the one that it replaces. Later commands need
+/// A note if the service `new` inherits the weight of the one that it replaces. Later commands need
 /// this weight as an option.
-pub(crate) fn weight_note(rules: &RuleArgs, naming: Naming<'_>) -> Result<Option<Note>, Failure> {
-    let Some([_, new]) = &rules.replaced else { return Ok(None) };
+pub(crate) fn weight_note(
+    new: &String,
+    rules: &RuleArgs,
+    naming: Naming<'_>,
+) -> Result<Option<Note>, Failure> {
     if rules.to_rules().map(|it| it.get_level() == Level::Volume && !it.is_cluster_level())? {
         // Weights have no effect.
         return Ok(None);

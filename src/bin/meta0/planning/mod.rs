@@ -21,9 +21,7 @@ use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::live::unix_time;
 use crate::notes::Note;
-use crate::notes::plan::{
-    limit_note, missing_note, plan_notes, refill_note, removals_note, weight_note,
-};
+use crate::notes::plan::{limit_note, missing_note, plan_notes, refill_note, removals_note};
 use crate::notes::running::run_note;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
@@ -49,6 +47,8 @@ pub(crate) struct PlanContext<'a> {
     pub(crate) stopped: StoppedBases,
     /// Their rules can be stricter than those of the arguments.
     pub(crate) options: RebalanceOptions,
+    /// Whether the plan moves nothing but replicas of the named services.
+    pub(crate) is_partial: bool,
 }
 
 /// A plan, and how it was made.
@@ -78,12 +78,15 @@ impl<'a> PlanContext<'a> {
         let rules = args.effective_rules(rules, (&mapping, topology))?;
         let options = input.rules.options(rules, (&mapping, topology), &kept)?;
         let leavers = Naming { cluster: topology, mapping: Some(&mapping) }.all("", leavers)?;
-        Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options })
+        let is_partial = false;
+        Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options, is_partial })
     }
 
-    /// Whether limits on moves, holds or put-locks can keep a plan from repairing everything.
+    /// Whether the command, limits on moves, holds or put-locks can keep a plan from repairing
+    /// everything.
     pub(crate) fn is_restricted(&self) -> bool {
-        self.options.get_max_moves().is_some()
+        self.is_partial
+            || self.options.get_max_moves().is_some()
             || self.options.get_max_moves_per_base().is_some()
             || !self.options.get_hold_bases().is_empty()
             || !self.input.rules.hold.is_empty()
@@ -100,19 +103,21 @@ impl<'a> PlanContext<'a> {
         Failure::from_library("no plan", error, &self.cluster.topology, drained)
     }
 
-    /// Makes a plan, writes the requested files, and prints the report.
+    /// Makes a plan, writes the requested files, and prints the report. `own_notes` makes the notes
+    /// of the command from the plan and its options.
     pub(crate) fn plan(
         &self,
         command: &'static str,
         plan: impl Fn(RebalanceOptions) -> Result<Plan, ReplaceError>,
+        own_notes: impl FnOnce(&Plan, &RebalanceOptions) -> Result<Vec<Note>, Failure>,
     ) -> Result<Verdict, Failure> {
         let refused = |error| self.args.explain_failure(self.refused(error));
         let before = (&self.mapping, &self.cluster.topology);
         let holding =
             |immovable: &[Base]| self.options.clone().hold_bases(immovable.iter().copied());
         let replan = |immovable: &[Base]| plan(holding(immovable)).map_err(refused);
-        let is_complete =
-            self.options.get_max_moves().or(self.options.get_max_moves_per_base()).is_none();
+        let limit = self.options.get_max_moves().or(self.options.get_max_moves_per_base());
+        let is_complete = limit.is_none() && !self.is_partial;
         let (made, immovable) =
             self.stopped.plan_around(before, is_complete, |plan| Some(plan), replan)?;
         let options = holding(&immovable);
@@ -120,11 +125,11 @@ impl<'a> PlanContext<'a> {
             self.stopped.note(&immovable, before, options.get_rules()),
             limit_note(&made, &options, &plan),
             refill_note(&self.leavers, &self.input.rules, self.naming())?,
-            weight_note(&self.input.rules, self.naming())?,
         ];
         let replan = |rules| plan(options.clone().rules(rules)).map_err(|error| error.to_string());
         let is_restricted = self.is_restricted() || !immovable.is_empty();
-        let notes = notes.into_iter().flatten().collect();
+        let notes = own_notes(&made, &options)?.into_iter().chain(notes.into_iter().flatten());
+        let notes = notes.collect();
         self.deliver(
             command,
             Planned { plan: made, options: &options, replan: &replan, is_restricted, notes },

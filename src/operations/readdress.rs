@@ -1,0 +1,86 @@
+//! Gives services new addresses. They keep their data, so only the names in the mapping change.
+
+use std::collections::BTreeMap;
+
+use thiserror::Error;
+
+use crate::mapping::PrefixMapping;
+use crate::plan::Plan;
+use crate::util::Shown;
+
+impl PrefixMapping {
+    /// Plans to give services new addresses, from pairs of an old and a new address.
+    ///
+    /// The services already have their data, so the [steps](Plan::steps) of the plan copy nothing.
+    ///
+    /// # Errors
+    ///
+    /// [`ReaddressError`] if the mapping doesn't have an old address, or if a changed base would
+    /// have an address twice.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, StepKind, Topology};
+    ///
+    /// let digits = Digits::try_from(0)?;
+    /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);
+    /// let old = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.0.0.3:6001"]}"#)?;
+    /// let plan = old.readdress([("10.0.0.3:6001", "10.9.0.3:6001")])?;
+    /// let new = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.9.0.3:6001"]}"#)?;
+    /// assert_eq!(old.apply(&plan)?, new);
+    ///
+    /// let today = Topology::new([
+    ///     Service::new("10.0.0.1:6001", "h1.d".parse()?),
+    ///     Service::new("10.0.0.2:6001", "h2.d".parse()?),
+    ///     Service::new("10.9.0.3:6001", "h3.d".parse()?),
+    /// ])?;
+    /// assert!(plan.steps(&old, &today, "NS")?.all(|step| step.kind() != StepKind::Copy));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn readdress<O: Into<String>, N: Into<String>>(
+        &self,
+        pairs: impl IntoIterator<Item = (O, N)>,
+    ) -> Result<Plan, ReaddressError> {
+        let pairs: BTreeMap<String, String> =
+            pairs.into_iter().map(|(old, new)| (old.into(), new.into())).collect();
+        let is_held = |name: &str| self.names().any(|other| other == name);
+        if let Some(address) = pairs.keys().find(|old| !is_held(old)) {
+            return Err(ReaddressError::Unknown { address: address.clone() });
+        }
+        let mut new = self.clone();
+        for base in self.digits().bases() {
+            let row = self.services_of(base);
+            if !row.clone().any(|name| pairs.contains_key(name)) {
+                continue;
+            }
+            let row: Vec<_> =
+                row.map(|name| pairs.get(name).map_or(name, String::as_str)).collect();
+            new.assign_services(base, row)
+                .map_err(|_| ReaddressError::Taken { base: base.first_prefix().to_string() })?;
+        }
+        let plan = self.diff(&new).map_err(|_| ReaddressError::TooMany)?;
+        Ok(plan.without_copies())
+    }
+}
+
+/// The reason why services can't get new addresses.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum ReaddressError {
+    /// The mapping doesn't have an old address.
+    #[error("no base is on {}", Shown(address))]
+    Unknown {
+        /// The address.
+        address: String,
+    },
+    /// A base would have two replicas at one address.
+    #[error("base {base} would have two replicas on one address")]
+    Taken {
+        /// The first prefix of the base.
+        base: String,
+    },
+    /// The mapping would have too many services.
+    #[error("a mapping can have at most 65535 services")]
+    TooMany,
+}
