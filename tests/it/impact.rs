@@ -66,6 +66,9 @@ fn assert_as_plain(instance: &Instance, level: Level, count: usize, harm: Harm) 
     assert_eq!(losses.at_most(), most.unwrap_or(0));
     let already = hurt(&instance.mapping, &instance.topology, &[], harm).len();
     assert_eq!(losses.hurt_already() as usize, already);
+    let harmful = plain.iter().filter(|(hurt, _)| *hurt > 0).count() as u64;
+    let counted = instance.mapping.count_harmful_losses(&instance.topology, &options);
+    assert_eq!(counted, (count <= 3).then_some(harmful));
     if !(1..=2).contains(&count) {
         let named =
             losses.worst().iter().map(|it| (it.hurt(), it.domains().map(str::to_owned).collect()));

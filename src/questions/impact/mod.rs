@@ -19,6 +19,7 @@
 //! - **Three or more domains**: finding the worst loss is hard. If bases are well spread, it is
 //!   counted too. Otherwise, a [`search`] finds a bad loss, and a limit on how much
 //!   worse others can be.
+//! - **The share of losses that hurt a base**: [`harmful`] counts them for up to three domains.
 //! - **A restart**: domains that hurt no base together can share a round. The [schedule](restart)
 //!   fills one round after another.
 //!
@@ -28,6 +29,7 @@
 
 mod counting;
 mod exposure;
+mod harmful;
 mod loss;
 mod restart;
 mod search;

@@ -6,6 +6,7 @@ use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
 use super::nights::input::{circle, list};
+use super::nights::night;
 use super::{answer, complaint, folder_with, meta0};
 use crate::notation::{digits, topology};
 
@@ -134,4 +135,32 @@ fn hosts_are_lost_unless_an_argument_says_another_level() {
             assert_eq!(report.pointer(path), Some(&wanted.into()), "{question} {level}");
         }
     }
+}
+
+/// Each base is on three neighbours in a ring of seven hosts.
+#[test]
+fn the_losses_that_stop_or_destroy_a_base_are_counted() {
+    let (folder, path) = folder_with("m.json", &circle(1, "a b c d e f g", 3).to_json());
+    fs::write(path.with_file_name("s.json"), list("a b c d e f g")).unwrap();
+    for (any, counts, share) in [(2, [21, 14, 0], "14 (66.7%)"), (3, [35, 35, 7], "7 (20%)")] {
+        let command = format!("lose --any {any} --services s.json --mapping m.json --digits 1");
+        let run = |more| answer(meta0(&format!("{command} {more}")).current_dir(&folder), 1);
+        let report: Value = serde_json::from_str(&run("--format json")).unwrap();
+        let keys = ["possible_losses", "stopping_losses", "destroying_losses"];
+        assert_eq!(keys.map(|key| report[key].as_u64().unwrap()), counts);
+        assert!(run("").contains(share), "{}", run(""));
+    }
+}
+
+#[test]
+fn no_loss_is_listed_twice_or_without_need() {
+    let services = "a:1=r1.h1.v b:1=r1.h2.v c:1=r2.h3.v d:1=r3.h4.v";
+    let (folder, files) = night(services, &circle(1, "a b c d", 3));
+    let run = |options: &str, status| {
+        answer(meta0(&format!("lose --any {options} {files}")).current_dir(&folder), status)
+    };
+    assert_eq!(run("1", 0).lines().count(), 1);
+    let racks = run("1 --level rack", 1);
+    assert_eq!(["r1", "r2", "at most"].map(|word| racks.matches(word).count()), [1, 0, 0]);
+    assert_eq!(run("2", 1).matches("r1.h1 r1.h2").count(), 1);
 }

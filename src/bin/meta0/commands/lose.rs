@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::{
-    Base, CheckOptions, DomainsLost, Harm, Level, Loss, LossOptions, Naming, PrefixMapping,
-    RebalanceOptions, RollingRestart, ServiceIndex, Topology, WorstLosses, WorstOptions,
+    Base, CheckOptions, Harm, Level, Loss, LossOptions, Naming, PrefixMapping, RebalanceOptions,
+    RollingRestart, ServiceIndex, Topology, WorstOptions,
 };
 use serde::Serialize;
 
@@ -19,13 +19,13 @@ use crate::notes::Note;
 use crate::output::reject_overwrites;
 use crate::report::{
     Assessment, Cell, ClusterView, Copies, Fact, Medium, PlanCounts, Report, Section, Snapshot,
-    Table, Verdict, survived_losses,
+    Table, Verdict, Worst, losses_table, survived_losses,
 };
 use crate::safety::{Losses, Transition};
 use crate::stopped::StoppedBases;
 use crate::terminal::{BAD, STRONG};
 use crate::topology::with_up;
-use crate::words::{agree, grouped, if_any, natural_key, plural, sorted_names};
+use crate::words::{agree, if_any, plural, sorted_names};
 
 /// The help of `--level`. In this command, the option also chooses the domains that fail.
 const LEVEL: &str =
@@ -143,16 +143,11 @@ impl LoseArgs {
         let check = self.page.is_requested().then(|| mapping.check(topology, &options));
         let losses =
             mapping.worst_losses(topology, &WorstOptions::new(level, count).harm(self.harm));
-        let verdict = Verdict::ok_if(losses.at_most() == 0);
-        let mut report = Report::new("lose", verdict, worst_head(verdict, &losses));
-        report.sections.push(
-            Section::new("Bases that stop", "")
-                .table("Worst losses", losses_table("worst losses", losses.worst()))
-                .table("Mildest losses", losses_table("mildest losses", losses.best())),
-        );
+        let worst = Worst::new((mapping, topology), losses);
+        let mut report = worst.report();
         report.cluster =
             check.as_ref().map(|it| Snapshot::new("now", it, (mapping, topology)).into());
-        report.warnings(warnings).publish(&losses, self.report.format, &self.page)
+        report.warnings(warnings).publish(&worst, self.report.format, &self.page)
     }
 
     /// Reports the loss of the named services, and its repair.
@@ -416,67 +411,4 @@ fn restart_section(restart: &RollingRestart, all: bool) -> Section {
         .table("Rounds", rounds(usize::MAX))
         .table("In no round", losses_table(&level, never))
         .text(text.join("\n"))
-}
-
-/// The first lines of the report of --any.
-fn worst_head(verdict: Verdict, losses: &WorstLosses) -> String {
-    let lost = plural(losses.count(), losses.level());
-    let (harm, harmed) = match losses.harm() {
-        Harm::Dead => ("destroy all replicas of", "dead"),
-        Harm::WithoutQuorum => ("stop", "stopped"),
-    };
-    let Some(worst) = losses.worst().first() else {
-        return format!("the cluster has fewer than {lost}\n");
-    };
-    let at_most = plural(losses.at_most(), "base");
-    let head = match losses.at_most() {
-        0 => format!("{verdict}: no loss of {lost} can {harm} a base\n"),
-        _ if losses.is_exact() => format!("{verdict}: the loss of {lost} can {harm} {at_most}\n"),
-        _ => format!(
-            "{verdict}: the loss of {lost} can {harm} {}; proven: at most {at_most}\n",
-            plural(worst.hurt(), "base")
-        ),
-    };
-    let already = if_any(losses.hurt_already(), |bases| {
-        let are = agree(bases, "base that is", "bases that are");
-        format!("not counted: {are} {harmed} already\n")
-    });
-    head + &already + &distribution(losses, &lost)
-}
-
-/// The number of possible losses, and three percentiles of the bases that they hurt.
-fn distribution(losses: &WorstLosses, lost: &str) -> String {
-    let all: u64 = losses.distribution().iter().map(|(_, count)| count).sum();
-    if all <= 1 || losses.at_most() == 0 {
-        return String::new();
-    }
-    // A percentile of the number of hurt bases.
-    let at_most = |percent: u128| {
-        let mut seen = 0;
-        let mut reached = losses.distribution().iter().skip_while(|(_, count)| {
-            seen += u128::from(*count);
-            seen * 100 < u128::from(all) * percent
-        });
-        reached.next().map_or(0, |&(hurt, _)| hurt)
-    };
-    format!(
-        "\nof {} possible losses of {lost}, half hurt at most {}, 90% at most {}, 99% at most {}\n",
-        grouped(all),
-        plural(at_most(50), "base"),
-        at_most(90),
-        at_most(99)
-    )
-}
-
-/// A row for each loss, with the number of bases that it hurts.
-fn losses_table(title: &str, losses: &[DomainsLost]) -> Table {
-    let mut losses: Vec<_> = losses.iter().collect();
-    for equal in losses.chunk_by_mut(|a, b| a.hurt() == b.hurt()) {
-        equal.sort_by_cached_key(|lost| {
-            sorted_names(lost.domains()).into_iter().map(natural_key).collect::<Vec<_>>()
-        });
-    }
-    let row =
-        |it: &DomainsLost| [Cell::new(sorted_names(it.domains()).join(" ")), Cell::new(it.hurt())];
-    Table::new([title, ">bases"]).rows(losses.into_iter().map(row))
 }

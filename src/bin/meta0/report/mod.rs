@@ -10,6 +10,7 @@ mod outage;
 mod sentences;
 mod table;
 mod verdict;
+mod worst;
 
 use std::{fmt, iter};
 
@@ -26,6 +27,7 @@ pub(crate) use self::sentences::{
 };
 pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::verdict::Verdict;
+pub(crate) use self::worst::{Worst, losses_table};
 use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
 use crate::notes::{Note, to_text};
