@@ -25,6 +25,7 @@ mod parity;
 mod people;
 mod plan;
 mod plan_file;
+mod price;
 mod questions;
 mod rebalance;
 mod replace;

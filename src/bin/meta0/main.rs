@@ -18,6 +18,7 @@ mod notes;
 mod output;
 mod parallel;
 mod planning;
+mod price;
 mod report;
 mod rounds;
 mod safety;

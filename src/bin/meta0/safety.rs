@@ -15,6 +15,7 @@ use meta0::{
 use serde::Serialize;
 
 use crate::input::Placement;
+use crate::price::load_price;
 use crate::topology::{are_all_up, with_up};
 use crate::words::{agree, caps_text, grouped, plural};
 
@@ -72,6 +73,9 @@ struct Prevention {
     /// The number of moves of the original plan.
     #[serde(skip)]
     instead_of: usize,
+    /// What the rules do to the loads, as the end of a sentence.
+    #[serde(skip)]
+    loads: String,
 }
 
 impl Losses {
@@ -193,6 +197,7 @@ impl Transition<'_> {
             rules,
             moves: plan.moves(),
             instead_of: self.plan.moves(),
+            loads: load_price(self.plan, &plan, self.before),
         };
         // After a complete rebalance without holds, every base keeps the caps.
         if let Some(Goal::Rebalance(options)) = plan.goal()
@@ -265,7 +270,7 @@ impl Prevention {
             others if others == self.moves => format!("the same {moves}"),
             others => format!("{moves} instead of {}", grouped(others)),
         };
-        format!("--at-most {caps} prevents this{of}, with {moves}")
+        format!("--at-most {caps} prevents this{of}, with {moves}{}", self.loads)
     }
 }
 
@@ -390,7 +395,10 @@ impl Crowding {
         };
         let other = stricter.map(transition.replan);
         let hint = match &other {
-            Ok(Ok(other)) => format!("{option} prevents this, with {}", cost(plan, other)),
+            Ok(Ok(other)) => {
+                let (moves, loads) = (cost(plan, other), load_price(plan, other, before));
+                format!("{option} prevents this, with {moves}{loads}")
+            }
             Ok(Err(obstacle)) => format!("{option} can't prevent this: {obstacle}"),
             Err(_) => "a base needs 2 replicas to outlast the loss of one".to_owned(),
         };

@@ -1,15 +1,16 @@
 //! `meta0 outlive`: changes with which a cluster survives a loss.
 
 use clap::{Args, value_parser};
-use meta0::{CheckOptions, Level, Rules, Way};
+use meta0::{CheckOptions, CheckReport, Level, Rules, Way};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
-use crate::report::{Cell, Report, Risk, Section, Snapshot, Table, Verdict};
-use crate::words::{caps_text, if_any, plural};
+use crate::price::load_change;
+use crate::report::{Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict};
+use crate::words::{caps_text, escaped, if_any, plural};
 
 const HELP: &str = "\
 Example: how can the cluster survive the loss of any site? Of any 2 racks?
@@ -20,7 +21,8 @@ Example: how can the cluster survive the loss of any site? Of any 2 racks?
 ///
 /// The report lists changes of rules, replicas or services, those without new services first, then
 /// those with the fewest moves.
-/// After each of them, no base loses its quorum, whichever domains fail. No plan is written.
+/// After each of them, no base loses its quorum, whichever domains fail. The report also says what
+/// each does to the loads. No plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "INPUT html")))]
@@ -57,9 +59,9 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
         .map_err(|error| Failure::because("no answer", &error))?;
     let outlived = Outlived { risk: Risk::new((&mapping, cluster), level, losses), ways: &ways };
     let check = CheckOptions::new(rules).tolerance(rule_args.tolerance());
-    let check = args.page.is_requested().then(|| mapping.check(cluster, &check));
-    let mut report = outlived.report(rules).warnings(&inspection.warnings);
-    report.cluster = check.as_ref().map(|it| Snapshot::new("now", it, (&mapping, cluster)).into());
+    let check = mapping.check(cluster, &check);
+    let mut report = outlived.report(rules, &check).warnings(&inspection.warnings);
+    report.cluster = Some(Snapshot::new("now", &check, (&mapping, cluster)).into());
     report.publish(&outlived, args.report.format, &args.page)
 }
 
@@ -80,8 +82,8 @@ impl Outlived<'_> {
         }
     }
 
-    /// The first two lines of the report: the risk, and whether a change prevents it.
-    fn head(&self) -> String {
+    /// The first line of the report.
+    fn risk_line(&self) -> String {
         let Risk { level, losses, stopped: at_risk, without_quorum, .. } = self.risk;
         let lost = plural(losses, level);
         let risk = match at_risk {
@@ -93,20 +95,52 @@ impl Outlived<'_> {
         };
         let stopped =
             if_any(without_quorum, |bases| format!("; {} already stopped", plural(bases, "base")));
-        let ways = match (self.ways, at_risk) {
-            ([], _) => {
-                "no change was found that prevents this: too many services or bases are held or \
-                 put-locked, or even twice the services are too few"
-            }
-            (_, 0) => "each of these changes keeps it so:",
-            _ => "each of these changes prevents this:",
-        };
-        format!("{}: {risk}{stopped}\n{ways}\n", self.verdict())
+        format!("{}: {risk}{stopped}\n", self.verdict())
     }
 
-    /// The report. `rules` are the current ones.
-    fn report<'a>(&self, rules: Rules) -> Report<'a> {
-        let mut report = Report::new("outlive", self.verdict().as_finding(), self.head());
+    /// The first two lines of the text and of the page: the risk, and whether a change prevents it.
+    /// The page names a change, since its picture has no table.
+    fn heads(&self, rules: Rules) -> [String; 2] {
+        let effect = if self.risk.stopped == 0 { "keeps it so" } else { "prevents this" };
+        let none = "no change was found that prevents this: too many services or bases are held or \
+                    put-locked, or even twice the services are too few";
+        let lines = match self.ways.first() {
+            None => [none.to_owned(), none.to_owned()],
+            Some(first) => [
+                format!("each of these changes {effect}:"),
+                format!("the smallest change that {effect}: {}", changes_in_words(first, rules)),
+            ],
+        };
+        lines.map(|line| format!("{}{line}\n", self.risk_line()))
+    }
+
+    /// Two facts of the page for each way: the change, and its price in load.
+    fn facts(&self, rules: Rules, now: &CheckReport) -> impl Iterator<Item = Fact> {
+        let facts = self.ways.iter().zip(1..).flat_map(move |(way, number)| {
+            let moves = plural(way.outlook().plan().moves(), "move");
+            let change = format!("{}, with {moves}", changes_in_words(way, rules));
+            let loads = load_change(now, way.outlook().report());
+            let loads = loads.map(|text| Fact::new("  loads", text));
+            [Fact::new(format!("change {number}"), change)].into_iter().chain(loads)
+        });
+        facts.map(|fact| fact.only(Medium::Page))
+    }
+
+    /// A line of the text for the loads of each way.
+    fn load_lines(&self, rules: Rules, now: &CheckReport) -> String {
+        let line = |way: &Way| {
+            let loads = escaped(&load_change(now, way.outlook().report())?);
+            Some(format!("with {}: {loads}\n", changes(way, rules)))
+        };
+        self.ways.iter().filter_map(line).collect()
+    }
+
+    /// The report. `rules` are the current ones, and `now` is the check with them.
+    fn report<'a>(&self, rules: Rules, now: &CheckReport) -> Report<'a> {
+        let [head, page_head] = self.heads(rules);
+        let mut report = Report::new("outlive", self.verdict().as_finding(), head);
+        report.page_head = Some(page_head);
+        report.facts.extend(self.facts(rules, now));
         report.risks.push(("", self.risk));
         if !self.ways.is_empty() {
             let words = "After each of these changes, the loss stops no base. No plan for these \
@@ -122,6 +156,7 @@ impl Outlived<'_> {
                 }));
             report.sections = vec![
                 Section::new("Changes", words).table("Rules and services", table),
+                Section::plain(self.load_lines(rules, now)),
                 Section::plain("proven: no plan for these changes has fewer moves\n"),
             ];
         }
@@ -146,7 +181,36 @@ fn changes(way: &Way, old: Rules) -> String {
         format!("--{} {value}", key.replace('_', "-"))
     };
     let options: Vec<_> = differing.map(option).collect();
-    let mut changes: Vec<_> = way.additions().iter().map(ToString::to_string).collect();
-    changes.extend((!options.is_empty()).then(|| options.join(" ")));
+    with_additions(way, (!options.is_empty()).then(|| options.join(" ")))
+}
+
+/// Like [`changes`], for readers who don't know the options.
+fn changes_in_words(way: &Way, old: Rules) -> String {
+    let new = way.outlook().rules();
+    let (apart, lost) =
+        (new.get_min_dist().level(), plural(new.get_degradation(), new.get_level()));
+    let degradation = match new.get_degradation() {
+        0 => "no rule for degradation".to_owned(),
+        _ => format!("a quorum after the loss of {lost}"),
+    };
+    let rules = [
+        (new.replicas() != old.replicas(), plural(new.replicas(), "replica") + " of each base"),
+        (new.get_min_dist() != old.get_min_dist(), format!("replicas on different {apart}s")),
+        (new.get_degradation() != old.get_degradation(), degradation),
+    ];
+    let caps = Level::ALL.map(|level| {
+        let text = match new.get_at_most(level) {
+            Some(cap) => format!("at most {} of a base in a {level}", plural(cap, "replica")),
+            None => format!("any number of replicas of a base in a {level}"),
+        };
+        (new.get_at_most(level) != old.get_at_most(level), text)
+    });
+    let changed = rules.into_iter().chain(caps).filter(|(is_changed, _)| *is_changed);
+    with_additions(way, changed.map(|(_, text)| text))
+}
+
+/// The new services of a way, followed by its changes of rules.
+fn with_additions(way: &Way, rules: impl IntoIterator<Item = String>) -> String {
+    let changes: Vec<_> = way.additions().iter().map(ToString::to_string).chain(rules).collect();
     if changes.is_empty() { "only a rebalance".to_owned() } else { changes.join(", ") }
 }

@@ -13,6 +13,7 @@ use crate::notes::Note;
 use crate::notes::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, location_mistakes,
 };
+use crate::price::times;
 use crate::topology::{has_level, take_domains, with_changed};
 use crate::words::{agree, caps_text, first_names, plural, quoted_option, sorted_names};
 
@@ -153,10 +154,7 @@ impl Extremes {
 
     /// The ratio, such as `2.4 times`.
     fn times(self) -> String {
-        match (self.percent + 5) / 10 {
-            tenths if tenths % 10 == 0 => format!("{} times", tenths / 10),
-            tenths => format!("{}.{} times", tenths / 10, tenths % 10),
-        }
+        times((self.percent + 5) / 10)
     }
 }
 
