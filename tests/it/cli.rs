@@ -28,6 +28,7 @@ mod plan_file;
 mod price;
 mod questions;
 mod rebalance;
+mod remedies;
 mod replace;
 mod reports;
 mod rest_undo;

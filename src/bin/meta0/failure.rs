@@ -12,7 +12,9 @@ use meta0::{
 };
 
 use crate::notes::Note;
-use crate::notes::locations::{ALL_LOCKED, UNLOCK, are_all_locked, shared_location_as_cause};
+use crate::notes::locations::{
+    ALL_LOCKED, UNLOCK, are_all_locked, level_remedy, shared_location_as_cause,
+};
 use crate::terminal::{self, wrap};
 use crate::words::{caps_text, quoted};
 
@@ -151,17 +153,22 @@ impl Failure {
                 "every service is down, drained or has score 0".to_owned()
             });
         }
-        if let Some(unnamed) = error.domains.iter().find(|domain| domain.name == "-") {
-            return failure.hint(missing_level_hint(unnamed.level));
-        }
         let drained: Vec<_> = drained.into_iter().flat_map(|name| cluster.select(name)).collect();
         let cluster = cluster.drained(&drained);
+        let remedies = cluster.remedies(error.rules);
+        if let Some(unnamed) = error.domains.iter().find(|domain| domain.name == "-") {
+            return failure.hint(missing_level_hint(
+                &cluster,
+                unnamed.level,
+                &remedies,
+                error.rules,
+            ));
+        }
         if let Some(mistake) = shared_location_as_cause(&cluster, error.rules) {
             return failure.hint(mistake);
         }
         // Fewer replicas would help too, but the next plan would then delete copies.
         let is_safe = |remedy: &&Remedy| !matches!(remedy, Remedy::Replicas(_));
-        let remedies = cluster.remedies(error.rules);
         let options = remedies.iter().filter(is_safe).map(|remedy| option(remedy, error.rules));
         match &options.collect::<Vec<_>>()[..] {
             [] => failure,
@@ -192,13 +199,22 @@ impl From<InputError> for Failure {
     }
 }
 
-/// The hint if locations lack a level.
-pub(crate) fn missing_level_hint(level: Level) -> String {
-    let bare = ". If the locations are host names, use --location-from-address";
+/// The hint if rules can't be satisfied with locations that lack a level. It names the looser rules
+/// too, since the cluster may really have too few domains of this level.
+fn missing_level_hint(
+    cluster: &Topology,
+    level: Level,
+    remedies: &[Remedy],
+    rules: Rules,
+) -> String {
+    let is_rule = |remedy: &&Remedy| {
+        matches!(remedy, Remedy::AtMost { .. } | Remedy::MinDist(_) | Remedy::Degradation(_))
+    };
+    let looser = remedies.iter().find(is_rule).map(|it| format!(". Or use {}", option(it, rules)));
+    let remedy = level_remedy(cluster, level);
     format!(
-        "add the {level} to the locations, as in site.rack.host.volume: services without a {level} \
-         count as one {level}{}",
-        if level == Level::Host { bare } else { "" }
+        "services without a {level} count as one {level}; {remedy}{}",
+        looser.unwrap_or_default()
     )
 }
 

@@ -44,6 +44,16 @@ const ASKED: [&str; 12] = [
     "bases",
 ];
 
+/// Removes the notes about options without effect from a report. Returns whether it had one.
+fn take_note_of_no_effect(report: &mut Value) -> bool {
+    let Some(notes) = report.get_mut("notes").and_then(Value::as_array_mut) else { return false };
+    let had_one = notes.extract_if(.., |note| note["about"] == "no_effect").count() > 0;
+    if notes.is_empty() {
+        report.as_object_mut().unwrap().remove("notes");
+    }
+    had_one
+}
+
 #[test]
 fn every_option_makes_a_difference_where_it_can() {
     let options = BootstrapOptions::new(Rules::default());
@@ -78,8 +88,9 @@ fn every_option_makes_a_difference_where_it_can() {
             let (plain, errors) = outcome(command, others);
             assert!(plain.is_object(), "{command} {others}: {errors}");
             let is_unused = unused.contains(&option.split(' ').next().unwrap());
-            let (report, errors) = outcome(command, &format!("{option} {others}"));
-            if (report == plain) != is_unused {
+            let (mut report, errors) = outcome(command, &format!("{option} {others}"));
+            let says_so = take_note_of_no_effect(&mut report);
+            if (report == plain) != is_unused || says_so != is_unused {
                 wrong.push(format!("{command} {option}: {errors}"));
             }
         }

@@ -8,8 +8,9 @@ use clap::{Args, ValueEnum};
 use meta0::{Base, Digits, Level, Naming, PrefixMapping, Rules, Topology, generate_prefixes};
 
 use crate::args::rules::RuleArgs;
-use crate::failure::{Failure, missing_level_hint};
+use crate::failure::Failure;
 use crate::notes::Note;
+use crate::notes::locations::level_remedy;
 use crate::stopped::StoppedBases;
 use crate::topology::has_level;
 use crate::words::{first_bases, first_names, grouped, plural, some_bases, sorted_names};
@@ -296,7 +297,7 @@ pub(crate) fn require_level(cluster: &Topology, level: Level) -> Result<(), Fail
     if has_level(cluster, level) || cluster.services().is_empty() {
         return Ok(());
     }
-    Err(Failure::new(format!("no location has a {level}")).hint(missing_level_hint(level)))
+    Err(Failure::new(format!("no location has a {level}")).hint(level_remedy(cluster, level)))
 }
 
 /// A smaller number of digits with which the mapping is complete, if there is one.

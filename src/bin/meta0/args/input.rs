@@ -11,6 +11,7 @@ use crate::args::name;
 use crate::args::rules::RuleArgs;
 use crate::failure::Failure;
 use crate::input::{Cluster, Input};
+use crate::notes::options::host_option_note;
 use crate::output::{Named, Output, reject_shared_stdin};
 use crate::parallel::both;
 
@@ -72,12 +73,13 @@ impl InputArgs {
     }
 
     /// Like [`Self::inspect`], for a report without notes about the services. Its warnings include
-    /// the obsolete names of the rules file.
+    /// the obsolete names of the rules file, and an unused `--location-from-address`.
     pub(crate) fn inspect_for_question(
         &self,
     ) -> Result<(Cluster, PrefixMapping, Inspection), Failure> {
         let (cluster, mapping, mut inspection) = self.inspect(&[])?;
         inspection.warnings.extend(cluster.obsolete.clone());
+        inspection.warnings.extend(host_option_note(&cluster));
         Ok((cluster, mapping, inspection))
     }
 }

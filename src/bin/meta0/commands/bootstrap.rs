@@ -9,6 +9,7 @@ use crate::input::{Cluster, Placement};
 use crate::live::Namespace;
 use crate::notes::Note;
 use crate::notes::locations::unlock_hint;
+use crate::notes::options::ignored_note;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
 use crate::report::{Assessment, Snapshot, Verdict};
@@ -65,6 +66,10 @@ pub(crate) struct BootstrapArgs {
 }
 
 pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
+    let typed = [
+        ("--tolerance", args.rules.tolerance.is_some()),
+        ("--hold-base", !args.rules.hold_base.is_empty()),
+    ];
     args.rules.read_file()?;
     // These rules have no effect on a new mapping, so the report leaves them out.
     (args.rules.tolerance, args.rules.hold_base) = (None, Vec::new());
@@ -101,6 +106,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let verdict = Verdict::ok_if(after.is_clean());
     let mut notes = service_notes(&cluster, rules);
+    notes.extend(ignored_note("a new mapping", &typed));
     if args.rules.degradation.is_none() {
         notes.extend(degradation_note((&mapping, topology), rules, &after));
     }

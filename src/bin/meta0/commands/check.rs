@@ -10,11 +10,12 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{Format, InputArgs, PageArgs, Unknown, hide, order};
+use crate::args::{Format, InputArgs, PageArgs, RuleArgs, Unknown, hide, order};
 use crate::failure::Failure;
 use crate::live::unix_time;
 use crate::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::notes::meta0::unseen_meta0_note;
+use crate::notes::options::ignored_note;
 use crate::notes::running::{proxy_notes, run_note};
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::notes::to_text;
@@ -160,6 +161,8 @@ pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
 
 fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let format = args.format.plain();
+    let RuleArgs { hold, hold_base, .. } = &args.input.rules;
+    let typed = [("--hold", !hold.is_empty()), ("--hold-base", !hold_base.is_empty())];
     args.input.open()?;
     let meta0 = args.input.rules.live.compare_meta0();
     let proxies = args.input.rules.live.contacted().map(proxy_notes).unwrap_or_default();
@@ -194,6 +197,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         notes: service_notes(&cluster, rules)
             .into_iter()
             .chain(unknown)
+            .chain(ignored_note("a check", &typed))
             .chain(unseen_meta0_note(&meta0))
             .collect(),
         stale_meta0: &meta0.stale_meta0,

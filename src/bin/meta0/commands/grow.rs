@@ -7,7 +7,6 @@ use meta0::{Naming, RoundFile, RoundRebalance};
 
 use crate::args::{FormatArgs, InputArgs, Locations, PageArgs, inspect, order};
 use crate::failure::Failure;
-use crate::notes::Note;
 use crate::notes::locations::location_mistakes;
 use crate::output::reject_overwrites;
 use crate::report::Verdict;
@@ -51,8 +50,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     rules.to_rules()?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
     let mut warnings = inspection.warnings;
-    let mistakes = location_mistakes(&cluster.topology).into_iter();
-    warnings.extend(mistakes.map(|text| Note::new("location", text)));
+    warnings.extend(location_mistakes(&cluster.topology));
     let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
     // The first round adds no services.
     let rounds = iter::once(("now".to_owned(), Vec::new())).chain(steps).map(|(name, add)| {

@@ -14,7 +14,7 @@ use std::io::{self, BufReader, Cursor};
 use std::path::PathBuf;
 
 use meta0::{
-    Base, Digits, JsonError, Level, MissingLocation, Plan, PrefixMapping, Service,
+    Base, Digits, JsonError, Location, MissingLocation, Plan, PrefixMapping, Service,
     ServiceListError, Topology,
 };
 use serde::de::{DeserializeOwned, Error as _};
@@ -24,7 +24,7 @@ pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};
 use crate::failure::{Failure, RejectedName};
 use crate::notes::Note;
-use crate::topology::relocated;
+use crate::topology::with_host_locations;
 use crate::words::{escaped, first_names};
 
 /// A mapping, and the cluster that it is for.
@@ -65,6 +65,8 @@ pub(crate) struct Cluster {
     pub(crate) passed_over: usize,
     /// The number of services without a score.
     pub(crate) without_score: usize,
+    /// Whether --location-from-address is given, and has changed no location.
+    pub(crate) is_host_option_unused: bool,
     /// The text of the list, which has the numbers for --weight-from.
     pub(crate) list: String,
     /// A note about names of the rules file that the list lacks.
@@ -112,10 +114,19 @@ impl Input {
         }
         let (passed_over, without_score) = (services.passed_over(), services.without_score());
         let topology = Topology::new(services).map_err(|error| Failure::because(self, &error))?;
-        let hosts =
-            (without_location == MissingLocation::UseHost).then(|| with_host_locations(&topology));
-        let topology = hosts.flatten().unwrap_or(topology);
-        Ok(Cluster { topology, passed_over, without_score, list: text, obsolete: None })
+        let uses_hosts = without_location == MissingLocation::UseHost;
+        let hosts = uses_hosts.then(|| with_host_locations(&topology)).flatten();
+        let is_at_address = |it: &Service| *it.location() == Location::of_host(it.address());
+        let is_host_option_unused =
+            uses_hosts && hosts.is_none() && !topology.services().iter().any(is_at_address);
+        Ok(Cluster {
+            topology: hosts.unwrap_or(topology),
+            passed_over,
+            without_score,
+            is_host_option_unused,
+            list: text,
+            obsolete: None,
+        })
     }
 
     /// Reads a mapping. With a topology, IDs of its services become addresses.
@@ -264,22 +275,6 @@ impl Input {
             _ => failure,
         }
     }
-}
-
-/// Converts the locations of old installations, which are bare host names. Each becomes a host,
-/// with the port as the volume. `None` if some location is not such a name.
-fn with_host_locations(cluster: &Topology) -> Option<Topology> {
-    let (mut hosts, mut names) = (BTreeMap::new(), BTreeMap::new());
-    let located = |service: &Service| {
-        let (host, port) = service.address().rsplit_once(':')?;
-        let name = service.location().to_string();
-        let is_host = service.location().token(Level::Host).is_none()
-            && *hosts.entry(name.clone()).or_insert_with(|| host.to_owned()) == host
-            && *names.entry(host.to_owned()).or_insert_with(|| name.clone()) == name;
-        let location = format!("{name}.{port}").parse().ok()?;
-        is_host.then(|| relocated(service, location))
-    };
-    Topology::new(cluster.services().iter().map(located).collect::<Option<Vec<_>>>()?).ok()
 }
 
 /// Parses a mapping, without white space around the names of services. The library keeps it, but

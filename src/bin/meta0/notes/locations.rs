@@ -8,7 +8,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use meta0::{Domain, Level, Location, Rules, Service, Topology};
 
-use crate::topology::{are_all_up, relocated, takes_replicas};
+use crate::notes::Note;
+use crate::topology::{are_all_up, relocated, takes_replicas, with_host_locations};
 use crate::words::{first_names, if_any, plural};
 
 /// A site needs this many hosts before a similar name counts as its misspelling.
@@ -17,12 +18,27 @@ const MANY_HOSTS: usize = 3;
 /// A shorter name counts as a misspelling only if it differs in letter case.
 const LONG_NAME: usize = 3;
 
-/// All likely mistakes in the locations.
-pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<String> {
+/// All likely mistakes in the locations, each with its remedy.
+pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<Note> {
     [machine_in_several_hosts, shared_location, missing_volume, missing_level, misspelled_site]
         .iter()
         .filter_map(|find| find(cluster))
         .collect()
+}
+
+/// A note about locations. Each has a remedy.
+pub(crate) fn location_note(text: String, remedy: impl Into<String>) -> Note {
+    Note::with_hint("location", text, remedy)
+}
+
+/// What gives a level to locations that lack it.
+pub(crate) fn level_remedy(cluster: &Topology, level: Level) -> String {
+    if level == Level::Host && with_host_locations(cluster).is_some() {
+        return "the locations look like host names: --location-from-address takes them as hosts"
+            .to_owned();
+    }
+    let parts: Vec<_> = Level::ALL[level.index()..].iter().map(Level::to_string).collect();
+    format!("give each service a location with a {level}: {}", parts.join("."))
 }
 
 /// Finds addresses without a port or with stray characters. OpenIO can't reach such a service.
@@ -41,7 +57,8 @@ pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
 pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<String> {
     let shared = shared_location(cluster)?;
     let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
-    apart.remedies(rules).is_empty().then_some(shared)
+    let Note { text, hint, .. } = shared;
+    apart.remedies(rules).is_empty().then_some(format!("{text}: {}", hint?))
 }
 
 /// The message if [`are_all_locked`].
@@ -67,7 +84,7 @@ pub(crate) fn are_all_locked(cluster: &Topology) -> bool {
 }
 
 /// Finds an IP address in several hosts. Replicas on different hosts can then be on one machine.
-fn machine_in_several_hosts(cluster: &Topology) -> Option<String> {
+fn machine_in_several_hosts(cluster: &Topology) -> Option<Note> {
     let hosts = group_by_key(machines(cluster, Level::Host).map(|(host, machine)| (machine, host)));
     let mut split = hosts.iter().filter(|(_, hosts)| hosts.len() > 1);
     let (machine, hosts) = split.next()?;
@@ -76,31 +93,35 @@ fn machine_in_several_hosts(cluster: &Topology) -> Option<String> {
     let spellings: BTreeSet<_> = names.iter().map(|name| name.to_lowercase()).collect();
     let case = if spellings.len() == 1 { " that differ only in letter case" } else { "" };
     let more = if_any(split.count(), |more| format!("; {more} more addresses are too"));
-    Some(format!(
+    let text = format!(
         "{machine} is in {} hosts{case} ({}): one machine can get several replicas of a base{more}",
         names.len(),
         first_names(&names),
+    );
+    Some(location_note(
+        text,
+        "give all services of a machine the same location, except for the volume",
     ))
 }
 
 /// Finds machines with the same location. Together they can hold only one replica of a base.
-fn shared_location(cluster: &Topology) -> Option<String> {
+fn shared_location(cluster: &Topology) -> Option<Note> {
     let places = group_by_key(machines(cluster, Level::Volume));
     let (&place, machines) = places.iter().rev().max_by_key(|(_, machines)| machines.len())?;
     (machines.len() > 1).then(|| {
-        format!(
-            "{} machines have the same location, {} ({}), and count as one volume: give each its \
-             own location",
+        let text = format!(
+            "{} machines have the same location, {} ({}), and count as one volume",
             machines.len(),
             cluster.domains(Level::Volume)[place].name(),
             first_names(machines),
-        )
+        );
+        location_note(text, "give each machine a location with its own host, as in host.volume")
     })
 }
 
 /// Finds locations that end with the host instead of the volume. Each machine then has its own
 /// location, and several machines count as one host.
-fn missing_volume(cluster: &Topology) -> Option<String> {
+fn missing_volume(cluster: &Topology) -> Option<Note> {
     let is_full = |service: &Service| service.location().tokens().count() == Level::ALL.len();
     if cluster.services().iter().any(is_full) {
         return None;
@@ -116,33 +137,34 @@ fn missing_volume(cluster: &Topology) -> Option<String> {
     let host = &cluster.domains(Level::Host)[host];
     let example = cluster.service(*cluster.members(host).first()?)?.location();
     (machines.len() > 1 && example.tokens().count() > 1).then(|| {
-        format!(
-            "locations like {example} seem to lack the volume: {} machines count as one host, {}. \
-             Append the volume, as in {example}.0",
+        let text = format!(
+            "locations like {example} seem to lack the volume: {} machines count as one host, {}",
             machines.len(),
             host.name(),
-        )
+        );
+        location_note(text, format!("append the volume, as in {example}.0"))
     })
 }
 
 /// Finds services without a site or rack, if others have one.
-fn missing_level(cluster: &Topology) -> Option<String> {
+fn missing_level(cluster: &Topology) -> Option<Note> {
     let locations = || cluster.services().iter().map(Service::location);
     let tokens = |location: &&Location| location.tokens().count();
     let longest = locations().rev().max_by_key(tokens)?;
     let level = Level::ALL[Level::ALL.len() - tokens(&longest)];
     let lacking: Vec<_> = locations().filter(|location| location.token(level).is_none()).collect();
     let shortest = lacking.iter().copied().min_by_key(tokens)?;
-    Some(format!(
+    let text = format!(
         "{} of {} have locations without a {level}, like {shortest}; others have one, like \
          {longest}. Those without count as one {level}",
         lacking.len(),
         plural(cluster.services().len(), "service"),
-    ))
+    );
+    Some(location_note(text, level_remedy(cluster, level)))
 }
 
 /// Finds a site with one host and almost the same name as a large site.
-fn misspelled_site(cluster: &Topology) -> Option<String> {
+fn misspelled_site(cluster: &Topology) -> Option<Note> {
     let hosts = |site: &Domain| {
         let hosts = cluster.members(site).iter().map(|&at| cluster.domain_of(Level::Host, at));
         hosts.collect::<BTreeSet<_>>().len()
@@ -154,9 +176,9 @@ fn misspelled_site(cluster: &Topology) -> Option<String> {
     let pairs = small.iter().flat_map(|(small, _)| large.iter().map(move |large| (small, large)));
     let mut pairs = pairs.filter(|(small, (large, _))| is_misspelled(small, large));
     let (small, (large, hosts)) = pairs.next()?;
-    Some(format!(
-        "site {small} has 1 host: is it a misspelling of site {large}, which has {hosts}?"
-    ))
+    let text =
+        format!("site {small} has 1 host: is it a misspelling of site {large}, which has {hosts}?");
+    Some(location_note(text, format!("if so, replace {small} by {large} in its locations")))
 }
 
 /// Whether two names differ only in letter case, in one character, or in the order of two. Names
@@ -213,13 +235,17 @@ mod tests {
         Topology::new(services.split_whitespace().map(service)).unwrap()
     }
 
+    fn mistakes(cluster: &Topology) -> Vec<String> {
+        location_mistakes(cluster).into_iter().map(|note| note.text).collect()
+    }
+
     /// Asserts that one mistake is found, and which.
     #[track_caller]
-    fn assert_found(services: &str, find: fn(&Topology) -> Option<String>, wanted: &str) {
+    fn assert_found(services: &str, find: fn(&Topology) -> Option<Note>, wanted: &str) {
         let cluster = cluster(services);
-        let found = find(&cluster).unwrap();
+        let found = find(&cluster).unwrap().text;
         assert!(found.starts_with(wanted), "{found}");
-        assert_eq!(location_mistakes(&cluster), [found]);
+        assert_eq!(mistakes(&cluster), [found]);
     }
 
     #[test]
@@ -249,7 +275,7 @@ mod tests {
     fn a_shared_location_is_behind_a_refusal_that_it_causes() {
         let cluster = cluster("1:1=ubuntu.0 2:1=ubuntu.0 3:1=ubuntu.0");
         let found = |replicas| shared_location_as_cause(&cluster, Rules::new(replicas).unwrap());
-        assert_eq!(found(3), shared_location(&cluster));
+        assert!(found(3).unwrap().starts_with(&shared_location(&cluster).unwrap().text));
         assert_eq!(found(4), None);
     }
 
@@ -261,7 +287,7 @@ mod tests {
             "locations like dc1.r1.node1 seem to lack the volume: 2 ",
         );
         // Two volumes of one machine are no hosts.
-        assert_eq!(missing_volume(&cluster("1:1=node1.0 1:2=node1.1 2:1=node1.2")), None);
+        assert!(missing_volume(&cluster("1:1=node1.0 1:2=node1.1 2:1=node1.2")).is_none());
     }
 
     #[test]
@@ -282,13 +308,13 @@ mod tests {
         }
         for site in ["lille2", "lyon", "l"] {
             assert_eq!(
-                location_mistakes(&cluster(&format!("{large} 4:1={site}.r.h4.0"))),
+                mistakes(&cluster(&format!("{large} 4:1={site}.r.h4.0"))),
                 [""; 0],
                 "{site}"
             );
         }
         let numbered = large.replace("lille", "dc1");
-        assert_eq!(location_mistakes(&cluster(&format!("{numbered} 4:1=dc2.r.h4.0"))), [""; 0]);
+        assert_eq!(mistakes(&cluster(&format!("{numbered} 4:1=dc2.r.h4.0"))), [""; 0]);
     }
 
     #[test]
@@ -310,7 +336,7 @@ mod tests {
         for path in files.filter(is_list) {
             let list = read_services(fs::read(&path).unwrap(), MissingLocation::Refuse).unwrap();
             let cluster = Topology::new(list).unwrap();
-            assert_eq!(location_mistakes(&cluster), [""; 0], "{}", path.display());
+            assert_eq!(mistakes(&cluster), [""; 0], "{}", path.display());
             assert!(!are_all_locked(&cluster), "{}", path.display());
             read += 1;
         }

@@ -1,9 +1,11 @@
 //! Notes: lines of a report or an error, each with an optional hint. `services.rs` and
-//! `locations.rs` make those about a list of services, `plan.rs` those about a plan, and
-//! `meta0.rs` and `running.rs` those about a running namespace.
+//! `locations.rs` make those about a list of services, `plan.rs` those about a plan, `options.rs`
+//! those about options without effect, and `meta0.rs` and `running.rs` those about a running
+//! namespace.
 
 pub(crate) mod locations;
 pub(crate) mod meta0;
+pub(crate) mod options;
 pub(crate) mod plan;
 pub(crate) mod running;
 pub(crate) mod services;

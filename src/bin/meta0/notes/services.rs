@@ -11,8 +11,10 @@ use meta0::{
 use crate::input::Cluster;
 use crate::notes::Note;
 use crate::notes::locations::{
-    ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, location_mistakes,
+    ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
+    location_mistakes, location_note,
 };
+use crate::notes::options::{host_option_note, loose_rule_notes};
 use crate::price::times;
 use crate::topology::{has_level, take_domains, with_changed};
 use crate::words::{agree, caps_text, first_names, plural, quoted_option, sorted_names};
@@ -34,9 +36,9 @@ pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     }
     let address = address_mistake(&cluster.topology);
     notes.extend(address.map(|text| Note::new("address", text)));
-    let mistakes = location_mistakes(&cluster.topology).into_iter();
-    let mistakes = mistakes.chain(single_domain(&cluster.topology, rules));
-    notes.extend(mistakes.map(|text| Note::new("location", text)));
+    notes.extend(location_mistakes(&cluster.topology));
+    notes.extend(single_domain(&cluster.topology, rules));
+    notes.extend(host_option_note(cluster).into_iter().chain(loose_rule_notes(rules)));
     notes.extend(unequal_loads(&cluster.topology, rules));
     notes
 }
@@ -103,27 +105,31 @@ fn state_notes(cluster: &Topology) -> Vec<Note> {
 }
 
 /// Says that all services are in one domain, if they are.
-fn single_domain(cluster: &Topology, rules: Rules) -> Option<String> {
+fn single_domain(cluster: &Topology, rules: Rules) -> Option<Note> {
     let services = cluster.services();
     let has_one_part = |service: &Service| service.location().tokens().count() == 1;
     if services.len() < 2 {
         return None;
     }
     if services.iter().all(has_one_part) {
-        return Some(format!(
+        let text = format!(
             "locations have one part, like {}: they don't say which services fail together",
             services[0].location(),
-        ));
+        );
+        return Some(location_note(text, level_remedy(cluster, Level::Host)));
     }
     let levels = [Level::Host, rules.get_level()].into_iter();
     let mut levels = levels.filter(|&level| level < Level::Volume);
     let level = levels.find(|&level| cluster.domains(level).len() == 1)?;
     let name = cluster.domains(level)[0].name();
     if has_level(cluster, level) {
-        return Some(format!("every service is in {level} {name}, whose loss stops every base"));
+        let text = format!("every service is in {level} {name}, whose loss stops every base");
+        let remedy =
+            format!("add services in other {level}s, or correct the {level} in the locations");
+        return Some(location_note(text, remedy));
     }
-    let is_asked = !rules.is_cluster_level();
-    is_asked.then(|| format!("no location has a {level}, so this level is the whole cluster"))
+    let text = format!("no location has a {level}, so this level is the whole cluster");
+    (!rules.is_cluster_level()).then(|| location_note(text, level_remedy(cluster, level)))
 }
 
 /// The minimum ratio of two loads that gets a note, in percent: without weights, and with them.
@@ -165,13 +171,16 @@ impl Extremes {
 fn unequal_loads(cluster: &Topology, rules: Rules) -> Option<Note> {
     let shares = Shares::new(cluster, Digits::MAX, rules).ok()?;
     let (now, has_weights) = (Extremes::new(cluster, &shares)?, cluster.has_weights());
-    if now.percent < NOTABLE[usize::from(has_weights)] {
+    let are_weights_unused = has_weights && !have_effect(cluster, rules, &shares);
+    if now.percent < NOTABLE[usize::from(has_weights)] && !are_weights_unused {
         return None;
     }
     let (other, option) = by_weight(rules, has_weights)?;
     let best_shares = Shares::new(cluster, Digits::MAX, other).ok()?;
     let best = Extremes::new(cluster, &best_shares)?;
-    let (cause, hint) = if 10 * best.percent < 9 * now.percent {
+    let is_better = 10 * best.percent < 9 * now.percent
+        || are_weights_unused && have_effect(cluster, other, &best_shares);
+    let (cause, hint) = if is_better {
         let result = match best.percent {
             ..105 if has_weights => "gives each service a load by its weight".to_owned(),
             ..105 => "gives all services the same load".to_owned(),
@@ -184,9 +193,7 @@ fn unequal_loads(cluster: &Topology, rules: Rules) -> Option<Note> {
     let [high, low] = [now.high, now.low].map(|it| cluster.services()[it.index()].address());
     let times = now.times();
     let (about, effect) = match has_weights {
-        true if !have_effect(cluster, rules, &shares) => {
-            ("weight", "weights have no effect".to_owned())
-        }
+        true if are_weights_unused => ("weight", "weights have no effect".to_owned()),
         true => ("weight", format!("for its weight, {high} gets {times} the load of {low}")),
         false => ("unequal", format!("{high} gets {times} the load of {low}")),
     };
