@@ -71,9 +71,14 @@ impl<'a> Candidates<'a> {
                 let names = mapping.row(same[0].base.into()).iter();
                 row.extend(names.map(|name| mapping_places[name.index()]));
             }
+            // A missing or dead base starts empty, without any copy.
+            let has_data = row.iter().any(|&peer| is_up[peer as usize]);
             for change in same {
                 let [from, to] = [change.from, change.to].map(|it| plan_places.get(it.index()));
-                row.retain(|name| Some(name) != from);
+                // A mapping with service IDs can name a service twice, and lose one of the two names.
+                if let Some(at) = row.iter().position(|name| Some(name) == from) {
+                    row.remove(at);
+                }
                 let receiver = to.filter(|_| plan.has_copies);
                 let others = if receiver.is_some() { &row[..] } else { &[] };
                 let peers = from.into_iter().chain(others).copied();
@@ -83,7 +88,7 @@ impl<'a> Candidates<'a> {
                 if peers.clone().any(|peer| is_near(&peer)) {
                     by_change.push(peers.filter(is_near));
                 } else {
-                    crossing += usize::from(peers.clone().next().is_some());
+                    crossing += usize::from(has_data && peers.clone().next().is_some());
                     by_change.push(peers);
                 }
                 row.extend(to);
