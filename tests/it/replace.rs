@@ -157,10 +157,16 @@ fn only_the_replicas_of_old_services_move_on_request() {
             assert_eq!(plan.as_ref().map(Plan::moves).ok(), emptied.as_ref().map(Plan::moves).ok());
         }
         let Ok(plan) = plan else { return };
-        assert!(plan.changes().all(|it| it.from == Some(&old) && !held.contains(&it.base)));
         let after = before.apply(&plan).unwrap();
-        let mut left = after.iter().filter(|(_, row)| row.clone().contains(&old.as_str()));
-        assert!(left.all(|(base, _)| held.contains(&base)));
+        for ((base, was), (_, is)) in before.iter().zip(after.iter()) {
+            let (was, is) = (was.dedup().collect_vec(), is.dedup().collect_vec());
+            if held.contains(&base) || !was.contains(&&*old) {
+                assert!(plan.changes().all(|change| change.base != base));
+            } else {
+                assert!(was.iter().all(|name| is.contains(name) == (*name != old)));
+                assert!(is.len() <= was.len());
+            }
+        }
         let read = Plan::from_json(plan.to_json()).unwrap();
         assert!(read.verify(&before, &topology).unwrap().is_minimal());
         planned += 1;

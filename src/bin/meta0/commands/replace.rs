@@ -23,8 +23,8 @@ Example: see what a new host would receive, before it exists:
     --services services.json --mapping mapping.json --min-dist 2
 
 Example: two new hosts take over from two old ones, and nothing else moves:
-  meta0 replace old1 new1 old2 new2 --only \\
-    --services services.json --mapping mapping.json --min-dist 2 --plan plan.json
+  meta0 replace par1.r01.h01 par1.r01.h98 par1.r01.h02 par1.r01.h99 --only \\
+    --add 'par1.r01.h{98,99}.d{1..5}' --services services.json --mapping mapping.json
 
 Example: two servers have new addresses and kept their disks:
   meta0 replace 10.0.1.1 10.9.1.1 10.0.1.2 10.9.1.2 --no-copy \\
