@@ -210,7 +210,8 @@ fn missing_level_hint(
     let is_rule = |remedy: &&Remedy| {
         matches!(remedy, Remedy::AtMost { .. } | Remedy::MinDist(_) | Remedy::Degradation(_))
     };
-    let looser = remedies.iter().find(is_rule).map(|it| format!(". Or use {}", option(it, rules)));
+    let looser =
+        remedies.iter().find(is_rule).map(|it| format!(". Otherwise use {}", option(it, rules)));
     let remedy = level_remedy(cluster, level);
     format!(
         "services without a {level} count as one {level}; {remedy}{}",

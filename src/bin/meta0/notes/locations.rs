@@ -34,11 +34,12 @@ pub(crate) fn location_note(text: String, remedy: impl Into<String>) -> Note {
 /// What gives a level to locations that lack it.
 pub(crate) fn level_remedy(cluster: &Topology, level: Level) -> String {
     if level == Level::Host && with_host_locations(cluster).is_some() {
-        return "the locations look like host names: --location-from-address takes them as hosts"
+        return "the locations look like host names: --location-from-address takes them as hosts. \
+                Or write them as site.rack.host.volume"
             .to_owned();
     }
     let parts: Vec<_> = Level::ALL[level.index()..].iter().map(Level::to_string).collect();
-    format!("give each service a location with a {level}: {}", parts.join("."))
+    format!("add the {level} to the locations, as in {}", parts.join("."))
 }
 
 /// Finds addresses without a port or with stray characters. OpenIO can't reach such a service.

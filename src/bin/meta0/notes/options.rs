@@ -1,10 +1,15 @@
 //! Notes about options that have no effect. Without one, users would take them to be in force.
 
+use std::collections::BTreeMap;
+
 use meta0::{Level, Rules};
 
 use crate::input::Cluster;
 use crate::notes::Note;
 use crate::words::{caps_text, plural};
+
+/// The caps of `--at-most` as they are given. The rules drop those that a base can't exceed.
+pub(crate) type GivenCaps<'a> = Option<&'a BTreeMap<Level, u16>>;
 
 /// The subject of these notes.
 const NO_EFFECT: &str = "no_effect";
@@ -27,16 +32,15 @@ pub(crate) fn host_option_note(cluster: &Cluster) -> Option<Note> {
 }
 
 /// Notes about rules that forbid nothing that `--min-dist` and `--replicas` allow.
-pub(crate) fn loose_rule_notes(rules: Rules) -> impl Iterator<Item = Note> {
-    [loose_caps_note(rules), loose_degradation_note(rules)].into_iter().flatten()
+pub(crate) fn loose_rule_notes(caps: GivenCaps<'_>, rules: Rules) -> impl Iterator<Item = Note> {
+    [loose_caps_note(caps, rules), loose_degradation_note(rules)].into_iter().flatten()
 }
 
 /// A note if no cap of `--at-most` has an effect. Some of them may well have none, as in `2.2.1.1`.
-fn loose_caps_note(rules: Rules) -> Option<Note> {
-    let apart = rules.get_min_dist().level();
-    let caps = Level::ALL.into_iter().filter_map(|level| Some((level, rules.get_at_most(level)?)));
-    let (coarsest, _) = caps.clone().next()?;
-    if caps.into_iter().any(|(level, cap)| level < apart && cap < rules.replicas()) {
+fn loose_caps_note(caps: GivenCaps<'_>, rules: Rules) -> Option<Note> {
+    let (apart, caps) = (rules.get_min_dist().level(), caps?);
+    let &coarsest = caps.keys().next()?;
+    if caps.iter().any(|(&level, &cap)| level < apart && cap < rules.replicas()) {
         return None;
     }
     let reason = if coarsest < apart {
@@ -44,7 +48,7 @@ fn loose_caps_note(rules: Rules) -> Option<Note> {
     } else {
         format!("replicas are on different {apart}s anyway")
     };
-    let caps = caps_text(|level| rules.get_at_most(level));
+    let caps = caps_text(|level| caps.get(&level));
     Some(Note::new(NO_EFFECT, format!("--at-most {caps} limits nothing: {reason}")))
 }
 

@@ -14,13 +14,13 @@ use crate::notes::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
     location_mistakes, location_note,
 };
-use crate::notes::options::{host_option_note, loose_rule_notes};
+use crate::notes::options::{GivenCaps, host_option_note, loose_rule_notes};
 use crate::price::times;
 use crate::topology::{has_level, take_domains, with_changed};
 use crate::words::{agree, caps_text, first_names, plural, quoted_option, sorted_names};
 
 /// The notes about a list of services.
-pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
+pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
     let mut notes = state_notes(&cluster.topology);
     notes.extend(cluster.obsolete.clone());
     for (count, what) in [
@@ -38,7 +38,7 @@ pub(crate) fn service_notes(cluster: &Cluster, rules: Rules) -> Vec<Note> {
     notes.extend(address.map(|text| Note::new("address", text)));
     notes.extend(location_mistakes(&cluster.topology));
     notes.extend(single_domain(&cluster.topology, rules));
-    notes.extend(host_option_note(cluster).into_iter().chain(loose_rule_notes(rules)));
+    notes.extend(host_option_note(cluster).into_iter().chain(loose_rule_notes(caps, rules)));
     notes.extend(unequal_loads(&cluster.topology, rules));
     notes
 }

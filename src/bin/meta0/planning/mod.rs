@@ -159,7 +159,7 @@ impl<'a> PlanContext<'a> {
             || {
                 (
                     mapping.check(topology, &check_options(options)),
-                    service_notes(&self.cluster, rules),
+                    service_notes(&self.cluster, self.input.rules.at_most.as_ref(), rules),
                 )
             },
         );
