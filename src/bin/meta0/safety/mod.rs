@@ -19,6 +19,7 @@ use serde::Serialize;
 
 use self::domains::{dispensable, newly_vital, with_caps};
 use crate::input::Placement;
+use crate::price::load_price;
 use crate::topology::{are_all_up, with_up};
 use crate::words::{agree, caps_text, escaped, grouped, if_any, plural};
 
@@ -84,6 +85,9 @@ struct Prevention {
     /// The number of moves of the original plan.
     #[serde(skip)]
     instead_of: usize,
+    /// What the rules do to the loads, as the end of a sentence.
+    #[serde(skip)]
+    loads: String,
 }
 
 impl Losses {
@@ -225,6 +229,7 @@ impl Transition<'_> {
             at_most,
             moves: plan.moves(),
             instead_of: self.plan.moves(),
+            loads: load_price(self.plan, &plan, self.before),
         };
         // After a complete rebalance without holds, every base keeps the caps.
         if let Some(Goal::Rebalance(options)) = plan.goal()
@@ -340,7 +345,7 @@ impl Prevention {
             others if others == self.moves => format!("the same {moves}"),
             others => format!("{moves} instead of {}", grouped(others)),
         };
-        format!("--at-most {} prevents this{of}, with {moves}", self.at_most)
+        format!("--at-most {} prevents this{of}, with {moves}{}", self.at_most, self.loads)
     }
 }
 
@@ -482,7 +487,10 @@ impl Crowding {
         };
         let confined = levels.pop();
         let hint = match &other {
-            Ok(Ok(other)) => format!("{option} prevents this, with {}", cost(plan, other)),
+            Ok(Ok(other)) => {
+                let (moves, loads) = (cost(plan, other), load_price(plan, other, before));
+                format!("{option} prevents this, with {moves}{loads}")
+            }
             Ok(Err(obstacle)) => format!("{option} can't prevent this: {obstacle}"),
             Err(_) => "a base needs 2 replicas to outlast the loss of one".to_owned(),
         };
