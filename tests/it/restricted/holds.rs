@@ -1,0 +1,163 @@
+//! Held and drained services, and held bases, without limits on moves.
+
+use meta0::{BreachKind, DecommissionOptions, PrefixMapping, RebalanceOptions, Rules, Topology};
+
+use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::judge::{self, Standing};
+use crate::notation::{filled, mapping, show, topology};
+use crate::oracle::{self, Restrictions};
+use crate::rebalance::rules;
+
+#[test]
+fn held_and_drained_services_cost_what_the_oracle_says() {
+    let mut compared = 0;
+    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
+        let held = instance.some_services(seed);
+        let mut drained = instance.some_services(seed + 1_000_000);
+        drained.retain(|name| !held.contains(name));
+        let options = RebalanceOptions::new(instance.rules)
+            .tolerance(instance.tolerance)
+            .hold(held.iter().copied())
+            .drain(drained.iter().copied());
+        let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
+        compared += u32::from(costs_what_the_oracle_says(&instance, &options, restrictions));
+    });
+    assert!(compared > 1_500, "{compared}");
+}
+
+#[test]
+fn held_bases_cost_what_the_oracle_says() {
+    let mut compared = 0;
+    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
+        let held_bases = instance.some_bases(seed);
+        let services = instance.some_services(seed);
+        let (held, drained) = services.split_at(services.len() / 2);
+        let options = RebalanceOptions::new(instance.rules)
+            .tolerance(instance.tolerance)
+            .hold(held.iter().copied())
+            .drain(drained.iter().copied())
+            .hold_bases(held_bases.iter().copied());
+        let restrictions = Restrictions { held, drained, held_bases: &held_bases };
+        compared += u32::from(costs_what_the_oracle_says(&instance, &options, restrictions));
+    });
+    assert!(compared > 1_500, "{compared}");
+}
+
+#[test]
+fn a_held_base_keeps_what_it_has() {
+    let topology = topology("a=h1 b=h2 c=h3 d=h4");
+    let mapping = mapping(1, "0: a a2 | 1: a b c d | 2: | 3: a b c");
+    let held = mapping.digits().bases().take(3);
+    let options = RebalanceOptions::new(Rules::default()).hold_bases(held.clone());
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    assert!(plan.changed_bases().all(|base| base.index() > 2));
+    let left = plan.shortfall().unwrap().report();
+    let kinds = [BreachKind::Missing, BreachKind::Short, BreachKind::Excess, BreachKind::Unknown];
+    assert_eq!(kinds.map(|kind| left.count(kind)), [1, 1, 1, 1]);
+    let all = RebalanceOptions::new(Rules::default()).hold_bases(mapping.digits().bases());
+    assert!(mapping.rebalance(&topology, &all).unwrap().is_empty());
+}
+
+/// Panics unless the plan leaves what is held as it is, takes nothing away for
+/// nothing, and is the oracle's equal. Says whether the two could be compared.
+#[track_caller]
+fn costs_what_the_oracle_says(
+    instance: &Instance,
+    options: &RebalanceOptions,
+    restrictions: Restrictions<'_>,
+) -> bool {
+    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Restrictions { held, drained, held_bases } = restrictions;
+    let plan = mapping.rebalance(topology, options);
+    let Some(least) = oracle::least(mapping, topology, *rules, *tolerance, restrictions) else {
+        assert!(plan.is_err(), "the rules can't be satisfied");
+        return false;
+    };
+    let plan = plan.unwrap_or_else(|error| panic!("{error}, by {restrictions:?}"));
+    let after = mapping.apply(&plan).unwrap().resolve(topology);
+    let before = mapping.resolve(topology);
+    for name in held {
+        assert!(before.managed_bases(name).eq(after.managed_bases(name)), "{name} is held");
+    }
+    assert!(plan.changed_bases().all(|base| !held_bases.contains(&base)), "{held_bases:?}");
+    assert_none_taken(&before, &after, topology, *rules);
+    assert!(plan.is_minimal(), "{:?} by {restrictions:?}", plan.lower_bound());
+    assert!(after.rebalance(topology, options).unwrap().is_empty(), "{restrictions:?}");
+    if least.takes_too_much {
+        return false;
+    }
+    let drained: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
+    let found = judge::distance_from_bands(&after, &topology.drained(&drained), *rules, *tolerance);
+    let wanted = (least.service_distance, least.domain_distance);
+    assert_eq!(found, wanted, "the loads, by {restrictions:?}");
+    assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
+    true
+}
+
+/// Panics when a base has fewer replicas than before, in all or up, and than
+/// the rules want.
+#[track_caller]
+fn assert_none_taken(
+    before: &PrefixMapping,
+    after: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+) {
+    for base in before.digits().bases() {
+        let [had, has] =
+            [before, after].map(|mapping| Standing::of(mapping.services_of(base), topology, rules));
+        assert!(!oracle::takes_too_much(&had, &has, rules), "base {base}: {had:?}, {has:?}");
+    }
+}
+
+#[test]
+fn a_hold_deletes_no_live_copy() {
+    let topology = topology("a=h1.v1 b=h1.v2 c=h2.v1");
+    let mapping = filled(1, &["a", "b"], "");
+    let options = RebalanceOptions::new(rules(2, 2)).hold(["c"]);
+    for options in [options.clone(), options.max_moves(0)] {
+        let plan = mapping.rebalance(&topology, &options).unwrap();
+        assert!(plan.is_empty(), "{plan}");
+        let left = plan.shortfall().unwrap().report();
+        assert_eq!(left.count(BreachKind::TooClose), 16);
+        assert_eq!(left.count(BreachKind::Short), 0);
+    }
+}
+
+/// A base has more replicas than wanted, and needs them, since one that stays is down.
+#[test]
+fn no_base_loses_its_quorum_for_a_rule() {
+    let [three, four] = ["", " d=h4"].map(|more| topology(&format!("a=h1!down b=h2 c=h3{more}")));
+    let mapping = filled(1, &["a", "b", "c"], "");
+    let options = RebalanceOptions::new(rules(1, 1)).hold(["a"]);
+    let kept = mapping.rebalance(&three, &options).unwrap();
+    assert!(kept.is_empty(), "{kept}");
+    kept.verify(&mapping, &three).unwrap();
+    let options = DecommissionOptions::new(rules(1, 1));
+    let plan = mapping.decommission(&four, ["c"], &options).unwrap();
+    assert_eq!(show(&mapping.apply(&plan).unwrap()), show(&filled(1, &["a", "b", "d"], "")));
+    plan.verify(&mapping, &four).unwrap();
+}
+
+/// No rule of the base can be kept, since `s1` is held: it stays as it is, and this is proven.
+#[test]
+fn a_base_that_needs_all_its_replicas_stays_and_verifies() {
+    let topology = topology("s0=a.d0 s1=a.d1!down s2=b.d2");
+    let mapping = filled(1, &["s0", "s1", "s2"], "");
+    let options = RebalanceOptions::new(rules(1, 2)).hold(["s1"]);
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    assert!(plan.is_empty(), "{plan}");
+    plan.verify(&mapping, &topology).unwrap();
+}
+
+#[test]
+fn of_two_dead_replicas_the_one_that_breaks_no_further_rule_stays() {
+    for (near, far) in [("b", "c"), ("c", "b")] {
+        let topology = topology(&format!("a=h1.v1 {near}=h1.v2!0 {far}=h2.v1!0 d=h3 e=h4"));
+        let mapping = filled(1, &["a", "b", "c"], "");
+        let options = RebalanceOptions::new(rules(2, 2)).hold(["d", "e"]);
+        let plan = mapping.rebalance(&topology, &options).unwrap();
+        let after = mapping.apply(&plan).unwrap();
+        assert_eq!(show(&after), show(&filled(1, &["a", far], "")));
+    }
+}

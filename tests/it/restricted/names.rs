@@ -1,0 +1,59 @@
+//! The names of services to hold or drain.
+
+use meta0::{DecommissionOptions, PrefixMapping, RebalanceOptions, Rules, Topology};
+
+use crate::notation::{mapping, topology};
+
+/// Services on two sites, and one whose address is its location. The mapping also names `dead` and
+/// `s1`.
+fn named() -> (Topology, PrefixMapping) {
+    let topology = topology(
+        "a=s1.r1.h1.v1 b=s1.r1.h1.v2 c=s1.r2.h1.v1 d=s2.r1.h1.v1 e#s2=s2.r2.h1.v1 f#id-f=f",
+    );
+    (topology, mapping(0, ": dead s1 a"))
+}
+
+#[test]
+fn a_name_is_an_address_an_id_a_location_or_one_of_the_mapping() {
+    let (topology, mapping) = named();
+    for (names, wanted) in [
+        (&[][..], &[][..]),
+        (&["b", "a", "b"], &["a", "b"]),
+        (&["id-f", "s1.r1"], &["a", "b", "f"]),
+        (&["dead", "d"], &["d", "dead"]),
+        (&["f"], &["f"]),
+        (&["s1.r1", "dead", "id-f"], &["a", "b", "dead", "f"]),
+    ] {
+        let options = RebalanceOptions::new(Rules::default()).drain(names.iter().copied());
+        let plan = mapping.rebalance(&topology, &options.hold(["c"])).unwrap();
+        assert!(plan.drained().eq(wanted.iter().copied()), "{names:?}");
+        assert!(plan.held().eq(["c"]));
+        assert_eq!(plan.inverse().drained().len() + plan.inverse().held().len(), 0);
+    }
+}
+
+#[test]
+fn a_name_that_is_nothing_or_two_things_is_refused() {
+    let (topology, mapping) = named();
+    for (names, wanted) in [
+        (["a", "zz"], "no service or location is named \"zz\""),
+        (["a", "s1.r3"], "no service or location is named \"s1.r3\""),
+        (
+            ["a", "s1"],
+            "\"s1\" is both a name that only the mapping has and a location of 3 services: name a \
+             service by its address, and a location by its parts",
+        ),
+        (
+            ["a", "s2"],
+            "\"s2\" is both the service e and a location of 2 services: name a service by its \
+             address, and a location by its parts",
+        ),
+    ] {
+        let options = RebalanceOptions::new(Rules::default()).drain(names);
+        let refused = mapping.rebalance(&topology, &options).unwrap_err();
+        assert_eq!(refused.to_string(), wanted);
+        let options = DecommissionOptions::new(Rules::default());
+        let refused = mapping.decommission(&topology, &names, &options).unwrap_err();
+        assert_eq!(refused.to_string(), wanted);
+    }
+}
