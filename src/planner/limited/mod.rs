@@ -26,7 +26,7 @@
 //! 10. If a load is still worse, undo the last paths, and spend their moves as in tactic 8
 //!     ([`balance::balance`]).
 //! 11. If something is held and bases stay invalid, start again at tactic 2 with wider bounds for the
-//!     loads ([`Problem::search`]).
+//!     loads ([`Problem::search`]). [`held`] bases that need no move don't count as a hold.
 //!
 //! Tactics 2 to 7 are in [`repair`], and 8 to 10 in [`balance`]. Their tuning constants are below.
 //! [`draft`] has the plan under construction. [`curve`] uses the same repairs to find the best
@@ -35,6 +35,7 @@
 mod balance;
 mod curve;
 mod draft;
+mod held;
 mod invalid;
 mod loads;
 mod repair;
@@ -114,10 +115,18 @@ impl Task<'_> {
             Some((solution, false)) => return solution,
             harmful => harmful.map(|(solution, _)| solution),
         };
+        let loads = problem.load_nodes.with_fixed(&after);
+        if let Some(unheld) = self.without_held_bases() {
+            let solution = unheld.solve_within(unheld.survey(), limits);
+            if let Some(solution) = self.adopt(solution, needed, &loads) {
+                return solution;
+            }
+        }
         problem.reachable = widened(&problem.load_nodes.nodes, &after);
+        let may_widen = complete.is_none() && self.is_hindered(&loads);
         let within = |all: usize| {
             let limits = MoveLimits { all: all.min(limits.all), ..limits };
-            problem.search(limits, self.may_miss_bands && complete.is_none())
+            problem.search(limits, may_widen)
         };
         let mut found = within(needed);
         // An incomplete plan with as many moves as the complete one would count as minimal.
@@ -130,8 +139,7 @@ impl Task<'_> {
         }
         let potentials = found.potentials.filter(|_| !self.may_miss_bands).unwrap_or(potentials);
         let numbers = problem.load_nodes.numbers(&self.topology, &self.caps, &potentials);
-        let complete =
-            CompletePlan { moves: needed, loads: problem.load_nodes.with_fixed(&after), numbers };
+        let complete = CompletePlan { moves: needed, loads, numbers };
         Solution { changes: self.changes(&found.bases), complete: Some(complete) }
     }
 }
