@@ -1,5 +1,7 @@
 //! `max_moves`: what a budget of moves buys, held against all there is.
 
+mod within_loads;
+
 use itertools::Itertools;
 use meta0::{Budget, Goal, Level, Plan, RebalanceOptions, Rules};
 
@@ -34,12 +36,13 @@ fn budget(instance: &Instance, plan: &Plan) -> Budget {
     budget
 }
 
-/// What is revived first may leave more to mend than a curve says.
+/// Quorums that come first, or loads that must not get worse, may leave more bases invalid than a curve
+/// says. Loads can only explain what the plan leaves too.
 #[track_caller]
 fn assert_least_to_mend(budget: &Budget, of_curve: usize) {
     let least = budget.least_to_mend();
-    let is_as_said = least == of_curve || budget.to_revive_before() > 0 && least > of_curve;
-    assert!(is_as_said, "{of_curve}: {budget:?}");
+    let has_reason = budget.to_revive_before() > 0 || least <= budget.to_mend();
+    assert!(least == of_curve || has_reason && least > of_curve, "{of_curve}: {budget:?}");
 }
 
 /// Whether some loads are no further from their bands than those of an instance.
@@ -64,7 +67,9 @@ fn no_plan_beats_a_budget_and_hardly_any_that_makes_nothing_worse_does() {
         for (most, Left { bases, misplaced, .. }) in free.into_iter().enumerate() {
             let budget = budget(&instance, &plan(&instance, most));
             let least = (budget.least_to_revive(), budget.least_to_mend());
-            assert_eq!(least, bases, "{most}, {budget:?}");
+            // `within_loads` judges a higher bound, which is for plans that make no load worse.
+            let is_for_all = (budget.to_revive(), budget.to_mend()) == bases;
+            assert!(least == bases || !is_for_all && least > bases, "{most}, {budget:?}");
             if budget.to_revive_before() > budget.least_to_revive() {
                 let is_revived = budget.to_revive() == budget.least_to_revive();
                 (to_revive, revived) = (to_revive + 1, revived + usize::from(is_revived));

@@ -40,6 +40,17 @@ impl Terms<'_> {
         quick.unwrap_or_else(|| self.bases(&mut greedy, &numbers.services).least + rest)
     }
 
+    /// The lower bound on moves for loads in their bands, even if they may have to be outside. It
+    /// applies if every base can become valid.
+    pub(super) fn bound_in_bands(&self, numbers: &Numbers) -> i128 {
+        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &numbers.services);
+        let bases = self.bases(&mut greedy, &numbers.services);
+        let fixed = bases.fixed_loads.iter().zip(&numbers.services);
+        let fixed: i128 = fixed.map(|(&load, &number)| i128::from(load) * i128::from(number)).sum();
+        let total = (self.mapping.num_bases() * self.replicas) as i128;
+        bases.least - fixed + self.nodes_in_bands(numbers, total) + total * i128::from(numbers.root)
+    }
+
     /// The number of replicas that a decommission has to place. Each of them is a move.
     pub(crate) fn freed(&self) -> usize {
         let prices = vec![0; self.roles.open.len()];

@@ -17,6 +17,9 @@
 //! only the remaining moves for repairs. And no plan repairs more bases than one that ignores
 //! quorums.
 //!
+//! These limits ignore that no load may get worse. If a plan doesn't reach them, the
+//! [`relaxation`](super::relaxation) looks for limits that include the loads.
+//!
 //! # Replicas
 //!
 //! A replica is *misplaced* if it still has to change its service before all loads are in their
@@ -35,13 +38,13 @@
 //! mapping of the plan.
 //!
 //! If some bases stay invalid, another limit holds: a move reduces the number of misplaced replicas
-//! by at most 1.
+//! by at most 1. Both limits also hold for plans that make loads worse, so other plans may miss them.
 //!
 //! # Held services and bases
 //!
 //! A base whose fixed replicas break a rule or leave no room stays invalid in every plan. For misplaced
-//! replicas, the certificate gives no limit. Instead, the load of a held service can't rise, so what it
-//! lacks stays misplaced.
+//! replicas, the certificate gives a limit only if no service is held and its bound has no penalties.
+//! But the load of a held service can't rise, so what it lacks stays misplaced.
 //!
 //! # How many replicas are misplaced
 //!
@@ -56,7 +59,8 @@
 
 use std::fmt;
 
-use super::census::{Invalid, NEVER, RepairCost};
+use super::census::{Census, Invalid, NEVER, RepairCost};
+use super::relaxation::{Aim, Limits};
 use super::terms::{Node, Terms};
 use super::{Numbers, SERVICE_WEIGHT};
 use crate::mapping::PrefixMapping;
@@ -65,6 +69,9 @@ use crate::util::{grouped, plural};
 
 /// The results of a plan with a maximum number of moves, and the best results that any plan with as
 /// many moves can have.
+///
+/// The other plans are those that make no base worse, and take no load further from its band than it
+/// is before or after this plan. Each minimum is a proven lower bound. It is not always reached.
 ///
 /// [`Shortfall::budget`](crate::Shortfall::budget) has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
@@ -80,6 +87,23 @@ pub struct Budget {
     misplaced: usize,
     least_misplaced: usize,
     price: usize,
+    /// Whether the minimums of bases hold only for plans that make no load worse.
+    #[serde(skip)]
+    depends_on_loads: bool,
+}
+
+/// Numbers of bases that a plan leaves without a quorum, and invalid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Left {
+    to_revive: usize,
+    to_mend: usize,
+}
+
+impl Left {
+    fn of(bases: &Invalid) -> Self {
+        let to_revive = bases.iter().filter(|(base, _)| base.quorum_moves.is_some());
+        Self { to_revive: to_revive.map(|(_, count)| count).sum(), to_mend: bases.values().sum() }
+    }
 }
 
 impl Terms<'_> {
@@ -100,34 +124,82 @@ impl Terms<'_> {
         let [before, after] = self.censuses(after, changed);
         let [misplaced_before, misplaced] =
             [&before, &after].map(|it| self.misplaced(&nodes, &it.loads));
-        let (least_to_revive, least_to_mend) = least_left(&before.invalid, moves);
-        // With a hold, the numbers include penalties, and say nothing about single moves.
-        let spread = if self.may_miss_bands { 0 } else { self.spread(numbers) };
-        let unavoidable = if self.may_miss_bands {
-            let highest = |(&load, &is_open): (&u64, &bool)| if is_open { u64::MAX } else { load };
-            let loads: Vec<_> = before.loads.iter().zip(&self.roles.open).map(highest).collect();
-            self.misplaced(&nodes, &loads)
-        } else if least_to_mend == 0 && spread > 0 {
+        let of_any = least_left(&before.invalid, moves);
+        let least = self.least_within_loads(&nodes, [&before, &after], moves, of_any);
+        let spread = if self.counts_only_moves(numbers, bound) { self.spread(numbers) } else { 0 };
+        let unavoidable = if least.to_mend == 0 && spread > 0 {
             bound.saturating_sub(moves).div_ceil(spread)
         } else {
-            0
+            self.lacking_on_held(&nodes, &before.loads)
         };
         let left = || after.invalid.keys();
         let next_repair = || left().map(|it| it.price).find(|price| (1..NEVER).contains(price));
         let next = left().filter_map(|it| it.quorum_moves).min().or_else(next_repair);
+        let [before, after] = [&before.invalid, &after.invalid].map(Left::of);
         Some(Budget {
             moves,
-            to_revive_before: count_to_revive(&before.invalid),
-            to_revive: count_to_revive(&after.invalid),
-            least_to_revive,
-            to_mend_before: before.invalid.values().sum(),
-            to_mend: after.invalid.values().sum(),
-            least_to_mend,
+            to_revive_before: before.to_revive,
+            to_revive: after.to_revive,
+            least_to_revive: least.to_revive,
+            to_mend_before: before.to_mend,
+            to_mend: after.to_mend,
+            least_to_mend: least.to_mend,
             misplaced_before,
             misplaced,
             least_misplaced: misplaced_before.saturating_sub(moves).max(unavoidable),
             price: next.unwrap_or(spread),
+            depends_on_loads: least != of_any,
         })
+    }
+
+    /// The minimums for plans that make no load worse. `of_any` has those for all plans. They are
+    /// raised only if the plan misses them, since this takes a search.
+    fn least_within_loads(
+        &self,
+        nodes: &[Node],
+        censuses: [&Census; 2],
+        moves: usize,
+        of_any: Left,
+    ) -> Left {
+        let [before, after] = censuses.map(|it| Left::of(&it.invalid));
+        if after.to_revive <= of_any.to_revive && after.to_mend <= of_any.to_mend {
+            return of_any;
+        }
+        let loads = censuses.map(|it| self.without_unavailable(it.loads.clone()));
+        let mut limits = Limits::new(nodes, [&loads[0], &loads[1]], moves);
+        let raise = |least: usize, limits: &Limits, aim, [before, after]: [usize; 2]| {
+            let most = || self.most_within(limits, aim, before.saturating_sub(after));
+            let most = if after > least { most() } else { None };
+            most.map_or(least, |most| least.max(before.saturating_sub(most)))
+        };
+        let to_revive =
+            raise(of_any.to_revive, &limits, Aim::Quorums, [before.to_revive, after.to_revive]);
+        // If the loads exclude some quorums, their moves are free for repairs.
+        let to_mend = if to_revive > of_any.to_revive {
+            before.to_mend - most_repairs(&censuses[0].invalid, moves)
+        } else {
+            of_any.to_mend
+        };
+        limits.require_quorums(before.to_revive.saturating_sub(after.to_revive));
+        let to_mend = raise(to_mend, &limits, Aim::Repairs, [before.to_mend, after.to_mend]);
+        Left { to_revive, to_mend }
+    }
+
+    /// Whether the numbers say something about single moves. With a hold, they may include penalties.
+    fn counts_only_moves(&self, numbers: &Numbers, bound: usize) -> bool {
+        let mut services = self.topology.by_place().zip(&self.roles.open);
+        !self.may_miss_bands
+            || services.all(|(service, &is_open)| is_open || !service.is_available())
+                && self.bound_in_bands(numbers) == bound as i128
+    }
+
+    /// The number of replicas that stay misplaced because held services can't get any.
+    fn lacking_on_held(&self, nodes: &[Node], loads: &[u64]) -> usize {
+        if !self.may_miss_bands {
+            return 0;
+        }
+        let highest = |(&load, &is_open): (&u64, &bool)| if is_open { u64::MAX } else { load };
+        self.misplaced(nodes, &loads.iter().zip(&self.roles.open).map(highest).collect::<Vec<_>>())
     }
 
     /// The number of bases whose quorum comes first in a plan with a maximum number of moves, and
@@ -173,25 +245,27 @@ impl Terms<'_> {
     }
 }
 
-fn count_to_revive(bases: &Invalid) -> usize {
-    bases.iter().filter(|(base, _)| base.quorum_moves.is_some()).map(|(_, count)| count).sum()
-}
-
 /// The minimum number of bases whose quorum this many moves don't restore, and the minimum number
 /// of bases that a plan with the most restored quorums does not repair.
-fn least_left(bases: &Invalid, moves: usize) -> (usize, usize) {
+fn least_left(bases: &Invalid, moves: usize) -> Left {
     let (restored, left) = afford(bases, |base| base.quorum_moves, moves);
     let is_repaired_by_quorum = |base: RepairCost| base.quorum_moves == Some(base.price);
     let rest = |base: RepairCost| base.price - base.quorum_moves.unwrap_or(0);
     let (repaired_by_quorum, _) = afford(bases, |base| is_repaired_by_quorum(base).then_some(0), 0);
     let (others, _) =
         afford(bases, |base| (!is_repaired_by_quorum(base)).then(|| rest(base)), left);
-    let (most, _) = afford(bases, |base| Some(base.price), moves);
+    let most = most_repairs(bases, moves);
     // The quorum of a base that stays invalid may be out of reach, and then takes no moves.
     let is_exact = bases.keys().all(|base| base.price != NEVER || base.quorum_moves.is_none());
     let after_quorums = repaired_by_quorum.min(restored) + others;
     let repaired = if is_exact { most.min(after_quorums) } else { most };
-    (count_to_revive(bases) - restored, bases.values().sum::<usize>() - repaired)
+    let before = Left::of(bases);
+    Left { to_revive: before.to_revive - restored, to_mend: before.to_mend - repaired }
+}
+
+/// The maximum number of bases that this many moves repair if they ignore quorums and loads.
+fn most_repairs(bases: &Invalid, moves: usize) -> usize {
+    afford(bases, |base| Some(base.price), moves).0
 }
 
 /// The number of bases that this many moves are enough for, the cheapest first, and the number of
@@ -251,7 +325,8 @@ impl Budget {
         self.to_revive
     }
 
-    /// The minimum of [`Budget::to_revive`] for all plans with as many moves.
+    /// A proven minimum of [`Budget::to_revive`], for all plans with as many moves that make no load
+    /// worse.
     #[must_use]
     pub const fn least_to_revive(&self) -> usize {
         self.least_to_revive
@@ -270,8 +345,8 @@ impl Budget {
         self.to_mend
     }
 
-    /// The minimum of [`Budget::to_mend`] for all plans with as many moves that restore as many
-    /// quorums as possible.
+    /// A proven minimum of [`Budget::to_mend`], for all plans with as many moves that make no load
+    /// worse and leave [`Budget::least_to_revive`] bases without a quorum.
     #[must_use]
     pub const fn least_to_mend(&self) -> usize {
         self.least_to_mend
@@ -291,23 +366,24 @@ impl Budget {
     }
 
     /// A proven minimum of [`Budget::misplaced`], for all plans with as many moves that repair as many
-    /// bases as possible.
+    /// bases as possible. It also holds for plans that make loads worse.
     #[must_use]
     pub const fn least_misplaced(&self) -> usize {
         self.least_misplaced
     }
 
-    /// The number of moves that the next improvement takes.
+    /// The number of moves that the next improvement takes if loads may get worse.
     ///
     /// The next improvement restores a quorum. If there is none to restore, it repairs a base, or
-    /// else moves a misplaced replica. The price of a misplaced replica is unknown if services or
-    /// bases are held. The result is then 0.
+    /// else moves a misplaced replica. The price of a misplaced replica is unknown if services are
+    /// held, or if held bases keep loads outside their bands. The result is then 0.
     #[must_use]
     pub const fn price(&self) -> usize {
         self.price
     }
 
-    /// Whether it is proven that no plan with as many moves leaves less undone.
+    /// Whether it is proven that no plan with as many moves leaves less undone, unless it makes a load
+    /// worse.
     #[must_use]
     pub const fn is_best(&self) -> bool {
         self.repairs_most() && self.misplaced == self.least_misplaced
@@ -316,6 +392,28 @@ impl Budget {
     /// Whether no plan with as many moves restores more quorums, or else repairs more bases.
     const fn repairs_most(&self) -> bool {
         self.to_revive == self.least_to_revive && self.to_mend == self.least_to_mend
+    }
+
+    /// A sentence about the other plans, with the assumption of its bound.
+    fn comparison(&self) -> String {
+        let count = |count: usize, noun| plural(count as u64, noun);
+        let unless = if self.depends_on_loads { " without making a load worse" } else { "" };
+        let perhaps = "but perhaps only by making a load worse";
+        if self.is_best() && self.price > 0 && !self.depends_on_loads {
+            format!("no plan does more; the next improvement takes {}", count(self.price, "move"))
+        } else if self.is_best() {
+            format!("no plan does more{unless}")
+        } else if self.to_mend > 0 && self.repairs_most() {
+            format!("no plan repairs more{unless}")
+        } else if self.to_revive > self.least_to_revive {
+            let most = count(self.to_revive_before - self.least_to_revive, "base");
+            format!("other plans may restore the quorum of {most}, {perhaps}")
+        } else if self.to_mend > 0 {
+            let most = count(self.to_mend_before - self.least_to_mend, "base");
+            format!("other plans may repair {most}, {perhaps}")
+        } else {
+            format!("other plans may leave {}, {perhaps}", count(self.least_misplaced, "replica"))
+        }
     }
 }
 
@@ -345,22 +443,6 @@ impl fmt::Display for Budget {
         let results = results.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text);
         let results = results.collect::<Vec<_>>().join(", ");
         write!(f, "{} {results}; ", count(self.moves, "move"))?;
-        if self.is_best() {
-            f.write_str("no plan does more")?;
-            match self.price {
-                0 => Ok(()),
-                price => write!(f, "; the next improvement takes {}", count(price, "move")),
-            }
-        } else if self.to_mend > 0 && self.repairs_most() {
-            f.write_str("no plan repairs more")
-        } else if self.to_revive > self.least_to_revive {
-            let most = self.to_revive_before - self.least_to_revive;
-            write!(f, "other plans may restore the quorum of {}", count(most, "base"))
-        } else if self.to_mend > 0 {
-            let most = self.to_mend_before - self.least_to_mend;
-            write!(f, "other plans may repair {}", count(most, "base"))
-        } else {
-            write!(f, "other plans may leave {}", count(self.least_misplaced, "replica"))
-        }
+        f.write_str(&self.comparison())
     }
 }

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use super::greedy::{Caps, DomainCounts, Greedy};
-use super::terms::{NameRoles, Replicas, Role, Terms};
+use super::terms::{Counts, NameRoles, Replicas, Role, Terms};
 use crate::mapping::{PrefixMapping, by_width, distinct, moves_to_quorum};
 use crate::util::{Name, Place};
 
@@ -60,6 +60,21 @@ impl Terms<'_> {
         moves_to_quorum(all, up, self.replicas)
     }
 
+    /// Whether a base lacks a quorum before the plan, and its fixed replicas allow one.
+    pub(super) fn is_restorable(&self, base: usize, counts: Counts) -> bool {
+        2 * (counts.fixed - counts.fixed_up) < self.replicas
+            && self.quorum_moves(self.mapping.row(base), &self.names).is_some()
+    }
+
+    /// Whether the fixed replicas of a base are on available services and keep the caps.
+    pub(super) fn are_fixed_valid(&self, Replicas { fixed, counts, .. }: &Replicas) -> bool {
+        let is_valid = |(at, &place): (usize, &Place)| {
+            self.topology.index_at(place).is_some_and(|it| self.topology.at(it).is_available())
+                && self.caps.allows(&fixed[..at], place)
+        };
+        fixed.len() == counts.fixed && fixed.iter().enumerate().all(is_valid)
+    }
+
     /// Counts a mapping in which some replicas are fixed.
     fn held_census(&self, mapping: &PrefixMapping, names: &NameRoles) -> Census {
         // With these prices, the cost of a set of services is its number of moves.
@@ -76,9 +91,7 @@ impl Terms<'_> {
                 continue;
             }
             let counts = replicas.counts;
-            let is_restorable = !is_frozen
-                && 2 * (counts.fixed - counts.fixed_up) < self.replicas
-                && self.quorum_moves(self.mapping.row(base), &self.names).is_some();
+            let is_restorable = !is_frozen && self.is_restorable(base, counts);
             let quorum_moves = self.quorum_moves(row, names).filter(|_| is_restorable);
             // A base that stays invalid may reach a quorum by losing extra replicas.
             let is_free = price == NEVER && 2 * counts.up > self.replicas;
@@ -91,13 +104,9 @@ impl Terms<'_> {
     /// The number of moves that make a base valid beside its fixed replicas, or [`NEVER`].
     fn held_price(&self, greedy: &mut Greedy<'_>, replicas: &Replicas, is_frozen: bool) -> usize {
         let Replicas { own, fixed, counts, .. } = replicas;
-        let is_valid = |(at, &place): (usize, &Place)| {
-            self.topology.index_at(place).is_some_and(|it| self.topology.at(it).is_available())
-                && self.caps.allows(&fixed[..at], place)
-        };
-        let are_valid = fixed.len() == counts.fixed && fixed.iter().enumerate().all(is_valid);
         let least = greedy.least(own, fixed, counts.wanted(self.replicas, is_frozen, false));
-        let is_repaired = are_valid && counts.fixed + least.placed == self.replicas;
+        let is_repaired =
+            self.are_fixed_valid(replicas) && counts.fixed + least.placed == self.replicas;
         usize::try_from(least.cost).ok().filter(|_| is_repaired).unwrap_or(NEVER)
     }
 

@@ -240,6 +240,19 @@ impl Caps {
                 < here.cap.into()
         })
     }
+
+    /// The same, if each domain may also have as many replicas as it has in `had`.
+    #[inline]
+    pub(super) fn allows_as_before(&self, held: &[Place], had: &[Place], place: Place) -> bool {
+        self.0.iter().all(|tier| {
+            let here = tier[place.index()];
+            let count = |places: &[Place]| {
+                places.iter().filter(|it| tier[it.index()].domain == here.domain).count()
+            };
+            let now = count(held);
+            now < here.cap.into() || now < count(had)
+        })
+    }
 }
 
 fn count_domains(tier: &[DomainCap]) -> usize {

@@ -41,6 +41,7 @@ mod bound;
 mod budget;
 mod census;
 mod greedy;
+mod relaxation;
 mod savings;
 mod terms;
 mod waiver;
