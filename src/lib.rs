@@ -125,7 +125,7 @@ pub mod plans {
     //! More about a [`Plan`](crate::Plan): its waves, its progress and its verification, and other
     //! ways to make one.
 
-    pub use crate::operations::{Prepared, ReaddressError, ReplaceError, Stuck};
+    pub use crate::operations::{Prepared, ReaddressError, ReplaceError, ReplaceOptions, Stuck};
     pub use crate::plan::{
         ApplyError, DiffError, Partial, Progress, RestError, Shortfall, Verified, VerifyError,
         Wave, WavePartial, WithoutSteps,

@@ -10,6 +10,7 @@ use meta0::{
 use serde::Serialize;
 
 use crate::input::Placement;
+use crate::price::load_price;
 use crate::topology::are_all_up;
 use crate::words::{caps_text, grouped, plural};
 
@@ -56,6 +57,9 @@ struct Prevention {
     /// The number of moves of the original plan.
     #[serde(skip)]
     instead_of: usize,
+    /// What the rules do to the loads, as the end of a sentence.
+    #[serde(skip)]
+    loads: String,
 }
 
 impl Losses {
@@ -138,7 +142,8 @@ impl Transition<'_> {
             self.check_prevention(&plan, (rules, &cluster), coarsest)?;
         }
         let (at_most, instead_of) = (caps_text(rules, cluster.at_most()), self.plan.moves());
-        Ok(Prevention { level: coarsest, rules, at_most, moves: plan.moves(), instead_of })
+        let loads = load_price(self.plan, &plan, self.before);
+        Ok(Prevention { level: coarsest, rules, at_most, moves: plan.moves(), instead_of, loads })
     }
 
     /// Fails unless another plan keeps the tolerance from a level on, and leaves no more problems.
@@ -215,7 +220,7 @@ impl Prevention {
             others if others == self.moves => format!("the same {moves}"),
             others => format!("{moves} instead of {}", grouped(others)),
         };
-        format!("--at-most {} prevents this{of}, with {moves}", self.at_most)
+        format!("--at-most {} prevents this{of}, with {moves}{}", self.at_most, self.loads)
     }
 }
 
@@ -261,7 +266,10 @@ impl Crowding {
             None => return None,
         };
         let hint = match &other {
-            Some(Ok(other)) => format!("{option} prevents this, with {}", cost(plan, other)),
+            Some(Ok(other)) => {
+                let (moves, loads) = (cost(plan, other), load_price(plan, other, transition.before));
+                format!("{option} prevents this, with {moves}{loads}")
+            }
             Some(Err(obstacle)) => format!("{option} can't prevent this: {obstacle}"),
             None => "a base needs 2 replicas to outlast the loss of one".to_owned(),
         };

@@ -9,8 +9,9 @@ use clap::{Args, ValueEnum};
 use meta0::{Base, Level, Mistake, Naming, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::args::rules::RuleArgs;
-use crate::failure::{Failure, missing_level_hint};
+use crate::failure::Failure;
 use crate::notes::Note;
+use crate::notes::locations::level_remedy;
 use crate::stopped::StoppedBases;
 use crate::topology::has_level;
 
@@ -251,5 +252,5 @@ pub(crate) fn require_level(cluster: &Topology, level: Level) -> Result<(), Fail
     if has_level(cluster, level) || cluster.services().is_empty() {
         return Ok(());
     }
-    Err(Failure::new(format!("no location has a {level}")).hint(missing_level_hint(level)))
+    Err(Failure::new(format!("no location has a {level}")).hint(level_remedy(cluster, level)))
 }

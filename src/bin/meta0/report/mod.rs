@@ -3,12 +3,14 @@
 
 mod assessment;
 mod cluster;
+mod copies;
 mod html;
 mod loads;
 mod outage;
 mod sentences;
 mod table;
 mod verdict;
+mod worst;
 
 use std::{fmt, iter};
 
@@ -17,6 +19,7 @@ use serde::Serialize;
 
 pub(crate) use self::assessment::Assessment;
 pub(crate) use self::cluster::{ClusterView, Snapshot};
+pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::sentences::{
@@ -24,6 +27,7 @@ pub(crate) use self::sentences::{
 };
 pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::verdict::Verdict;
+pub(crate) use self::worst::{Worst, losses_table};
 use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
 use crate::notes::{Note, to_text};
