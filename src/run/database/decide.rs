@@ -87,7 +87,8 @@ fn link_pair(view: &View<'_>) -> Check<Option<Step>> {
     let View { facts, goal, row } = *view;
     let pair = row.first().filter(|_| row.len() == 1).and_then(|single| facts.cached(single));
     let is_absent = |service: &String| facts.is_idle(service) && !facts.is_current(service);
-    let pair = pair.filter(|pair| goal.passes(pair) && pair.difference(row).all(is_absent));
+    let pair = pair.filter(|pair| *pair != row && goal.passes(pair));
+    let pair = pair.filter(|pair| pair.difference(row).all(is_absent));
     pair.map(|pair| Ok(Step::of(vec![Action::Link(Link::check(facts, goal, pair)?)]))).transpose()
 }
 
