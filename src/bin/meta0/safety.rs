@@ -267,7 +267,8 @@ impl Crowding {
         };
         let hint = match &other {
             Some(Ok(other)) => {
-                let (moves, loads) = (cost(plan, other), load_price(plan, other, transition.before));
+                let (moves, loads) =
+                    (cost(plan, other), load_price(plan, other, transition.before));
                 format!("{option} prevents this, with {moves}{loads}")
             }
             Some(Err(obstacle)) => format!("{option} can't prevent this: {obstacle}"),

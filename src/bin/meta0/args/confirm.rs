@@ -12,6 +12,7 @@ use crate::args::rules::RuleArgs;
 use crate::failure::Failure;
 use crate::notes::Note;
 use crate::notes::locations::level_remedy;
+use crate::notes::running::SETTLE;
 use crate::stopped::StoppedBases;
 use crate::topology::has_level;
 
@@ -215,13 +216,21 @@ impl Inspector<'_> {
                 );
                 ("digits", coarser == Coarser::Split, hint)
             }
-            Mistake::OtherReplicas { replicas, .. } => {
+            Mistake::OtherReplicas { replicas, bases, all, .. } => {
                 text += ", but --replicas is not given";
                 let default = Rules::default().replicas();
-                let hint = format!(
+                let mut hint = format!(
                     "use --replicas {replicas} to keep this, or --replicas {default} to change it"
                 );
-                ("replicas", self.rules.replicas.is_some(), hint)
+                // A half-changed base has one replica more.
+                let is_joined = *replicas == usize::from(default) + 1;
+                if is_joined && bases < all {
+                    hint = format!(
+                        "if a run is under way or was interrupted, {SETTLE}. If not, {hint}"
+                    );
+                }
+                let is_run = || is_joined && self.rules.live.compare_meta0().mark.is_some();
+                ("replicas", self.rules.replicas.is_some() || is_run(), hint)
             }
             Mistake::UnknownServices { .. } => {
                 ("unknown", unknown == Unknown::Evacuate, LIST_AGAIN.to_owned())

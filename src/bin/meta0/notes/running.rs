@@ -8,6 +8,10 @@ use crate::live::{Namespace, unix_time};
 use crate::notes::Note;
 use crate::words::{agree, quoted_path};
 
+/// What to do about half-changed bases.
+pub(crate) const SETTLE: &str =
+    "wait for that run, or finish these bases with `meta0 plan run PLAN --settle`";
+
 /// A note about the mark of a run.
 pub(crate) fn mark_note(mark: &RunMark) -> Note {
     let (plan, machine) = (quoted_path(Path::new(&mark.plan)), &mark.machine);
@@ -37,8 +41,7 @@ pub(crate) fn run_note(
         let have = agree(surplus, "base has", "bases have");
         let text =
             format!("{have} one replica more, as when a run is under way or was interrupted");
-        let hint =
-            "if so, wait for that run, or finish these bases with `meta0 plan run PLAN --settle`";
+        let hint = format!("if so, {SETTLE}");
         (1..usual).contains(&surplus).then(|| Note::with_hint("half_changed", text, hint))
     })
 }
