@@ -1,6 +1,7 @@
 //! `meta0 plan run` on a model of a namespace behind HTTP, from the dumps of that namespace to the
 //! end.
 
+mod daily;
 mod live;
 mod process;
 mod real;
