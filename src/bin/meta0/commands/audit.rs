@@ -110,8 +110,11 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     let meta0 = stale_meta0_note(&preview.stale_meta0).or_else(|| unseen_meta0_note(&preview));
     let Preview { audit, down, changes, stale_meta0, mark, .. } = preview;
     let audit = audit.unwrap_or_default();
-    let findings =
+    let is_running = mark.as_ref().is_some_and(|it| it.is_running(unix_time()));
+    let mut findings =
         [findings(&audit, &down), Vec::from_iter(meta0), proxy_notes(&namespace)].concat();
+    // A base that moves has a file outside the mapping before its first link and after its second.
+    findings.retain(|note| !(is_running && note.about == "stray"));
     let (summary, run) = (summary(&audit, &namespace.name), mark.as_ref().map(mark_note));
     let problems: String = findings.iter().map(|note| note.labelled("problem")).collect();
     let problems = problems + &to_text(&run);
@@ -122,7 +125,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
         audit: &audit,
         repair: None,
     };
-    if !args.repair || changes == 0 && stale_meta0.is_empty() {
+    if !args.repair || changes == 0 && stale_meta0.is_empty() && !is_running {
         let verdict = Verdict::ok_if(findings.is_empty());
         let next = (changes > audit.stranded.len() && run.is_none())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
@@ -136,9 +139,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
             }
         };
     }
-    if let Some(Note { text, hint, .. }) =
-        run.filter(|_| mark.is_some_and(|it| it.is_running(unix_time())))
-    {
+    if let Some(Note { text, hint, .. }) = run.filter(|_| is_running) {
         return Err(
             Failure::new(format!("{text}. Nothing was changed")).hint(hint.unwrap_or_default())
         );
