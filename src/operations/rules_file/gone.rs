@@ -11,7 +11,7 @@ impl RulesFile {
     ///
     /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
     /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
-    /// a name, or [doesn't look misspelled](Naming::is_gone).
+    /// a name. Outside `at_most`, it also counts if it [doesn't look misspelled](Naming::is_gone).
     ///
     /// # Examples
     ///
@@ -31,11 +31,12 @@ impl RulesFile {
     pub fn gone(&self, naming: Naming<'_>) -> Vec<String> {
         let is_unknown = |name: &&String| naming.find(name).is_ok_and(|found| found.is_empty());
         let retired: Vec<_> = self.drained.iter().filter(is_unknown).collect();
-        let is_gone = |name: &&String| {
-            retired.iter().any(|other| overlap(name, other)) || naming.is_gone(name)
-        };
+        let is_retired = |name: &&String| retired.iter().any(|other| overlap(name, other));
+        let is_gone = |name: &&String| is_retired(name) || naming.is_gone(name);
         let others = self.held.iter().chain(self.weight.keys()).chain(self.decimal_weight.keys());
-        let limited = self.at_most_in.keys().chain(self.max_load.keys().filter(|it| *it != ALL));
+        // Any other name in `at_most` may be a misspelled level, whose cap must not be dropped.
+        let capped = self.at_most_in.keys().filter(is_retired);
+        let limited = capped.chain(self.max_load.keys().filter(|it| *it != ALL));
         let others = others.chain(limited).filter(is_unknown).filter(is_gone);
         let gone: BTreeSet<_> = retired.iter().copied().chain(others).collect();
         gone.into_iter().cloned().collect()

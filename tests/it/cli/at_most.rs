@@ -116,7 +116,7 @@ fn what_is_no_cap_is_refused() {
         "rack=-1",
         "site=",
         "2.two.1.1",
-        "room=2",
+        "room=0",
         "site=2,host",
         "site=2,",
         "2.2.1",

@@ -71,7 +71,7 @@ fn a_file_that_says_something_else_is_refused_where_it_does() {
     for (text, wanted) in [
         ("{\n  \"replica\": 3\n}", "unknown field `replica`, expected one of `at_most`, "),
         ("{\n  \"replica\": 3\n}", " at line 2 column 11\n"),
-        (r#"{"at_most": {"room": 2}}"#, "unknown variant `room`, expected one of `site`, "),
+        (r#"{"at_most": {"room": 0}}"#, "expected a whole number, 1 to 65535"),
         (r#"{"digits": 1, "digits": 2}"#, "duplicate field `digits` at line 1 column 22"),
         (r#"{"tolerance": 5}"#, "5%"),
         (r#"{"degradation": "some"}"#, "expected a whole number, 0 to 65535, or auto at line 1"),
