@@ -37,6 +37,7 @@ mod retired;
 mod rules;
 #[cfg(unix)]
 mod run;
+mod sites;
 mod spread;
 mod stories;
 #[cfg(unix)]

@@ -105,7 +105,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let verdict = Verdict::ok_if(after.is_clean());
-    let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), rules);
+    let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), mapping.digits(), rules);
     notes.extend(ignored_note("a new mapping", &typed));
     if args.rules.degradation.is_none() {
         notes.extend(degradation_note((&mapping, topology), rules, &after));

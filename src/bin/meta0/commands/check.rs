@@ -194,7 +194,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         spreads: Some(&spreads),
         reduced: ReducedBases::new((&mapping, topology), rules.replicas(), &state),
         warnings: &inspection.warnings,
-        notes: service_notes(&cluster, rule_args.at_most.as_ref(), rules)
+        notes: service_notes(&cluster, rule_args.at_most.as_ref(), mapping.digits(), rules)
             .into_iter()
             .chain(unknown)
             .chain(ignored_note("a check", &typed))

@@ -20,7 +20,12 @@ use crate::topology::{has_level, take_domains, with_changed};
 use crate::words::{agree, caps_text, first_names, plural, quoted_option, sorted_names};
 
 /// The notes about a list of services.
-pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
+pub(crate) fn service_notes(
+    cluster: &Cluster,
+    caps: GivenCaps<'_>,
+    digits: Digits,
+    rules: Rules,
+) -> Vec<Note> {
     let mut notes = state_notes(&cluster.topology);
     notes.extend(cluster.obsolete.clone());
     for (count, what) in [
@@ -39,7 +44,7 @@ pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules
     notes.extend(location_mistakes(&cluster.topology));
     notes.extend(single_domain(&cluster.topology, rules));
     notes.extend(host_option_note(cluster).into_iter().chain(loose_rule_notes(caps, rules)));
-    notes.extend(unequal_loads(&cluster.topology, rules));
+    notes.extend(unequal_loads(&cluster.topology, digits, rules));
     notes
 }
 
@@ -148,7 +153,12 @@ impl Extremes {
     fn new(cluster: &Topology, shares: &Shares) -> Option<Self> {
         let relative_load = |&index: &ServiceIndex| {
             let service = cluster.service(index).filter(|it| it.is_available())?;
-            let (part, whole) = shares.services()[index.index()].parts();
+            let share = shares.services()[index.index()];
+            // The user has asked for the low load of a service at its maximum.
+            if service.max_load().is_some_and(|most| share == Ratio::whole(most.get().into())) {
+                return None;
+            }
+            let (part, whole) = share.parts();
             Some((part.saturating_mul(1 << 48) / whole / u128::from(service.weight().get()), index))
         };
         let loads = || cluster.by_location().iter().filter_map(relative_load);
@@ -168,18 +178,18 @@ impl Extremes {
 ///
 /// Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
 /// with `--level cluster` show which, since only the caps affect them.
-fn unequal_loads(cluster: &Topology, rules: Rules) -> Option<Note> {
-    let shares = Shares::new(cluster, Digits::MAX, rules).ok()?;
+fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Note> {
+    let shares = Shares::new(cluster, digits, rules).ok()?;
     let (now, has_weights) = (Extremes::new(cluster, &shares)?, cluster.has_weights());
-    let are_weights_unused = has_weights && !have_effect(cluster, rules, &shares);
+    let are_weights_unused = has_weights && !have_effect(cluster, digits, rules, &shares);
     if now.percent < NOTABLE[usize::from(has_weights)] && !are_weights_unused {
         return None;
     }
     let (other, option) = by_weight(rules, has_weights)?;
-    let best_shares = Shares::new(cluster, Digits::MAX, other).ok()?;
+    let best_shares = Shares::new(cluster, digits, other).ok()?;
     let best = Extremes::new(cluster, &best_shares)?;
     let is_better = 10 * best.percent < 9 * now.percent
-        || are_weights_unused && have_effect(cluster, other, &best_shares);
+        || are_weights_unused && have_effect(cluster, digits, other, &best_shares);
     let (cause, hint) = if is_better {
         let result = match best.percent {
             ..105 if has_weights => "gives each service a load by its weight".to_owned(),
@@ -188,7 +198,7 @@ fn unequal_loads(cluster: &Topology, rules: Rules) -> Option<Note> {
         };
         (format!("all {}s get equal loads", rules.get_level()), Some(format!("{option} {result}")))
     } else {
-        (limit(cluster, other, &best_shares, best.low), None)
+        (limit(cluster, digits, other, &best_shares, best.low), None)
     };
     let [high, low] = [now.high, now.low].map(|it| cluster.services()[it.index()].address());
     let times = now.times();
@@ -217,10 +227,16 @@ fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
 }
 
 /// The cap that keeps a service from getting more.
-fn limit(cluster: &Topology, rules: Rules, shares: &Shares, service: ServiceIndex) -> String {
+fn limit(
+    cluster: &Topology,
+    digits: Digits,
+    rules: Rules,
+    shares: &Shares,
+    service: ServiceIndex,
+) -> String {
     let full = Level::ALL.into_iter().find_map(|level| {
         let (place, cap) = (cluster.domain_of(level, service)?, rules.cap(level));
-        let most = Ratio::whole(Digits::MAX.count() as u64 * u64::from(cap));
+        let most = Ratio::whole(digits.count() as u64 * u64::from(cap));
         let name = cluster.domains(level)[place].name();
         (cap < rules.replicas() && shares.domains(level)[place] == most).then(|| {
             let domain = match name {
@@ -234,7 +250,7 @@ fn limit(cluster: &Topology, rules: Rules, shares: &Shares, service: ServiceInde
 }
 
 /// Whether the shares differ from those without weights.
-fn have_effect(cluster: &Topology, rules: Rules, shares: &Shares) -> bool {
+fn have_effect(cluster: &Topology, digits: Digits, rules: Rules, shares: &Shares) -> bool {
     let equal = with_changed(cluster, cluster.by_location(), |it| it.with_weight(NonZeroU16::MIN));
-    Shares::new(&equal, Digits::MAX, rules).ok().is_none_or(|it| it.services() != shares.services())
+    Shares::new(&equal, digits, rules).ok().is_none_or(|it| it.services() != shares.services())
 }

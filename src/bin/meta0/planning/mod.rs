@@ -156,7 +156,12 @@ impl<'a> PlanContext<'a> {
             (
                 safety,
                 mapping.check(topology, &check_options(options)),
-                service_notes(&self.cluster, self.input.rules.at_most.as_ref(), rules),
+                service_notes(
+                    &self.cluster,
+                    self.input.rules.at_most.as_ref(),
+                    mapping.digits(),
+                    rules,
+                ),
             )
         };
         let stage = || {
