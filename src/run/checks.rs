@@ -18,6 +18,11 @@ const PROBES: usize = 8;
 /// Checks the proxies and the services of a plan. Records the mapping, the services that are down,
 /// and what their version can do. Returns a preview with the state of meta0, and the services that hang.
 pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunError> {
+    // Two namespaces can have the same mapping, so no later check would tell them apart.
+    let namespace = handle.with(|state| state.options.namespace.clone());
+    if let Some(own) = plan.namespace().filter(|own| *own != namespace) {
+        return Err(RunError::OtherNamespace { plan: own.to_owned(), namespace });
+    }
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.mapping.clone());
     if let Some(base) = plan.changed_bases().next().filter(|_| meta0::is_empty(&mapping)) {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -20,6 +20,9 @@ pub(super) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 pub(super) const MAIN: usize = 0;
 
 /// A request that a [`Run`](crate::Run), which has an example, wants to have sent.
+///
+/// Keep it until you have its answer. If you drop it and all its clones before, the run takes the
+/// request for one without an answer, which may still take effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call {
     id: u64,
@@ -28,6 +31,8 @@ pub struct Call {
     proxy: usize,
     namespace: Arc<str>,
     request: Request,
+    /// Its address tells the call from those of other runs, and its count whether the call exists.
+    token: Arc<()>,
 }
 
 impl Call {
@@ -91,6 +96,15 @@ struct Unsent {
     proxy: Option<usize>,
 }
 
+/// A request that is under way.
+struct Open {
+    urgency: Urgency,
+    task: usize,
+    proxy: usize,
+    /// The token of its [`Call`].
+    token: Weak<()>,
+}
+
 pub(super) struct Exchange {
     pub(super) now: Duration,
     namespace: Arc<str>,
@@ -100,8 +114,7 @@ pub(super) struct Exchange {
     proxy: usize,
     next_id: u64,
     unsent: BTreeMap<(Urgency, usize, u64), Unsent>,
-    /// The urgency and the task of each request that is under way.
-    sent: BTreeMap<u64, (Urgency, usize)>,
+    sent: BTreeMap<u64, Open>,
     /// Each with the proxy that got its request.
     answers: BTreeMap<u64, (usize, Answer)>,
     alarms: BTreeSet<(Duration, usize)>,
@@ -157,22 +170,41 @@ impl Exchange {
     pub(super) fn next_call(&mut self) -> Option<Call> {
         let first = self.unsent.first_entry()?;
         let (urgency, task, id) = *first.key();
-        let busy = self.sent.values().filter(|(urgency, _)| *urgency > Urgency::Aside).count();
+        let busy = self.sent.values().filter(|open| open.urgency > Urgency::Aside).count();
         if urgency > Urgency::Aside && busy >= self.jobs {
             return None;
         }
         let Unsent { request, wave, proxy } = first.remove();
-        self.sent.insert(id, (urgency, task));
-        let (proxy, namespace) = (proxy.unwrap_or(self.proxy), Arc::clone(&self.namespace));
-        Some(Call { id, wave, proxy, namespace, request })
+        let (proxy, token) = (proxy.unwrap_or(self.proxy), Arc::new(()));
+        self.sent.insert(id, Open { urgency, task, proxy, token: Arc::downgrade(&token) });
+        Some(Call { id, wave, proxy, namespace: Arc::clone(&self.namespace), request, token })
+    }
+
+    /// Whether this is a call of this run that has no answer yet. All runs use the same IDs.
+    pub(super) fn awaits(&self, call: &Call) -> bool {
+        self.sent.get(&call.id).is_some_and(|open| open.token.as_ptr() == Arc::as_ptr(&call.token))
     }
 
     pub(super) fn answer(&mut self, call: &Call, answer: Answer) {
-        let Some((urgency, task)) = self.sent.remove(&call.id) else { return };
-        if call.proxy == self.proxy && urgency != Urgency::Aside && !answer.is_from_proxy() {
+        debug_assert!(self.awaits(call));
+        self.close(call.id, answer);
+    }
+
+    /// Ends the requests whose calls were dropped, since no answer to them can arrive. The caller may
+    /// have sent them, so they count as unanswered, and not as unsent.
+    pub(super) fn close_dropped(&mut self) {
+        let dropped = self.sent.iter().filter(|(_, open)| open.token.strong_count() == 0);
+        for id in dropped.map(|(&id, _)| id).collect::<Vec<_>>() {
+            self.close(id, Answer::none("the call was dropped"));
+        }
+    }
+
+    fn close(&mut self, id: u64, answer: Answer) {
+        let Some(Open { urgency, task, proxy, .. }) = self.sent.remove(&id) else { return };
+        if proxy == self.proxy && urgency != Urgency::Aside && !answer.is_from_proxy() {
             self.proxy = (self.proxy + 1) % self.proxies;
         }
-        self.answers.insert(call.id, (call.proxy, answer));
+        self.answers.insert(id, (proxy, answer));
         self.woken.insert(task);
     }
 }

@@ -8,7 +8,7 @@ use crate::cluster::Base;
 
 /// The time after which a request has ended, unless its proxy or its service hangs. A proxy gives up
 /// after 60 s, and a link then takes a few more. No option changes this time.
-const LATE_TIME: Duration = Duration::from_secs(65);
+pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
 
 /// The time after which a proxy gives up waiting for a meta0, and sends a link to the next one too.
 pub(super) const RESEND_TIME: Duration = Duration::from_secs(10);

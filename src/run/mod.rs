@@ -16,7 +16,7 @@
 // | `run_mark.rs`, `running.rs` | the mark that tells others of a run |
 // | `marks.rs` | what meta0 records for bases without a master |
 // | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
-// | `options.rs`, `report.rs` | the input and the results of a run |
+// | `options.rs`, `report.rs`, `text.rs` | the input and the results of a run, and how these print |
 // | `audit.rs`, `destroyed.rs` | a run without a plan: it finds and repairs missing and stray files |
 // | `steps.rs` | the requests of a run when all goes well |
 
@@ -40,6 +40,7 @@ mod run_mark;
 mod running;
 mod state;
 mod steps;
+mod text;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -91,14 +92,15 @@ type Ending = Result<RunReport, RunError>;
 /// let plan = mapping(r#"{"0000": ["a"]}"#)?.diff(&mapping(r#"{"0000": ["b"]}"#)?)?;
 /// let plan = plan.with_namespace("OPENIO");
 ///
-/// let mut run = Run::new(&plan, &RunOptions::new(plan.namespace().ok_or("no namespace")?));
+/// let mut run = Run::new(&plan, &RunOptions::new("OPENIO").proxies(1));
 /// let mut now = Duration::ZERO;
 /// let result = loop {
 ///     match run.next(now) {
 ///         // This proxy is down.
 ///         Next::Send(call) => run.answer(&call, Answer::none("connection refused")),
 ///         Next::Wait(time) => now += time,
-///         Next::Confirm(preview) => println!("{} changes", preview.changes),
+///         Next::Confirm(preview) if preview.has_risks() => return Err(preview.to_string().into()),
+///         Next::Confirm(preview) => println!("{preview}"),
 ///         Next::Done(result) => break result,
 ///     }
 /// };
@@ -125,7 +127,7 @@ pub enum Next {
     /// Wait for this time, or until an answer arrives. It is at most a second.
     Wait(Duration),
     /// The checks have passed, and nothing has been changed. To go on, call [`Run::next`] again.
-    /// To change nothing, drop the run.
+    /// To change nothing, drop the run. Ask a person if the preview [has risks](Preview::has_risks).
     Confirm(Preview),
     /// The run has ended.
     Done(Result<RunReport, RunError>),
@@ -133,6 +135,9 @@ pub enum Next {
 
 impl Run {
     /// Prepares a run. It begins with the first call of [`Run::next`].
+    ///
+    /// If the plan [names](Plan::namespace) another namespace than the options, the run sends
+    /// nothing and ends with [`RunError::OtherNamespace`].
     #[must_use]
     pub fn new(plan: &Plan, options: &RunOptions) -> Self {
         let own = plan.clone();
@@ -216,7 +221,10 @@ impl Run {
 
     /// Returns what to do next. `now` is the time since the first call, from a monotonic clock.
     pub fn next(&mut self, now: Duration) -> Next {
-        self.handle.lock(|exchange, _| exchange.advance(now));
+        self.handle.lock(|exchange, _| {
+            exchange.advance(now);
+            exchange.close_dropped();
+        });
         self.poll();
         if let Some(ending) = &self.ending {
             return Next::Done(ending.clone());
@@ -254,9 +262,13 @@ impl Run {
     }
 
     /// Takes the answer to a request: that of [`Request::answer`](crate::Request::answer), or
-    /// [`Answer::none`]. A second answer to the same request is ignored.
+    /// [`Answer::none`]. A second answer to the same request is ignored, and so is the answer to
+    /// a call of another run.
     pub fn answer(&mut self, call: &Call, answer: Answer) {
         self.handle.lock(|exchange, state| {
+            if !exchange.awaits(call) {
+                return;
+            }
             if answer.is_from_proxy() {
                 state.late.heard_proxy(call.proxy(), exchange.now);
             }

@@ -15,6 +15,9 @@ use crate::util::{Shown, first_few, plural};
 const SUPPORTED: &str = "use OpenIO SDS 4.8, 5.2.3 or a later release of these, or 6 or later";
 
 /// What a [`Run`](crate::Run), which has an example, is about to do. Bases are ascending.
+///
+/// Prints as the number of changes, and a line for each [risk](Preview::has_risks). Serializes as an
+/// object with its fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Preview {
@@ -60,7 +63,7 @@ pub struct Preview {
 
 /// How the files on the services differ from the mapping. Bases are ascending.
 ///
-/// [`Run::audit`](crate::Run::audit) has an example.
+/// Prints as one line. [`Run::audit`](crate::Run::audit) has an example.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Audit {
@@ -98,7 +101,9 @@ impl Audit {
 }
 
 /// How far a [`Run`](crate::Run), which has an example, has come.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+///
+/// Prints as one line. Serializes as an object with its fields.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct RunProgress {
     /// The number of changes to make.
@@ -117,6 +122,9 @@ pub struct RunProgress {
 }
 
 /// The result of a [`Run`](crate::Run), which has an example.
+///
+/// Prints as the number of changes, and a line for each problem and for old copies. Serializes as
+/// an object with its fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct RunReport {
@@ -387,6 +395,14 @@ pub enum RunError {
     Running {
         /// Its mark.
         mark: RunMark,
+    },
+    /// The plan names another namespace than the options.
+    #[error("the plan is for the namespace {}, not {}", Shown(.plan), Shown(.namespace))]
+    OtherNamespace {
+        /// The namespace of the plan.
+        plan: String,
+        /// The namespace of the options.
+        namespace: String,
     },
 }
 

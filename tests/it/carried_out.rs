@@ -9,12 +9,14 @@ mod every_fault;
 mod examples;
 mod finishing;
 mod judge;
+mod misuse;
 mod operator;
 mod player;
 mod rare;
 mod schedule;
 mod stage;
 mod tally;
+mod text;
 mod trials;
 mod watch;
 

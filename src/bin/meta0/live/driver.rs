@@ -17,7 +17,7 @@ use crate::notes::Note;
 use crate::output::{is_quiet, print_text};
 use crate::signals::{interrupt, watch_interrupts};
 use crate::terminal;
-use crate::words::{agree, first_bases, first_names, grouped, if_any, plural};
+use crate::words::{agree, first_bases, first_names, if_any, plural};
 
 /// The maximum time between two checks for an interrupt.
 const TICK: Duration = Duration::from_millis(100);
@@ -171,13 +171,11 @@ fn bar(RunProgress { changes, done, parts, parts_done, .. }: RunProgress) -> Str
 
 /// The progress in words. If `elapsed` is given, the remaining time is estimated too.
 fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String {
-    let RunProgress { changes, begun, done, parts, parts_done, waiting, .. } = progress;
-    let begun =
-        if_any(begun.saturating_sub(done), |more| format!(", {} more begun", grouped(more)));
-    let done = format!("{} of {} done{begun}", grouped(done.min(changes)), plural(changes, unit));
+    let RunProgress { parts, parts_done, waiting, .. } = progress;
+    // An audit counts bases in place of changes.
+    let done = progress.to_string().replacen("change", unit, 1);
     if waiting > 0 {
-        let wait = agree(waiting, "base waits", "bases wait");
-        return format!("{done}; {wait} up to 65 s for requests that may still arrive");
+        return done;
     }
     let left = elapsed.and_then(|elapsed| {
         let parts_left = parts.saturating_sub(parts_done) as u128;

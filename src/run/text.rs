@@ -1,0 +1,145 @@
+//! The preview, the progress and the report of a run as text, and the risks of a preview.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use super::late::LATE_TIME;
+use super::report::{Audit, Preview, RunProgress, RunReport};
+use crate::cluster::Base;
+use crate::util::{Shown, first_few, grouped, plural};
+
+/// The number of bases or services that a line names.
+const SHOWN: usize = 4;
+
+/// The number of reasons for stuck bases that a report names. Each base can have another one.
+const REASONS: usize = 10;
+
+impl Preview {
+    /// Whether a person should read the preview before the run goes on: bases can lose writes or are
+    /// left out, services or meta0 are not in order, or the namespace has the mark of a run.
+    ///
+    /// [`Run`](crate::Run) has an example.
+    #[must_use]
+    pub fn has_risks(&self) -> bool {
+        !self.risks().is_empty()
+    }
+
+    /// A line for each risk. Those for data come first.
+    fn risks(&self) -> Vec<String> {
+        // A new field has to be judged here.
+        #[rustfmt::skip]
+        let Self {
+            changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
+            foreign, single, stale_meta0, meta0_failure, mark, audit,
+        } = self;
+        let risks = [
+            bases(restored, "restored from a replica that may lack the latest writes"),
+            bases(starting_empty, "dead, and starting empty"),
+            bases(returning, "returning to old copies, without the writes since the empty start"),
+            bases(single, "a single replica, whose move can lose writes"),
+            bases(blocked, "no change is possible with the services that are up"),
+            bases(foreign, "left out, since somebody else made changes there"),
+            services(down, "down"),
+            services(hanging, "hanging, so that writes wait"),
+            services(stale_meta0, "meta0 may serve an old mapping"),
+            meta0_failure.as_ref().map(|it| format!("meta0 could not be compared: {}", Shown(it))),
+            mark.as_ref().map(|it| format!("a run is under way, or was interrupted: {it}")),
+        ];
+        let of_audit = audit.iter().flat_map(|audit| {
+            [
+                bases(&audit.destroyed, "all files are destroyed"),
+                bases(&audit.stranded, "only services outside the mapping have a file"),
+                bases(&audit.endangered, "no majority of the services has a file"),
+                bases(&audit.unseen, "not seen on all services"),
+            ]
+        });
+        of_audit.chain(risks).flatten().collect()
+    }
+}
+
+impl fmt::Display for Preview {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.audit {
+            Some(audit) => write!(f, "{} to repair; {audit}", count(self.changes, "base"))?,
+            None => write!(f, "{} to make", count(self.changes, "change"))?,
+        }
+        if self.done_before > 0 {
+            write!(f, "; {} made before", grouped(self.done_before as u64))?;
+        }
+        self.risks().iter().try_for_each(|risk| write!(f, "\n{risk}"))
+    }
+}
+
+impl fmt::Display for Audit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let files = |lists: &BTreeMap<_, Vec<Base>>| lists.values().map(Vec::len).sum();
+        let missing = count(files(&self.missing), "missing file");
+        let stray = count(files(&self.stray), "stray file");
+        write!(f, "{missing} and {stray} in {}", count(self.bases, "base"))
+    }
+}
+
+impl fmt::Display for RunProgress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { changes, begun, done, waiting, .. } = *self;
+        write!(f, "{} of {} done", grouped(done.min(changes) as u64), count(changes, "change"))?;
+        if begun > done {
+            write!(f, ", {} more begun", grouped((begun - done) as u64))?;
+        }
+        if waiting > 0 {
+            let (bases, seconds) = (count(waiting, "base"), LATE_TIME.as_secs());
+            let wait = if waiting == 1 { "waits" } else { "wait" };
+            write!(f, "; {bases} {wait} up to {seconds} s for requests that may still arrive")?;
+        }
+        Ok(())
+    }
+}
+
+impl RunReport {
+    /// A line for each reason why bases are stuck.
+    fn stuck_lines(&self) -> Vec<String> {
+        let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+        for stuck in &self.stuck {
+            by_reason.entry(&stuck.reason).or_default().push(stuck.base);
+        }
+        let others: Vec<_> = by_reason.values().skip(REASONS).flatten().copied().collect();
+        let lines = by_reason.iter().take(REASONS);
+        let lines = lines.map(|(reason, stuck)| bases(stuck, &format!("stuck, {reason}")));
+        lines.chain([bases(&others, "stuck for other reasons")]).flatten().collect()
+    }
+}
+
+impl fmt::Display for RunReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let all = count(self.done.saturating_add(self.left), "change");
+        let stopped = if self.stopped { "; stopped before the end" } else { "" };
+        write!(f, "{} of {all} made{stopped}", grouped(self.done as u64))?;
+        let failure = self.failure.iter().map(|it| format!("the run gave up: {}", Shown(it)));
+        let half: Vec<_> =
+            self.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
+        let holders: BTreeSet<_> = self.old_copies.iter().map(|it| it.service.clone()).collect();
+        let unflushed = self.unflushed.iter().map(|proxy| format!("proxy {proxy} was not flushed"));
+        let mut lines = failure
+            .chain(self.stuck_lines())
+            .chain(bases(&half, "half changed, until a run of the same plan ends this"))
+            .chain(unflushed)
+            .chain(services(&Vec::from_iter(holders), "old copies may be left"));
+        lines.try_for_each(|line| write!(f, "\n{line}"))
+    }
+}
+
+fn count(number: usize, noun: &str) -> String {
+    plural(number as u64, noun)
+}
+
+/// A line about some bases, if there are any: `2 bases (0A00, 0B00): fact`.
+fn bases(bases: &[Base], fact: &str) -> Option<String> {
+    let first = first_few(bases.iter().map(|base| base.first_prefix()), SHOWN);
+    (!bases.is_empty()).then(|| format!("{} ({first}): {fact}", count(bases.len(), "base")))
+}
+
+/// The same for services.
+fn services(names: &[String], fact: &str) -> Option<String> {
+    let first = first_few(names.iter().map(|name| Shown(name)), SHOWN);
+    (!names.is_empty()).then(|| format!("{} ({first}): {fact}", count(names.len(), "service")))
+}
