@@ -16,6 +16,7 @@ use crate::placement::Unsatisfiable;
 use crate::plan::{ApplyError, DiffError, PlanFileError, RestError, VerifyError};
 use crate::planner::RebalanceError;
 use crate::proof::CertificateError;
+use crate::proxy::AnswerError;
 use crate::questions::ScenarioError;
 use crate::run::RunError;
 use crate::util::WordError;
@@ -47,6 +48,8 @@ use crate::util::WordError;
 pub enum AnyError {
     /// Reading or writing failed.
     Io(#[from] io::Error),
+    /// An [`AnswerError`].
+    Answer(#[from] AnswerError),
     /// An [`ApplyError`].
     Apply(#[from] ApplyError),
     /// An [`AssignError`].

@@ -22,7 +22,7 @@ const MESSAGE: usize = 300;
 const FOREIGN: &str = "not an answer of OpenIO";
 
 /// The answer to a [`Request`](crate::Request), which has an example. Prints as the reason of a
-/// failure.
+/// failure. [`Answer::into_result`] makes a failure an error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Answer {

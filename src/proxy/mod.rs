@@ -10,6 +10,7 @@ mod meta0;
 mod request;
 mod route;
 mod step;
+mod success;
 
 pub use admin::AdminRequest;
 pub use answer::{Answer, CacheStatus, PeerAnswer};
@@ -18,6 +19,7 @@ pub use meta0::Meta0Request;
 pub use request::Request;
 pub use route::{Database, Reference};
 pub use step::{Otherwise, Step, StepKind};
+pub use success::AnswerError;
 
 pub(crate) use route::percent_encode;
 

@@ -374,3 +374,42 @@ fn a_namespace_of_dots_is_no_dot_segment() {
         assert_eq!(path(namespace), format!("/v3.0/{segment}/admin/meta0_list"));
     }
 }
+
+#[test]
+fn only_failures_become_errors() {
+    let request = Request::from(Admin::ProxyGetLiveConfig);
+    let failures = [
+        (request.answer(503, br#"{"status": 7, "message": "time-out"}"#), Some(7)),
+        (request.answer(200, b"<html>"), None),
+        (Answer::none("reset"), None),
+    ];
+    for (answer, status) in failures {
+        let error = answer.clone().into_result().unwrap_err();
+        assert_eq!((error.status(), error.answer()), (status, &answer));
+        assert_eq!(meta0::AnyError::from(error).to_string(), answer.to_string());
+    }
+    for answer in [Answer::Done, Answer::Exists(false)] {
+        assert_eq!(answer.clone().into_result(), Ok(answer));
+    }
+}
+
+#[test]
+fn accessors_give_the_data_of_an_answer() {
+    let body = json!({"a": peer(303, &json!("")), "b": peer(200, &json!(""))});
+    for request in [Admin::ElectionStatus, Admin::ElectionLeave, Admin::HasBase] {
+        assert_eq!(answer(request(database()), 200, &body).peers().unwrap()["a"].status, 303);
+    }
+    assert_eq!(answer(Admin::ElectionStatus(database()), 200, &body).masters().unwrap(), ["b"]);
+    let body = json!({"properties": {"k": "v"}, "system": {"sys.peers": "a"}});
+    let found = answer(Admin::GetProperties(database()), 200, &body);
+    assert_eq!(found.properties(), Some(&map("k", "v")));
+    assert!(found.peers().is_none() && found.masters().is_none() && found.linked().is_none());
+    assert_eq!(Answer::Linked(Vec::new()).linked(), Some(&[][..]));
+
+    let mapping = PrefixMapping::new(Digits::MAX);
+    assert_eq!(Answer::Mapping(mapping.clone()).into_mapping(), Some(mapping));
+    let list = r#"[{"addr": "a:1", "score": 9, "tags": {"tag.loc": "h.d"}}]"#;
+    let list = meta0::read_services(list, MissingLocation::Refuse).unwrap();
+    assert_eq!(Answer::Services(list.clone()).into_services(), Some(list));
+    assert_eq!((Answer::Done.into_mapping(), Answer::Done.into_services()), (None, None));
+}
