@@ -235,6 +235,10 @@ impl Location {
     ///
     /// 0 is the same volume, 1 different volumes, 2 different hosts, 3 different racks, 4 different
     /// sites.
+    ///
+    /// OpenIO's `dist_between` differs for locations of unequal length. It takes a short location
+    /// for one without the fine tokens, and here it lacks the coarse ones. So `r1.h1` and `r1.h1.d1`
+    /// have the distance 1 there, and 3 here.
     #[doc(alias = "dist_between")]
     #[must_use]
     pub fn distance(&self, other: &Self) -> u8 {

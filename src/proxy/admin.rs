@@ -73,7 +73,7 @@ pub enum AdminRequest {
         user: BTreeMap<String, String>,
         /// The system properties. A key that lacks `sys.` gets it.
         system: BTreeMap<String, String>,
-        /// Whether to delete all user properties first.
+        /// Whether to delete all user properties first. Newer proxies ignore this, and keep them.
         flush: bool,
     },
     /// Make the master store the peers for the next election.
@@ -95,6 +95,9 @@ pub enum AdminRequest {
         to: String,
     },
     /// Make a peer send the database to a service. This overwrites its file.
+    ///
+    /// The proxy ignores [`Database::on`]: it takes a peer from the directory, preferably the master.
+    /// To choose the source, use [`AdminRequest::CopyBaseFrom`].
     #[doc(alias = "copy_base_to")]
     CopyBaseTo {
         /// The database.

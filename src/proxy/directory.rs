@@ -83,7 +83,7 @@ pub enum DirectoryRequest {
     DelProperties {
         /// The reference.
         reference: Reference,
-        /// The keys to delete.
+        /// The keys to delete. **If there are none, all properties are deleted.**
         keys: Vec<String>,
     },
     /// Make meta1 choose services for a reference, unless it has some:
