@@ -63,3 +63,15 @@ fn only_rules_change_in_a_round() {
     let error = read(r#"{"digits": 2}"#).unwrap_err().to_string();
     assert!(error.contains("unknown field `digits`"), "{error}");
 }
+
+#[test]
+fn the_plan_of_a_rules_file_has_its_namespace() {
+    let services = r#"[{"addr": "a:1", "score": 9, "tags": {"tag.loc": "h1.d1"}}]"#;
+    for name in [Some("PROD"), None] {
+        let mut file: RulesFile = serde_json::from_str(r#"{"digits": 0, "replicas": 1}"#).unwrap();
+        file.namespace = name.map(str::to_owned);
+        let setup = file.apply(services, r#"{"0000": ["a:1"]}"#).unwrap();
+        assert_eq!(setup.namespace.as_deref(), name);
+        assert_eq!(setup.rebalance().unwrap().namespace(), name);
+    }
+}

@@ -26,6 +26,8 @@ use crate::cluster::{
     PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
 use crate::mapping::PrefixMapping;
+use crate::plan::Plan;
+use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
 use crate::util::Shown;
 
@@ -238,8 +240,8 @@ impl RulesFile {
         Ok(options.drain(&self.drained).hold(&self.held).hold_bases(bases))
     }
 
-    /// Applies all keys of the file to the JSON of a list of services and of a mapping. A rebalance
-    /// of the result has the plan that `meta0 rebalance --rules` makes.
+    /// Applies all keys of the file to the JSON of a list of services and of a mapping.
+    /// [`Setup::rebalance`] then returns the plan that `meta0 rebalance --rules` makes.
     ///
     /// # Errors
     ///
@@ -248,16 +250,18 @@ impl RulesFile {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{RulesFile, Setup};
+    /// use meta0::files::RulesFile;
     ///
     /// let services = r#"[
     ///     {"addr": "a:1", "score": 9, "tags": {"tag.loc": "r1.h1.d1", "tag.size": 1}},
     ///     {"addr": "b:1", "score": 9, "tags": {"tag.loc": "r1.h2.d1", "tag.size": 3}}]"#;
-    /// let text = r#"{"digits": 0, "replicas": 1, "weight_from": "tag.size", "drained": ["h1"]}"#;
+    /// let text = r#"{"digits": 0, "replicas": 1, "weight_from": "tag.size", "drained": ["h1"],
+    ///     "namespace": "PROD"}"#;
     /// let file: RulesFile = serde_json::from_str(text)?;
-    /// let Setup { topology, mapping, options, .. } = file.apply(services, r#"{"0000": ["a:1"]}"#)?;
-    /// assert_eq!(topology.services()[1].weight().get(), 3);
-    /// assert_eq!(mapping.rebalance(&topology, &options)?.moves(), 1);
+    /// let setup = file.apply(services, r#"{"0000": ["a:1"]}"#)?;
+    /// assert_eq!(setup.topology.services()[1].weight().get(), 3);
+    /// let plan = setup.rebalance()?;
+    /// assert_eq!((plan.moves(), plan.namespace()), (1, Some("PROD")));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
@@ -272,7 +276,7 @@ impl RulesFile {
         let topology = naming.weigh(&file, services, None)?;
         file.held_bases.extend(mapping.immovable_bases(&topology).iter().map(Base::to_string));
         let options = file.options().map_err(|error| InputError::of(&error))?;
-        Ok(Setup { topology, mapping, options, gone })
+        Ok(Setup { topology, mapping, options, gone, namespace: file.namespace })
     }
 
     pub(crate) fn read_mapping(
@@ -410,6 +414,21 @@ pub struct Setup {
     pub options: RebalanceOptions,
     /// The names in the file that the cluster no longer has. They have no effect.
     pub gone: Vec<String>,
+    /// The namespace that the file names. Give it to other plans with [`Plan::with_namespace`].
+    pub namespace: Option<String>,
+}
+
+impl Setup {
+    /// Rebalances the mapping. The plan has the name of the namespace, so a [`Run`](crate::Run)
+    /// refuses it for any other. [`RulesFile::apply`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`PrefixMapping::rebalance`].
+    pub fn rebalance(&self) -> Result<Plan, RebalanceError> {
+        let plan = self.mapping.rebalance(&self.topology, &self.options)?;
+        Ok(plan.with_namespace(self.namespace.as_deref().unwrap_or_default()))
+    }
 }
 
 pub(crate) fn read_cluster(json: &str) -> Result<Topology, InputError> {
