@@ -207,3 +207,19 @@ fn a_dead_base_does_not_prevent_a_decommission() {
     let outcome = story().hold_bases([held]).play(&Round::new().decommission(["a"])).unwrap();
     assert_eq!(outcome.moves(), 2);
 }
+
+#[test]
+fn a_round_that_cannot_be_planned_is_not_minimal() {
+    let before = filled(1, &["a", "b", "c"], "");
+    let mut story = Scenario::new(topology("a=h1 b=h2 c=h3"), before, Rules::default());
+    let (idle, _) = story.play_or_skip_plans(&Round::new()).unwrap();
+    assert_eq!((idle.is_minimal(), idle.lower_bound()), (true, Some(0)));
+    let (outcome, reason) =
+        story.play_or_skip_plans(&Round::new().lose(["a"]).rebalance()).unwrap();
+    assert_eq!(
+        (reason.is_some(), outcome.is_minimal(), outcome.lower_bound()),
+        (true, false, None)
+    );
+    let json = serde_json::to_value(&outcome).unwrap();
+    assert!(json["minimal"] == false && json["lower_bound"].is_null());
+}

@@ -1,8 +1,8 @@
 //! Plays the rounds of `meta0 grow` and `meta0 scenario`, and reports their results.
 
 use meta0::{
-    CheckOptions, CheckReport, ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, Round,
-    RoundFile, RulesFile, Scenario, Shortfall,
+    ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, RebalanceOptions, Round, RoundFile,
+    RulesFile, Scenario, Shortfall,
 };
 use serde::Serialize;
 
@@ -12,7 +12,7 @@ use crate::input::Cluster;
 use crate::notes::Note;
 use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict};
 use crate::terminal::BAD;
-use crate::topology::{are_all_up, named_levels};
+use crate::topology::named_levels;
 use crate::words::{escaped, plural};
 
 /// A round with its name and its expected result.
@@ -42,22 +42,24 @@ pub(crate) fn play(
     let mut played = Vec::new();
     for (name, round, expected) in rounds {
         let failed = |error| Failure::because(&name, &error);
-        let options = CheckOptions::new(scenario.rules());
-        let before = are_all_up(scenario.topology())
-            .then(|| scenario.mapping().check(scenario.topology(), &options));
+        let before = scenario.mapping().clone();
         let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
         let refused = refused.map(|error| format!("the rules can't be satisfied: {error}"));
         let missed = refused.into_iter().chain(expected.differences(&outcome)).collect();
-        let weaker = before.filter(|_| are_all_up(scenario.topology())).and_then(|before| {
-            let survived = |state: &CheckReport, level| state.tolerated(level);
-            let is_weaker =
-                |&level: &Level| survived(outcome.report(), level) < survived(&before, level);
-            let level = Level::ALL.into_iter().find(is_weaker)?;
-            Some((level, survived(&before, level)?))
-        });
+        let weaker = new_harm(&before, scenario);
         played.push(PlayedRound { name, outcome, missed, weaker });
     }
     Ok(PlayedRounds { levels, rounds: played })
+}
+
+/// A loss that harms bases after the plans of a round, and none `before`. The plans count as one,
+/// since a later one can make up for an earlier one.
+fn new_harm(before: &PrefixMapping, after: &Scenario) -> Option<String> {
+    let plan = before.diff(after.mapping()).ok().filter(|plan| !plan.is_empty())?;
+    let options = RebalanceOptions::new(after.rules());
+    let safety = plan.safety(before, after.topology(), &options).ok()?;
+    let stops = safety.losses.first().map(ToString::to_string);
+    stops.or_else(|| safety.confined.last().map(ToString::to_string))
 }
 
 #[derive(Debug, Serialize)]
@@ -75,10 +77,9 @@ pub(crate) struct PlayedRound {
     pub(crate) outcome: Outcome,
     /// The differences from the expected result.
     missed: Vec<String>,
-    /// A level at which the cluster survives fewer losses than before the round, and the earlier
-    /// number. `None` if a service is down.
+    /// A loss that harms bases only after the round, as a sentence.
     #[serde(skip)]
-    weaker: Option<(Level, u32)>,
+    weaker: Option<String>,
 }
 
 /// What the last plan of a round leaves undone.
@@ -159,12 +160,7 @@ impl PlayedRounds {
             Some(format!("{name}: {left}\n"))
         });
         let weaker = self.rounds.iter().filter_map(|PlayedRound { name, weaker, .. }| {
-            let (level, losses) = (*weaker)?;
-            let lost = plural(losses, level);
-            Some(format!(
-                "{name}: the loss of {lost} can stop bases now, and could not before. --at-most \
-                 can prevent this\n"
-            ))
+            Some(format!("{name}: {}. --at-most can prevent this\n", weaker.as_ref()?))
         });
         let missed = self.missed().map(|missed| format!("{BAD}unexpected{BAD:#}: {missed}\n"));
         format!(

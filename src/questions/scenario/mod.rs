@@ -130,7 +130,6 @@ impl Scenario {
     }
 
     /// The current mapping.
-    #[must_use]
     pub const fn mapping(&self) -> &PrefixMapping {
         &self.mapping
     }
@@ -160,12 +159,12 @@ impl Scenario {
         let topology = next.topology.with_each(&drained, |service| service.with_score(0));
         let report = next.mapping.check(&topology, &options);
         *self = next;
-        Ok(Outcome { plans, report })
+        Ok(Outcome { plans, report, lacks_plans: false })
     }
 
     /// Plays a round. If its rules can't be satisfied, plays it
     /// [without plans](Round::without_plans), since later rounds may change this, and also returns
-    /// the reason.
+    /// the reason. Such an outcome is not minimal, and has no lower bound.
     ///
     /// # Errors
     ///
@@ -181,7 +180,10 @@ impl Scenario {
                     RebalanceError::Unsatisfiable(_),
                 ))
                 | ScenarioError::Decommission(DecommissionError::Unsatisfiable(_))),
-            ) => Ok((self.play(&round.clone().without_plans())?, Some(error))),
+            ) => {
+                let outcome = self.play(&round.clone().without_plans())?;
+                Ok((Outcome { lacks_plans: true, ..outcome }, Some(error)))
+            }
             outcome => Ok((outcome?, None)),
         }
     }
@@ -430,12 +432,14 @@ fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> impl Iterator<Item = Str
 
 /// The outcome of a round of a [`Scenario`], which has an example.
 ///
-/// Serializes as an object with the keys `moves`, `lower_bound` (null if a plan has none),
+/// Serializes as an object with the keys `moves`, `lower_bound` (null if there is none),
 /// `minimal` and `report`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     plans: Vec<Plan>,
     report: CheckReport,
+    /// Whether the round asked for plans that could not be made.
+    lacks_plans: bool,
 }
 
 impl Outcome {
@@ -457,16 +461,16 @@ impl Outcome {
     }
 
     /// The sum of the lower bounds of all plans; `None` if a plan has no
-    /// [bound](Plan::lower_bound).
+    /// [bound](Plan::lower_bound), or [could not be made](Scenario::play_or_skip_plans).
     #[must_use]
     pub fn lower_bound(&self) -> Option<usize> {
-        self.plans.iter().map(Plan::lower_bound).sum()
+        if self.lacks_plans { None } else { self.plans.iter().map(Plan::lower_bound).sum() }
     }
 
-    /// Whether every plan has the fewest moves.
+    /// Whether every plan of the round could be made, and has the fewest moves.
     #[must_use]
     pub fn is_minimal(&self) -> bool {
-        self.plans.iter().all(Plan::is_minimal)
+        !self.lacks_plans && self.plans.iter().all(Plan::is_minimal)
     }
 }
 

@@ -471,9 +471,22 @@ fn more_hosts_make_the_cluster_weaker() {
     let grow = format!("grow s1.r.h{{7..9}}.v {cluster} --min-dist 2");
     let report = answer(meta0(&grow).current_dir(&folder), 0);
     assert!(report.contains("  OK, BUT\n"), "{report}");
-    assert!(report.contains(": the loss of 1 site can stop bases now, and could not"), "{report}");
+    assert!(report.contains(": the loss of 1 site can stop "), "{report}");
     let kept = answer(meta0(&format!("{grow} --at-most site=1")).current_dir(&folder), 0);
     assert!(!kept.contains("BUT"), "{kept}");
+}
+
+/// The cluster never survives the loss of `s1`. It survives that of `s2` until this site grows.
+#[test]
+fn more_hosts_make_a_second_site_vital() {
+    let services = "a=s1.r.h1.v b=s1.r.h2.v c=s1.r.h3.v d=s1.r.h4.v e=s2.r.h5.v f=s2.r.h6.v";
+    let (folder, cluster) = night(services, &filled(1, &["a", "b", "e"], ""));
+    let even = "bootstrap --services s.json --digits 1 -o even.json";
+    answer(meta0(even).current_dir(&folder), 0);
+    let cluster = cluster.replace("m.json", "even.json");
+    let report = answer(meta0(&format!("grow s2.r.h7.v {cluster}")).current_dir(&folder), 0);
+    assert!(report.contains("  OK, BUT\n"), "{report}");
+    assert!(report.contains(": the loss of site s2 can stop "), "{report}");
 }
 
 /// A rack came back with new addresses. It holds few replicas, so nobody is asked about them.
