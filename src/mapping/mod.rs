@@ -107,6 +107,7 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 #[doc(alias = "MetaMapping")]
 #[doc(alias = "placement")]
 #[derive(Debug, Clone)]
+#[must_use = "this is a new mapping: no other one has changed"]
 pub struct PrefixMapping {
     // Invariants:
     // 1. `names` are ascending and distinct. None is empty, and there are at most 65,535.
@@ -128,7 +129,6 @@ pub struct PrefixMapping {
 impl PrefixMapping {
     /// Creates a mapping in which all bases are missing. It allocates nothing. [`PrefixMapping`]
     /// has an example.
-    #[must_use]
     pub const fn new(digits: Digits) -> Self {
         Self {
             digits,

@@ -25,7 +25,6 @@ impl PrefixMapping {
     ///
     /// Takes `O(b + r + n log n)` for `b` bases, `r` replicas and `n` names.
     /// [`PrefixMapping::replaced_names`] has an example.
-    #[must_use]
     pub fn resolve(&self, topology: &Topology) -> Self {
         self.resolved(topology).into_owned()
     }

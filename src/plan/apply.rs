@@ -44,6 +44,15 @@ impl PrefixMapping {
     /// assert_eq!(new.apply(&plan.inverse())?, old);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
+    ///
+    /// The mapping itself stays as it is, so the compiler warns if you drop the result:
+    ///
+    /// ```compile_fail
+    /// #![deny(unused_must_use)]
+    /// let mapping = meta0::PrefixMapping::new(meta0::Digits::MAX);
+    /// mapping.apply(&mapping.diff(&mapping)?)?;
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
     pub fn apply(&self, plan: &Plan) -> Result<Self, ApplyError> {
         self.apply_waves(plan, plan.ends.len())
     }

@@ -113,16 +113,16 @@ fn the_digits_are_forgotten_or_too_many() {
         let digits = if command.ends_with('2') { 2 } else { 4 };
         refused(&folder, command, &format!("1 digit, not {digits}"), "--coarser split");
     }
-    planned(&folder, "rebalance --digits 1", 1);
-    planned(&folder, "rebalance --coarser split", 4);
+    _ = planned(&folder, "rebalance --digits 1", 1);
+    _ = planned(&folder, "rebalance --coarser split", 4);
 }
 
 #[test]
 fn the_digits_are_forgotten_where_three_services_hold_all() {
     let folder = cluster("a b c d", &circle(0, "a b c", 3));
     refused(&folder, "rebalance", "--digits ", "--digits N");
-    planned(&folder, "rebalance --digits 4", 4);
-    planned(&folder, "rebalance --digits 0", 0);
+    _ = planned(&folder, "rebalance --digits 4", 4);
+    _ = planned(&folder, "rebalance --digits 0", 0);
 }
 
 #[test]
@@ -146,9 +146,9 @@ fn the_list_of_services_was_cut() {
     let after = planned(&folder, "rebalance --digits 2 --unknown evacuate", 2);
     assert_eq!(after.managed_bases("k:1").count(), 0);
     // Who is drained by name is meant, and one of eleven may well have died.
-    planned(&folder, "rebalance --digits 2 --drain j:1 --drain k:1", 2);
+    _ = planned(&folder, "rebalance --digits 2 --drain j:1 --drain k:1", 2);
     fs::write(folder.path().join("s.json"), list("a b c d e f g h i j")).unwrap();
-    planned(&folder, "rebalance --digits 2", 2);
+    _ = planned(&folder, "rebalance --digits 2", 2);
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn all_services_of_a_base_are_down() {
         assert_eq!(after.managed_bases("a:1").count(), kept);
     }
     // What loses nothing is nobody's question.
-    planned(&folder, &format!("decommission d:1 {rules}"), 1);
+    _ = planned(&folder, &format!("decommission d:1 {rules}"), 1);
 }
 
 /// No loss is survived while bases are dead, whatever the rules say.
