@@ -5,11 +5,25 @@ use std::net::{IpAddr, SocketAddr};
 
 use bracoxide::ExpansionError;
 use bracoxide::parser::parse;
-use bracoxide::tokenizer::{TokenizationError, tokenize};
+use bracoxide::tokenizer::{Token, TokenizationError, tokenize};
 
 use crate::cluster::input_error::InputError;
 use crate::cluster::location::Location;
 use crate::cluster::service::ServiceIndex;
+
+/// The maximum number of groups in or after each other. `bracoxide` recurses for each.
+const DEPTH: usize = 200;
+
+/// The maximum number of tokens times their depth. `bracoxide` copies them at each depth.
+const TOKENS: usize = 1 << 21;
+
+/// The maximum length of a location. `bracoxide` panics if it pads a number to more.
+const LENGTH: usize = u16::MAX as usize;
+
+/// The maximum number of bytes that an expansion writes.
+const BYTES: usize = 1 << 27;
+
+const TOO_LONG: &str = "the locations are too long";
 
 impl Location {
     /// The locations of a pattern with ranges and lists in braces, as a shell expands it.
@@ -17,6 +31,7 @@ impl Location {
     /// # Errors
     ///
     /// [`InputError`] if this is no pattern of locations, or it has far more than a cluster can.
+    /// Also if it has over 200 groups in or after each other, or locations of many kilobytes.
     ///
     /// # Examples
     ///
@@ -39,14 +54,17 @@ impl Location {
             Err(TokenizationError::NoBraces) => vec![ascii],
             Err(error) => return Err(expected(&error)),
             Ok(tokens) => {
+                let length = longest_location(&tokens).map_err(|reason| expected(&reason))?;
                 let tree = parse(&tokens).map_err(|error| expected(&error))?;
-                // Each location takes a few steps.
-                let mut left = 8 * ServiceIndex::LIMIT;
+                // Each location takes a few steps, and each step writes at most one.
+                let (steps, affordable) = (8 * ServiceIndex::LIMIT, BYTES / length.max(1));
+                let mut left = steps.min(affordable);
                 let mut is_too_long = || {
                     left = left.saturating_sub(1);
                     left == 0
                 };
                 bracoxide::expand_with(&tree, &mut is_too_long).map_err(|error| match error {
+                    ExpansionError::Interrupted if affordable < steps => expected(&TOO_LONG),
                     ExpansionError::Interrupted => InputError::new(format!(
                         "too many locations: a cluster has at most {} services",
                         ServiceIndex::LIMIT
@@ -63,6 +81,46 @@ impl Location {
         }
         Ok(locations)
     }
+}
+
+/// An upper bound on the length of the locations of a pattern. Fails if `bracoxide` would panic, or
+/// run out of stack or memory, while it reads the pattern.
+fn longest_location(tokens: &[Token]) -> Result<usize, &'static str> {
+    /// An open group, with the length of the text before it, and up to the end of its longest part.
+    struct Group {
+        depth: usize,
+        start: usize,
+        longest: usize,
+    }
+    let mut open = Vec::<Group>::new();
+    let (mut depth, mut deepest, mut length, mut longest) = (0, 0, 0, 0);
+    for token in tokens {
+        match (token, open.last_mut()) {
+            (Token::Text(text, _) | Token::Number(text, _), _) => length += text.len(),
+            (Token::OBra(_), _) => {
+                depth += 1;
+                open.push(Group { depth, start: length, longest: length });
+            }
+            (Token::Comma(_), Some(group)) => {
+                group.longest = group.longest.max(length);
+                (depth, length) = (group.depth, group.start);
+            }
+            (Token::CBra(_), Some(group)) => {
+                (depth, length) = (group.depth, group.longest.max(length));
+                open.pop();
+            }
+            _ => {}
+        }
+        (deepest, longest) = (deepest.max(depth), longest.max(length));
+    }
+    // A position in `bracoxide` overflows if an open group ends with an empty part.
+    if !open.is_empty() && matches!(tokens.last(), Some(Token::OBra(_) | Token::Comma(_))) {
+        return Err("a brace is not closed");
+    }
+    if deepest > DEPTH || tokens.len().saturating_mul(deepest) > TOKENS {
+        return Err("too many braces");
+    }
+    if longest > LENGTH { Err(TOO_LONG) } else { Ok(longest) }
 }
 
 /// The first group of braces with a single part, such as `1-2`.

@@ -37,6 +37,7 @@ mod outlive;
 #[cfg(feature = "cli")]
 mod page;
 mod partial;
+mod pattern;
 mod plan;
 mod plan_file;
 mod prepared;
