@@ -1,6 +1,7 @@
 //! A guide for programs that use this library. Each chapter has an example that runs as a test.
 //!
 //! - [`in_memory`]: build a mapping and a topology from your own tables.
+//! - [`guards`]: reject input that looks like a mistake, and plans that make a cluster less safe.
 //! - [`questions`]: answer the questions of an operator before a change, with one call each.
 //! - [`what_if`]: make 1,000 plans for one mapping, and compare their costs and benefits.
 //! - [`strategy`]: choose the new service of each freed replica yourself.
@@ -15,6 +16,9 @@
 
 #[doc = include_str!("in_memory.md")]
 pub mod in_memory {}
+
+#[doc = include_str!("guards.md")]
+pub mod guards {}
 
 #[doc = include_str!("questions.md")]
 pub mod questions {}

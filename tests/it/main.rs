@@ -22,6 +22,7 @@ mod fewest_broken;
 mod files;
 mod fixtures;
 mod flow;
+mod guards;
 mod impact;
 mod instance;
 mod json;
