@@ -22,6 +22,7 @@ mod fewest_broken;
 mod files;
 mod fixtures;
 mod flow;
+mod guards;
 mod impact;
 mod instance;
 mod json;
@@ -37,6 +38,7 @@ mod outlive;
 #[cfg(feature = "cli")]
 mod page;
 mod partial;
+mod pattern;
 mod plan;
 mod plan_file;
 mod prepared;
