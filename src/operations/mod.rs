@@ -17,4 +17,4 @@ pub use rebalance::Prepared;
 pub use replace::{ReplaceError, ReplaceOptions};
 pub use rules_file::{Degradation, Naming, RulesFile, RulesFileError, Setup};
 
-pub(crate) use rules_file::{names, read_cluster, whole};
+pub(crate) use rules_file::{level_named, names, read_cluster, texts, truth, unquoted, whole};

@@ -2,17 +2,25 @@
 //! that they print as.
 
 use std::fmt::{self, Write};
+use std::str::FromStr;
 
-/// Finds the value that prints as `text`. Its words can be joined by `-` or `_`, as in options and
-/// keys.
+/// Finds the value that prints as `text`. Its words can have any letter case, and can be joined by
+/// `-` or `_`, as in options and keys.
 pub(crate) fn read_word<T: Copy + fmt::Display>(text: &str, all: &[T]) -> Result<T, WordError> {
-    let spaced = |text: &str| text.replace(['-', '_'], " ");
+    let spaced = |text: &str| text.replace(['-', '_'], " ").to_ascii_lowercase();
     let wanted = spaced(text);
     let found = all.iter().find(|value| spaced(&value.to_string()) == wanted);
     found.copied().ok_or_else(|| {
         let known = all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         WordError { text: text.to_owned(), known }
     })
+}
+
+/// Parses a whole number. It can have white space around it, and zeros after a point: `90.0`.
+pub(crate) fn read_whole<T: FromStr>(text: &str) -> Option<T> {
+    let text = text.trim();
+    let (number, decimals) = text.split_once('.').unwrap_or((text, ""));
+    number.parse().ok().filter(|_| decimals.bytes().all(|digit| digit == b'0'))
 }
 
 /// Prints names as `a`, `a and b`, or `a, b and c`.

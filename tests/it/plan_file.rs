@@ -197,13 +197,34 @@ fn edited(edits: &[(&str, Value)]) -> String {
 #[test]
 fn values_that_are_amiss_are_refused() {
     let (heads, waves) = (amiss_in_the_head(), amiss_in_the_waves());
-    for (pointer, value, wanted) in heads.into_iter().chain(waves) {
+    for (pointer, value, wanted) in heads.into_iter().chain(amiss_numbers()).chain(waves) {
         assert_eq!(refusal(&edited(&[(pointer, value)])), wanted);
     }
 }
 
 /// Where, what stands there, and what is said of it.
 type Amiss = Vec<(&'static str, Value, &'static str)>;
+
+fn amiss_numbers() -> Amiss {
+    vec![
+        ("/digits", json!("1"), "digits: invalid type: string \"1\", expected a whole number"),
+        (
+            "/replicas",
+            json!(65536),
+            "replicas: invalid value: integer `65536`, expected a whole number, 0 to 65535",
+        ),
+        (
+            "/max_moves",
+            json!(null),
+            "max_moves: invalid type: null, expected a whole number, 0 or more",
+        ),
+        (
+            "/max_moves",
+            json!(-1),
+            "max_moves: invalid value: integer `-1`, expected a whole number, 0 or more",
+        ),
+    ]
+}
 
 fn amiss_in_the_head() -> Amiss {
     vec![
@@ -218,14 +239,12 @@ fn amiss_in_the_head() -> Amiss {
             "command: unknown variant `move`, expected one of `rebalance`, `decommission`, `diff`, `undo`, `part`",
         ),
         ("/digits", json!(5), "digits: 5 is not a number of digits: expected 0 to 4"),
-        ("/digits", json!("1"), "digits: invalid type: string \"1\", expected u8"),
         (
             "/digits",
             json!(0),
             "held_bases: this is not a base of 0 digits: expected its first prefix",
         ),
         ("/replicas", json!(0), "replicas: a base can't have 0 replicas: expected 1 or more"),
-        ("/replicas", json!(65536), "replicas: invalid value: integer `65536`, expected u16"),
         ("/min_dist", json!(0), "min_dist: \"0\" is not a minimum distance: expected 1 to 4"),
         (
             "/level",
@@ -261,8 +280,6 @@ fn amiss_in_the_head() -> Amiss {
             "held_bases[0]: invalid value: string \"300\", expected a base, as 4 upper-case hex digits",
         ),
         ("/starting_empty", json!(["3000"]), "starting_empty: the plan doesn't change base 3"),
-        ("/max_moves", json!(null), "max_moves: invalid type: null, expected usize"),
-        ("/max_moves", json!(-1), "max_moves: invalid value: integer `-1`, expected usize"),
         (
             "/renamed",
             json!({"a": "a"}),

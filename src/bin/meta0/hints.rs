@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use meta0::{BreachKind, Level};
 
+use crate::args::parse_level;
 use crate::failure::RejectedName;
 use crate::words::quoted_option;
 
@@ -26,7 +27,7 @@ pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<
 /// The hint for an invalid value of an option that sets a rule.
 fn rule_hint(option: &str, value: &str) -> Option<String> {
     let number = value.parse::<u16>().ok().filter(|number| *number > 0);
-    let level = level(value);
+    let level = parse_level(value).ok();
     Some(match (option, level, number) {
         ("--min-dist", Some(level), _) => apart(level),
         ("--min-dist", ..) => {
@@ -130,7 +131,7 @@ fn service_name_hint(command: &str, option: &str, name: &str) -> Option<String> 
         }
         "" if is_base => format!("to name a base, use --base {name}"),
         _ if is_loss => {
-            let level = level(name)?;
+            let level = parse_level(name).ok()?;
             format!("`meta0 lose --any 1 --level {level}` finds the worst loss of a {level}")
         }
         _ => return None,
@@ -141,11 +142,6 @@ fn service_name_hint(command: &str, option: &str, name: &str) -> Option<String> 
 fn apart(level: Level) -> String {
     let distance = Level::ALL.into_iter().filter(|other| *other >= level).count();
     format!("`--min-dist {distance}` puts replicas on different {level}s")
-}
-
-/// Parses a level in singular or plural, in any letter case.
-fn level(word: &str) -> Option<Level> {
-    word.to_lowercase().trim_end_matches('s').parse().ok()
 }
 
 fn is_hex(name: &str) -> bool {

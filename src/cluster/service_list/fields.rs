@@ -2,6 +2,8 @@
 
 use serde_json::{Map, Value};
 
+use crate::util::read_whole;
+
 /// A service as it is in the list.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fields<'a>(pub(super) &'a Map<String, Value>);
@@ -71,8 +73,8 @@ impl<'a> Field<'a> {
     pub(super) fn integer(self) -> Result<Option<i64>, String> {
         let number = match self {
             Self::Absent => return Ok(None),
-            Self::Text(text) => text.parse().ok(),
-            Self::Other(value) => value.as_i64(),
+            Self::Text(text) => read_whole(text),
+            Self::Other(value) => value.as_i64().or_else(|| read_whole(&value.to_string())),
         };
         number.map(Some).ok_or_else(|| self.to_json())
     }

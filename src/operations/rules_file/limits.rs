@@ -10,9 +10,10 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use super::naming::set_by_name;
+use super::values::{level_named, unquoted};
 use super::{Naming, RulesFile};
 use crate::cluster::{InputError, Level, ServiceIndex, Topology, TopologyError};
-use crate::util::{Shown, distinct};
+use crate::util::{Shown, distinct, read_whole};
 
 /// The name in `max_load` that stands for all services.
 pub(super) const ALL: &str = "*";
@@ -37,10 +38,11 @@ impl<'de> Deserialize<'de> for Caps {
         let mut caps = Self::default();
         for (name, value) in distinct::<_, String, Value>(deserializer)? {
             let name = name.trim();
-            // A misspelled level must not count as a domain that has left the cluster.
-            if name.to_lowercase().trim_end_matches('s').parse::<Level>().is_ok() {
-                let level = name.parse().map_err(D::Error::custom)?;
-                caps.levels.insert(level, number(name, &value, "1 to 65535")?);
+            if let Some(level) = level_named(name) {
+                if caps.levels.insert(level, number(name, &value, "1 to 65535")?).is_some() {
+                    let text = format_args!("{level} stands twice: expected it once");
+                    return Err(D::Error::custom(text));
+                }
             } else {
                 caps.domains.insert(name.to_owned(), number(name, &value, "1 to 65535")?);
             }
@@ -55,8 +57,8 @@ fn number<T: std::str::FromStr, E: serde::de::Error>(
     value: &Value,
     range: impl fmt::Display,
 ) -> Result<T, E> {
-    let text = value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_owned());
-    text.parse().map_err(|_| {
+    let text = unquoted(value);
+    read_whole(&text).ok_or_else(|| {
         let (name, text) = (Shown(name), Shown(&text));
         E::custom(format_args!("{name} has the maximum {text}: expected a whole number, {range}"))
     })

@@ -7,7 +7,7 @@ mod values;
 
 pub use naming::Naming;
 
-pub(crate) use values::{names, whole};
+pub(crate) use values::{level_named, names, texts, truth, unquoted, whole};
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,14 +20,14 @@ use serde::{Deserialize, Serialize, Serializer};
 use thiserror::Error;
 
 use self::limits::{Caps, read_max_loads, write_max_loads};
-use self::values::{digits, min_dist, parsed, proxies, replicas, some_parsed, weights};
+use self::values::{digits, load_level, min_dist, parsed, proxies, replicas, some_parsed, weights};
 use crate::cluster::{
     Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation,
     PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
 use crate::mapping::PrefixMapping;
 use crate::proof::RebalanceOptions;
-use crate::util::Shown;
+use crate::util::{Shown, read_whole};
 
 /// A rules file of the command line: what `meta0 rules` prints and `--rules` reads.
 ///
@@ -101,7 +101,7 @@ pub struct RulesFile {
 
 /// A [`RulesFile`] as it is in JSON, where `at_most`, `level` and `weight` each stand for two fields.
 #[derive(Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields, rename = "RulesFile", expecting = "struct RulesFile")]
+#[serde(default, deny_unknown_fields, rename = "RulesFile", expecting = "an object with rules")]
 struct Keys {
     #[serde(skip_serializing_if = "Option::is_none")]
     at_most: Option<Caps>,
@@ -119,7 +119,7 @@ struct Keys {
         deserialize_with = "names"
     )]
     held_bases: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "load_level")]
     level: Option<LoadLevel>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[serde(deserialize_with = "read_max_loads", serialize_with = "write_max_loads")]
@@ -132,7 +132,7 @@ struct Keys {
     proxies: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "replicas")]
     replicas: Option<u16>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
     spread: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some_parsed")]
     tolerance: Option<Tolerance>,
@@ -332,10 +332,10 @@ impl FromStr for Degradation {
     type Err = RulesFileError;
 
     fn from_str(text: &str) -> Result<Self, RulesFileError> {
-        match text.parse() {
-            Ok(domains) => Ok(Self::Domains(domains)),
-            Err(_) if text == "auto" => Ok(Self::Auto),
-            Err(_) => Err(RulesFileError::Degradation { text: text.to_owned() }),
+        match read_whole(text) {
+            Some(domains) => Ok(Self::Domains(domains)),
+            None if text.eq_ignore_ascii_case("auto") => Ok(Self::Auto),
+            None => Err(RulesFileError::Degradation { text: text.to_owned() }),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Readers for the values of a rules file, in the forms that people write.
+//! Readers for the values of rules and scenario files, in the forms that people write.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -8,18 +8,19 @@ use serde::Deserialize;
 use serde::de::{Deserializer, Error as _};
 use serde_json::Value;
 
-use crate::cluster::{DecimalWeight, Digits, MinDist};
-use crate::util::{Shown, distinct};
+use crate::cluster::{DecimalWeight, Digits, Level, LoadLevel, MinDist};
+use crate::util::{Shown, distinct, read_whole};
+
+/// A value as text, without quotes and without white space around it.
+pub(crate) fn unquoted(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_owned())
+}
 
 /// Reads a value that people write as a number or as text.
 pub(super) fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
-    let text = match Value::deserialize(deserializer)? {
-        Value::String(text) => text,
-        value => value.to_string(),
-    };
-    text.parse().map_err(D::Error::custom)
+    unquoted(&Value::deserialize(deserializer)?).parse().map_err(D::Error::custom)
 }
 
 pub(super) fn some_parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
@@ -36,10 +37,9 @@ pub(crate) fn whole<'de, D: Deserializer<'de>, T: FromStr>(
 ) -> Result<Option<T>, D::Error> {
     let text = match Value::deserialize(deserializer)? {
         Value::Null => return Ok(None),
-        Value::String(text) => text,
-        value => value.to_string(),
+        value => unquoted(&value),
     };
-    text.trim().parse().map(Some).map_err(|_| {
+    read_whole(&text).map(Some).ok_or_else(|| {
         D::Error::custom(format_args!("{key} is {}: expected a whole number{range}", Shown(&text)))
     })
 }
@@ -62,10 +62,43 @@ pub(super) fn replicas<'de, D: Deserializer<'de>>(
     whole(deserializer, "replicas", ", 1 to 65535")
 }
 
-/// Reads a list of names, and trims each.
+/// Reads true or false, which may be in quotes and in any letter case.
+pub(crate) fn truth<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
+    let Some(value) = Option::<Value>::deserialize(deserializer)? else { return Ok(None) };
+    let text = unquoted(&value);
+    text.to_ascii_lowercase()
+        .parse()
+        .map(Some)
+        .map_err(|_| D::Error::custom(format_args!("expected true or false, not {}", Shown(&text))))
+}
+
+/// Parses a level in singular or plural, in any letter case.
+pub(crate) fn level_named(name: &str) -> Option<Level> {
+    name.trim().to_lowercase().trim_end_matches('s').parse().ok()
+}
+
+/// Reads a level or `cluster`.
+pub(super) fn load_level<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<LoadLevel>, D::Error> {
+    let Some(name) = Option::<String>::deserialize(deserializer)? else { return Ok(None) };
+    let other = || LoadLevel::deserialize(Value::from(name.trim().to_lowercase()));
+    let level = level_named(&name).map(LoadLevel::Domains).map_or_else(other, Ok);
+    level.map(Some).map_err(D::Error::custom)
+}
+
+/// Reads a list of texts, or a single one.
+pub(crate) fn texts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    match Value::deserialize(deserializer)? {
+        Value::String(text) => Ok(vec![text]),
+        list => Vec::deserialize(list)
+            .map_err(|_| D::Error::custom("expected a list of names, each in quotes")),
+    }
+}
+
+/// Like [`texts`], but trims each name.
 pub(crate) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
-    let names = Vec::<String>::deserialize(deserializer)?;
-    Ok(names.iter().map(|name| name.trim().to_owned()).collect())
+    Ok(texts(deserializer)?.iter().map(|name| name.trim().to_owned()).collect())
 }
 
 /// Reads a list of proxies, or one string with commas as on the command line.
@@ -82,9 +115,12 @@ pub(super) fn weights<'de, D: Deserializer<'de>>(
     let weights: BTreeMap<String, Value> = distinct(deserializer)?;
     let weight = |(name, value): (String, Value)| {
         let weight = DecimalWeight::deserialize(&value).map_err(|_| {
+            // In Ceph, Swift and Redis, the weight 0 empties a node.
+            let is_zero = unquoted(&value).parse() == Ok(0.0_f64);
+            let advice = if is_zero { " (to empty it, list it under `drained`)" } else { "" };
             let (name, value) = (Shown(&name), value.to_string());
             D::Error::custom(format_args!(
-                "{name} has weight {}: expected a number above 0",
+                "{name} has weight {}: expected a number above 0{advice}",
                 Shown(&value)
             ))
         });

@@ -156,10 +156,24 @@ impl<'a> Text<'a> {
             Some((unknown, _)) if unknown.starts_with("unknown field") => {
                 format!("{}: expected only keys of format {FORMAT:?}", Shown(unknown))
             }
-            _ => Shown(message).to_string(),
+            _ => Shown(&without_rust_type(message)).to_string(),
         };
         PlanFileError::new(&path, Some(self.start + offset), message)
     }
+}
+
+/// Replaces the type of a number at the end of a message of serde by its range.
+fn without_rust_type(message: &str) -> String {
+    let Some((found, expected)) = message.rsplit_once(", expected ") else { return message.into() };
+    let range = match expected {
+        "u8" | "i64" => "",
+        "u16" => ", 0 to 65535",
+        "a nonzero u16" => ", 1 to 65535",
+        "a nonzero u32" => ", 1 to 4294967295",
+        "usize" => ", 0 or more",
+        _ => return message.into(),
+    };
+    format!("{found}, expected a whole number{range}")
 }
 
 /// The path of a value in a JSON document. The default is the root.

@@ -12,8 +12,11 @@ use serde_json::{Value, json};
 use super::{Outcome, Round, Scenario};
 use crate::cluster::{Base, InputError, Level, Location, Service, Topology};
 use crate::mapping::PrefixMapping;
-use crate::operations::{BootstrapOptions, Naming, RulesFile, names, read_cluster, whole};
-use crate::util::distinct;
+use crate::operations::{
+    BootstrapOptions, Naming, RulesFile, level_named, names, read_cluster, texts, truth, unquoted,
+    whole,
+};
+use crate::util::{Shown, distinct, read_whole};
 
 /// A scenario file: what `meta0 scenario` plays.
 ///
@@ -41,7 +44,7 @@ use crate::util::distinct;
 /// # Ok::<(), serde_json::Error>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "an object with services and rounds")]
 #[non_exhaustive]
 pub struct ScenarioFile {
     /// The list of services.
@@ -138,7 +141,7 @@ impl<'de> Deserialize<'de> for FilePart {
 
 /// A round of a [`ScenarioFile`], which has an example.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default, deny_unknown_fields, expecting = "a round, which is an object")]
 #[non_exhaustive]
 pub struct RoundFile {
     /// The name in the report.
@@ -149,7 +152,7 @@ pub struct RoundFile {
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "changed_rules")]
     pub rules: Option<RulesFile>,
     /// The locations of new services, as patterns like `par1.r09.h{1..4}.d0`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "texts")]
     pub add: Vec<String>,
     /// Services that were lost or drained, and return.
     #[serde(rename = "return", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
@@ -167,7 +170,7 @@ pub struct RoundFile {
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
     pub decommission: Vec<String>,
     /// Whether the mapping is rebalanced, and by how many moves.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "rebalance")]
     pub rebalance: Option<RoundRebalance>,
     /// The expected result.
     #[serde(skip_serializing_if = "ExpectedOutcome::is_empty")]
@@ -218,13 +221,21 @@ pub enum RoundRebalance {
     },
 }
 
+fn rebalance<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<RoundRebalance>, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let all = truth(&value).map(|all| all.map(RoundRebalance::All));
+    all.or_else(|_| Option::deserialize(&value)).map_err(D::Error::custom)
+}
+
 fn max_moves<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
     whole(deserializer, "max_moves", "")?.ok_or_else(|| D::Error::missing_field("max_moves"))
 }
 
 /// The expected result of a [`RoundFile`]. [`ScenarioFile`] has an example.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default, deny_unknown_fields, expecting = "an object")]
 #[non_exhaustive]
 pub struct ExpectedOutcome {
     /// The number of moves.
@@ -237,10 +248,10 @@ pub struct ExpectedOutcome {
     #[serde(skip_serializing_if = "ExpectedNumber::is_empty", deserialize_with = "expected")]
     pub without_quorum: ExpectedNumber,
     /// For each level, how many domains can at least fail while every base keeps its quorum.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "distinct")]
+    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "tolerated")]
     pub tolerated: BTreeMap<Level, u32>,
     /// Whether every base is valid and every load is in its band.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
     pub clean: Option<bool>,
 }
 
@@ -251,10 +262,10 @@ pub struct ExpectedOutcome {
 #[serde(expecting = "a number, or an object of at_least and at_most")]
 pub struct ExpectedNumber {
     /// The smallest value.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "at_least")]
     pub at_least: Option<u64>,
     /// The largest value.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "at_most")]
     pub at_most: Option<u64>,
 }
 
@@ -326,10 +337,35 @@ fn pairs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<[String; 2]>,
 /// Reads a range, or a single number as both of its ends.
 fn expected<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ExpectedNumber, D::Error> {
     let value = Value::deserialize(deserializer)?;
-    match value.as_u64() {
+    match read_whole(&unquoted(&value)) {
         Some(number) => Ok(ExpectedNumber { at_least: Some(number), at_most: Some(number) }),
         None => ExpectedNumber::deserialize(value).map_err(D::Error::custom),
     }
+}
+
+fn at_least<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    whole(deserializer, "at_least", "")
+}
+
+fn at_most<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    whole(deserializer, "at_most", "")
+}
+
+/// Reads a number of domains for each level.
+fn tolerated<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<Level, u32>, D::Error> {
+    let mut numbers = BTreeMap::new();
+    for (name, value) in distinct::<_, String, Value>(deserializer)? {
+        let level =
+            level_named(&name).map_or_else(|| name.parse(), Ok).map_err(D::Error::custom)?;
+        let text = unquoted(&value);
+        let number = read_whole(&text).ok_or_else(|| {
+            D::Error::custom(format_args!("{level} is {}: expected a whole number", Shown(&text)))
+        })?;
+        if numbers.insert(level, number).is_some() {
+            return Err(D::Error::custom(format_args!("{level} stands twice: expected it once")));
+        }
+    }
+    Ok(numbers)
 }
 
 /// Reads the rules that a round can change.

@@ -11,12 +11,13 @@ mod rules;
 
 use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU32};
+use std::str::FromStr;
 
 use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use meta0::{DecimalWeight, Level, Rules, RulesError};
+use meta0::{DecimalWeight, Level, LocationError, Rules, RulesError};
 
 pub(crate) use self::confirm::{
     ConfirmArgs, DIGITS, Dead, Inspection, Inspector, Unknown, inspect, require_level,
@@ -89,9 +90,14 @@ pub(crate) fn name() -> impl TypedValueParser<Value = String> {
     StringValueParser::new().map(|name| name.trim().to_owned())
 }
 
-/// Parses a level in singular or plural: `site`, `sites`.
+/// Parses a level, and lists the levels in the help.
 pub(crate) fn level() -> impl TypedValueParser<Value = Level> {
-    PossibleValuesParser::new(levels()).try_map(|text| text.trim_end_matches('s').parse::<Level>())
+    PossibleValuesParser::new(levels()).try_map(|text| parse_level(&text))
+}
+
+/// Parses a level in singular or plural, in any letter case.
+pub(crate) fn parse_level(word: &str) -> Result<Level, LocationError> {
+    word.to_lowercase().trim_end_matches('s').parse()
 }
 
 fn levels() -> [PossibleValue; 4] {
@@ -118,9 +124,25 @@ impl LoadLevel {
 
 /// Parses a level or `cluster`.
 pub(crate) fn load_level() -> impl TypedValueParser<Value = LoadLevel> {
-    PossibleValuesParser::new([PossibleValue::new("cluster")].into_iter().chain(levels())).map(
-        |text| text.trim_end_matches('s').parse().map_or(LoadLevel::Cluster, LoadLevel::Domains),
-    )
+    PossibleValuesParser::new([PossibleValue::new("cluster")].into_iter().chain(levels()))
+        .map(|text| parse_level(&text).map_or(LoadLevel::Cluster, LoadLevel::Domains))
+}
+
+/// Parses a whole number. It can have white space around it, and zeros after a point: `90.0`.
+pub(crate) fn whole<T: FromStr>(text: &str) -> Result<T, T::Err> {
+    let text = text.trim();
+    let parts = text.split_once('.').filter(|(_, decimals)| decimals.bytes().all(|it| it == b'0'));
+    parts.map_or(text, |(number, _)| number).parse()
+}
+
+/// Parses a whole number from 1 to `most`.
+pub(crate) fn up_to(
+    most: u16,
+) -> impl Fn(&str) -> Result<u16, String> + Clone + Send + Sync + 'static {
+    move |text| {
+        let number = whole(text).ok().filter(|number| (1..=most).contains(number));
+        number.ok_or_else(|| format!("expected a whole number, 1 to {most}"))
+    }
 }
 
 /// Parses a whole number, at least `least`.
@@ -128,7 +150,7 @@ pub(crate) fn at_least(
     least: u32,
 ) -> impl Fn(&str) -> Result<usize, String> + Clone + Send + Sync + 'static {
     move |text| {
-        let number = text.parse().ok().filter(|number: &u32| *number >= least);
+        let number = whole(text).ok().filter(|number: &u32| *number >= least);
         let number = number.and_then(|number| usize::try_from(number).ok());
         number.ok_or_else(|| format!("expected a whole number, {least} to {}", u32::MAX))
     }
@@ -148,7 +170,7 @@ pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), &'static str
 /// Parses `N` or `SERVICE=N`. The name `*` stands for all services.
 pub(crate) fn max_load(text: &str) -> Result<(String, NonZeroU32), &'static str> {
     let (name, number) = text.rsplit_once('=').unwrap_or(("*", text));
-    match (name.trim(), number.trim().parse()) {
+    match (name.trim(), whole(number)) {
         (name, Ok(number)) if !name.is_empty() => Ok((name.to_owned(), number)),
         _ => Err("expected a number of bases above 0, like 5000 for all services or host1=3000"),
     }
@@ -175,9 +197,9 @@ pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
     let mut caps = Caps::default();
     for part in &parts {
         let (name, cap) = part.rsplit_once('=').filter(|it| !it.0.is_empty()).ok_or(EXPECTED)?;
-        let (name, cap) = (name.trim(), cap.trim().parse::<NonZeroU16>());
+        let (name, cap) = (name.trim(), whole::<NonZeroU16>(cap));
         let cap = cap.map_err(|_| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
-        let is_repeated = match name.to_lowercase().trim_end_matches('s').parse() {
+        let is_repeated = match parse_level(name) {
             Ok(level) => caps.levels.insert(level, cap.get()).is_some(),
             Err(_) => caps.domains.insert(name.to_owned(), cap).is_some(),
         };
@@ -196,7 +218,7 @@ pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
 
 pub(crate) fn replicas(text: &str) -> Result<u16, String> {
     let replicas =
-        text.parse().map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;
+        whole(text).map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;
     Rules::new(replicas).map_err(|error: RulesError| error.to_string())?;
     Ok(replicas)
 }

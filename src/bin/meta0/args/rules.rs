@@ -5,6 +5,7 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::{env, fmt};
 
+use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::{
     Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
@@ -12,7 +13,7 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight};
+use crate::args::{Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight, whole};
 use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
@@ -47,12 +48,12 @@ pub(crate) struct RuleArgs {
     pub(crate) replicas: Option<u16>,
 
     /// Number of hex digits that name a base: `ns.meta1_digits` of the namespace [default: 4]
-    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    #[arg(long, value_name = "N", value_parser = whole::<Digits>, allow_negative_numbers = true)]
     pub(crate) digits: Option<Digits>,
 
     /// Put replicas of a base on different volumes (1), hosts (2), racks (3) or sites (4)
     /// [default: 1]
-    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    #[arg(long, value_name = "N", value_parser = whole::<MinDist>, allow_negative_numbers = true)]
     pub(crate) min_dist: Option<MinDist>,
 
     /// Give all domains of this level equal loads. With `cluster`, each service gets a load by its
@@ -80,6 +81,7 @@ pub(crate) struct RuleArgs {
     /// hosts as a bootstrap does. Without it, plans do this only where it costs no move
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true", hide_possible_values = true)]
+    #[arg(value_parser = BoolishValueParser::new())]
     pub(crate) spread: Option<bool>,
 
     /// How far a load may be outside its fair share: 0.05, 5% or 1/20 [default: 0]

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use clap::{Args, value_parser};
+use clap::Args;
 use meta0::{Audit, Base, Preview, Run, RunError, RunReport, Service};
 use serde::Serialize;
 
-use crate::args::{Format, Hidden, LocationArgs, RuleArgs, order};
+use crate::args::{Format, Hidden, LocationArgs, RuleArgs, order, up_to};
 use crate::failure::Failure;
 use crate::live::{
     Driver, Event, Namespace, ProgressBar, confirm, leftover_notes, stuck_notes, unix_time,
@@ -64,7 +64,7 @@ pub(crate) struct AuditArgs {
 
     /// Maximum number of requests at the same time
     #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Other options")]
-    #[arg(value_parser = value_parser!(u16).range(1..=9999))]
+    #[arg(value_parser = up_to(9999))]
     jobs: u16,
 
     /// Format of the report

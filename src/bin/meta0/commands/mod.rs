@@ -128,7 +128,17 @@ fn commands() -> impl Iterator<Item = Definition> {
 /// The definition of one command, or of all. Defining all options takes half as long as a plan.
 fn program(only: Option<&str>) -> Command {
     let commands = commands().filter(|it| only.is_none_or(|name| it.name == name));
-    Cli::command().subcommands(commands.map(|it| (it.add_options)(Command::new(it.name))))
+    let commands = commands.map(|it| ignore_case((it.add_options)(Command::new(it.name))));
+    Cli::command().subcommands(commands)
+}
+
+/// Lets all options with a list of words accept them in any letter case.
+fn ignore_case(command: Command) -> Command {
+    let command = command.mut_args(|option| {
+        let has_value = option.get_action().takes_values();
+        option.ignore_case(has_value)
+    });
+    command.mut_subcommands(ignore_case)
 }
 
 /// Returns the options of the program, and the command that the arguments name.

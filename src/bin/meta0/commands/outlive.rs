@@ -1,11 +1,11 @@
 //! `meta0 outlive`: changes with which a cluster survives a loss.
 
-use clap::{Args, value_parser};
+use clap::Args;
 use meta0::{CheckOptions, CheckReport, Level, Rules, Way};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level};
+use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level, up_to};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
 use crate::price::load_change;
@@ -28,7 +28,7 @@ Example: how can the cluster survive the loss of any site? Of any 2 racks?
 #[command(mut_args(|option| order(option, "INPUT html")))]
 pub(crate) struct OutliveArgs {
     /// Number of domains that fail together
-    #[arg(value_name = "N", value_parser = value_parser!(u16).range(1..))]
+    #[arg(value_name = "N", value_parser = up_to(u16::MAX))]
     losses: u16,
 
     /// Their level

@@ -18,6 +18,7 @@ use meta0::{
     ServiceListError, Topology,
 };
 use serde::de::{DeserializeOwned, Error as _};
+use serde_path_to_error::Segment;
 
 use self::not_json::WrongContent;
 pub(crate) use self::text::FileKind;
@@ -94,6 +95,9 @@ impl Input {
                 ServiceListError::NoScores => failure.hint(
                     "`openio cluster list meta1 -f json` prints scores if it has no option -c",
                 ),
+                ServiceListError::Weight { ref text, .. } if text == "0" => {
+                    failure.hint("to empty a service, use --drain, or `drained` in a rules file")
+                }
                 ServiceListError::Location { .. }
                 | ServiceListError::Score { .. }
                 | ServiceListError::Up { .. }
@@ -203,7 +207,7 @@ impl Input {
         let object = if text.trim_ascii_start().starts_with('[') {
             Err(serde_json::Error::custom("this is an array: expected an object"))
         } else {
-            serde_json::from_str(&text)
+            parse_object(&text)
         };
         object.map_err(|error| self.invalid(kind, &text, &error))
     }
@@ -276,6 +280,25 @@ impl Input {
             _ => failure,
         }
     }
+}
+
+/// Parses JSON. The error for an invalid value begins with its key, such as `rounds[0].lose`.
+fn parse_object<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    let mut reader = serde_json::Deserializer::from_str(text);
+    let object = serde_path_to_error::deserialize(&mut reader).map_err(|error| {
+        let (path, message) = (error.path().clone(), error.inner().to_string());
+        let rest = match path.iter().next_back().filter(|_| error.inner().is_data()) {
+            None => return error.into_inner(),
+            // Some messages begin with the last key themselves.
+            Some(Segment::Map { key }) => {
+                message.strip_prefix(key.as_str()).filter(|it| it.starts_with([' ', ':']))
+            }
+            Some(_) => None,
+        };
+        let text = rest.map_or_else(|| format!("{path}: {message}"), |it| format!("{path}{it}"));
+        serde_json::Error::custom(text)
+    })?;
+    reader.end().map(|()| object)
 }
 
 /// Parses a mapping, without white space around the names of services. The library keeps it, but

@@ -4,14 +4,14 @@ use std::fmt::Display;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, ValueHint, value_parser};
+use clap::{Args, ValueHint};
 use gethostname::gethostname;
 use meta0::{Plan, Preview, Run, RunError, RunMark, RunOptions, RunReport, Step, StepKind};
 use percent_encoding::percent_decode_str;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};
 
-use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, RuleArgs, at_least, file};
+use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, RuleArgs, at_least, file, up_to};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::{
@@ -111,7 +111,7 @@ pub(crate) struct RunArgs {
 
     /// Maximum number of requests at the same time
     #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Pace")]
-    #[arg(value_parser = value_parser!(u16).range(1..=9999))]
+    #[arg(value_parser = up_to(9999))]
     jobs: u16,
 
     /// Usual number of bases that begin a change together
