@@ -9,6 +9,7 @@ mod decommission;
 mod diff;
 mod expected;
 mod explain;
+mod file_values;
 mod files;
 mod guidance;
 mod help;
@@ -16,6 +17,7 @@ mod help;
 mod hints;
 mod ids;
 mod input;
+mod json_errors;
 mod lose;
 mod names;
 mod nights;
@@ -76,11 +78,16 @@ fn meta0(arguments: &str) -> Command {
     command
 }
 
-/// What a run says on standard error.
+/// What a run says on standard error. Standard output is empty, or has the error as JSON.
 #[track_caller]
 fn complaint(command: &mut Command, status: i32) -> String {
     let output = command.assert().code(status).get_output().clone();
-    assert_eq!(String::from_utf8_lossy(&output.stdout), "");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    if printed.is_empty() || command.get_args().all(|word| word != "json") {
+        assert_eq!(printed, "");
+    } else {
+        assert!(serde_json::from_str::<Value>(&printed).unwrap()["error"].is_object(), "{printed}");
+    }
     String::from_utf8(output.stderr).unwrap()
 }
 
@@ -144,7 +151,7 @@ fn the_words_of_openio_directory_lead_to_ours() {
 fn completions_know_the_options() {
     for shell in ["bash", "elvish", "fish", "powershell", "zsh"] {
         let script = answer(&mut meta0(&format!("completions {shell}")), 0);
-        assert!(script.contains("min-dist") && script.contains("balanced-level"), "{shell}");
+        assert!(script.contains("min-dist") && script.contains("max-load"), "{shell}");
     }
 }
 

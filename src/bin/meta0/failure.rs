@@ -11,6 +11,7 @@ use meta0::{
     AnyError, ApplyError, BootstrapError, DecommissionError, InputError, Level, RebalanceError,
     Remedy, ReplaceError, Rules, Topology, Unsatisfiable,
 };
+use serde::Serialize;
 
 use crate::notes::Note;
 use crate::notes::locations::{
@@ -22,9 +23,30 @@ use crate::words::{caps_text, quoted};
 /// One or more errors that end the program.
 #[derive(Debug)]
 pub(crate) struct Failure {
+    kind: Kind,
     status: u8,
     problems: Vec<Note>,
     rejected_name: Option<RejectedName>,
+}
+
+/// The cause of a failure, for programs. `docs/formats.md` lists the names, which must not change.
+#[derive(Debug, Clone, Copy, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Kind {
+    /// An argument is unknown, missing or malformed.
+    Usage,
+    /// An input can't be read, or has the wrong format.
+    Input,
+    /// An output can't be written.
+    Output,
+    /// The input looks like a mistake.
+    Mistake,
+    /// Any other failure with status 2.
+    Rejected,
+    /// A result is impossible, or a claim is wrong.
+    Impossible,
+    /// A signal has stopped the command.
+    Interrupted,
 }
 
 /// A name that was not found, and the option that gave it. The option is empty for an argument.
@@ -38,12 +60,12 @@ pub(crate) enum RejectedName {
 impl Failure {
     /// Wrong usage, or a file that can't be read or written: status 2.
     pub(crate) fn new(message: impl Into<String>) -> Self {
-        Self::from_notes(vec![Note::new("", message)])
+        Self::from_notes(vec![Note::new("", message)]).of_kind(Kind::Rejected)
     }
 
     /// Input that looks like a mistake: status 2.
     pub(crate) const fn from_notes(problems: Vec<Note>) -> Self {
-        Self { status: 2, problems, rejected_name: None }
+        Self { kind: Kind::Mistake, status: 2, problems, rejected_name: None }
     }
 
     /// A failure with status 2 whose text is `what`, an error and its sources.
@@ -53,14 +75,19 @@ impl Failure {
 
     /// Like [`Self::because`], but with status 1: a result is impossible, or a claim is wrong.
     pub(crate) fn impossible(what: impl Display, error: &dyn Error) -> Self {
-        Self { status: 1, ..Self::because(what, error) }
+        Self { kind: Kind::Impossible, status: 1, ..Self::because(what, error) }
     }
 
     /// The failure after a signal.
     pub(crate) fn interrupted(signal: usize, message: &str) -> Self {
         // The status that shells report for a program that a signal ended.
         let status = u8::try_from(128 + signal).unwrap_or(u8::MAX);
-        Self { status, ..Self::new(message) }
+        Self { kind: Kind::Interrupted, status, ..Self::new(message) }
+    }
+
+    /// Sets the kind. The status stays.
+    pub(crate) fn of_kind(self, kind: Kind) -> Self {
+        Self { kind, ..self }
     }
 
     /// The text of the first error.
@@ -115,6 +142,36 @@ impl Failure {
         // If this fails, the error can't be reported anywhere.
         let _ = anstream::stderr().lock().write_all(wrap(text, true).as_bytes());
         ExitCode::from(self.status)
+    }
+
+    /// The object for `--format json`. Several errors have one line each in its texts.
+    pub(crate) fn json(&self) -> impl Serialize {
+        #[derive(Serialize)]
+        struct Json {
+            ok: bool,
+            error: Details,
+        }
+        #[derive(Serialize)]
+        struct Details {
+            kind: Kind,
+            message: String,
+            hint: Option<String>,
+        }
+        let texts: Vec<_> = self.problems.iter().map(|it| it.text.as_str()).collect();
+        let hints: Vec<_> = self.problems.iter().filter_map(|it| it.hint.as_deref()).collect();
+        let hint = Some(hints.join("\n")).filter(|hint| !hint.is_empty());
+        Json { ok: false, error: Details { kind: self.kind, message: texts.join("\n"), hint } }
+    }
+
+    /// The failure for an error of the argument parser. Without a `hint`, it has the parser's tip.
+    pub(crate) fn from_usage(error: &clap::Error, hint: Option<&str>) -> Self {
+        let text = error.to_string();
+        let paragraph = text.split("\n\n").next().unwrap_or_default();
+        let lines: Vec<_> =
+            paragraph.trim_start_matches("error: ").lines().map(str::trim).collect();
+        let tip = text.lines().find_map(|line| line.trim().strip_prefix("tip: "));
+        let failure = Self::new(lines.join(" ")).of_kind(Kind::Usage);
+        hint.or(tip).into_iter().fold(failure, Self::hint)
     }
 
     /// The failure for an error of the library. Its text begins with `what`. `drained` are the

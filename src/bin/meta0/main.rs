@@ -36,8 +36,8 @@ use std::process::ExitCode;
 use crate::commands::Cli;
 use crate::failure::Failure;
 use crate::hints::{name_hint, usage_hint};
-use crate::output::be_quiet;
-use crate::report::Verdict;
+use crate::output::{Output, be_quiet, is_stdout_used, print_text};
+use crate::report::{Verdict, to_line};
 use crate::terminal::STRONG;
 use crate::words::escaped;
 
@@ -56,7 +56,9 @@ fn main() -> ExitCode {
         Ok(verdict) => verdict.status(),
         Err(failure) => {
             let hint = failure.rejected_name().and_then(|name| name_hint(name, &arguments));
-            hint.into_iter().fold(failure, Failure::hint).print()
+            let failure = hint.into_iter().fold(failure, Failure::hint);
+            print_as_json(&failure, &arguments);
+            failure.print()
         }
     }
 }
@@ -65,18 +67,47 @@ fn main() -> ExitCode {
 fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
     // If this fails, the error can't be reported anywhere.
     let _ = error.print();
-    if let Some(hint) = usage_hint(error, arguments) {
+    let hint = usage_hint(error, arguments);
+    if let Some(hint) = &hint {
         let _ = writeln!(anstream::stderr(), "\n{STRONG}hint:{STRONG:#} {hint}");
     }
+    if error.use_stderr() {
+        print_as_json(&Failure::from_usage(error, hint.as_deref()), arguments);
+    }
     // For a plugin of Nagios, status 2 would mean that data is at risk.
-    let is_plugin = |word: &OsString| word == "nagios" || word == "--format=nagios";
-    if error.use_stderr() && arguments.iter().any(is_plugin) {
+    let is_plugin = |word: &OsString| {
+        word.eq_ignore_ascii_case("nagios") || word.eq_ignore_ascii_case("--format=nagios")
+    };
+    if error.use_stderr() && !is_stdout_used() && arguments.iter().any(is_plugin) {
         let text = error.to_string();
         let reason = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
         let verdict = monitor::print_unknown(&escaped(reason));
         return verdict.map_or_else(|failure| failure.print(), Verdict::status);
     }
     u8::try_from(error.exit_code()).map_or(ExitCode::FAILURE, ExitCode::from)
+}
+
+/// With `--format json`, prints a failure on standard output, unless this has other content.
+fn print_as_json(failure: &Failure, arguments: &[OsString]) {
+    let is_json = values(arguments, &["--format"]).any(|it| it.eq_ignore_ascii_case("json"));
+    // A pipe may lead to the meta0 service, which takes a wrong key for the prefix 0000.
+    let is_for_mapping = values(arguments, &["--output", "-o", "-qo"])
+        .any(|path| Output::from(OsString::from(path)) == Output::Stdout);
+    if is_json && !is_for_mapping && !is_stdout_used() {
+        // If this fails, standard error still has the message.
+        let _ = print_text(&to_line(&failure.json()), false);
+    }
+}
+
+/// The values of the option with these names. Unlike clap, this finds them among invalid arguments.
+fn values<'a>(arguments: &'a [OsString], names: &[&str]) -> impl Iterator<Item = &'a str> {
+    let options = arguments.iter().take_while(|word| *word != "--");
+    options.enumerate().filter_map(move |(place, word)| {
+        match names.iter().find_map(|name| word.to_str()?.strip_prefix(name))? {
+            "" => arguments.get(place + 1)?.to_str(),
+            attached => Some(attached.trim_start_matches('=')),
+        }
+    })
 }
 
 /// The arguments, without --help after `help`: clap would reject it there.

@@ -16,7 +16,7 @@ use meta0::Base;
 use same_file::Handle;
 use tempfile::{Builder, NamedTempFile};
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::input::Input;
 use crate::signals::{interrupt, watch_interrupts};
 use crate::terminal;
@@ -118,6 +118,7 @@ impl<'a> Staged<'a> {
 
 /// Writes to standard output. On a terminal, it adds a missing newline at the end.
 fn to_stdout(content: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+    IS_STDOUT_USED.store(true, Ordering::Relaxed);
     let mut stdout = io::stdout().lock();
     if !stdout.is_terminal() {
         return content(&mut stdout);
@@ -131,7 +132,7 @@ fn to_stdout(content: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Resu
 }
 
 pub(crate) fn cant_write(what: impl fmt::Display, error: &io::Error) -> Failure {
-    Failure::because(format_args!("can't write {what}"), error)
+    Failure::because(format_args!("can't write {what}"), error).of_kind(Kind::Output)
 }
 
 fn stage_file(
@@ -212,6 +213,13 @@ pub(crate) fn print_with(
     Staged::default().add("", Some(&Output::Stdout), content)
 }
 
+static IS_STDOUT_USED: AtomicBool = AtomicBool::new(false);
+
+/// Whether a report or a file has gone to standard output.
+pub(crate) fn is_stdout_used() -> bool {
+    IS_STDOUT_USED.load(Ordering::Relaxed)
+}
+
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
 /// Suppresses all reports, for `--quiet`.
@@ -229,6 +237,7 @@ pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
     let (name, mut out): (_, Box<dyn Write>) = if to_stderr {
         ("standard error", Box::new(anstream::stderr().lock()))
     } else {
+        IS_STDOUT_USED.store(true, Ordering::Relaxed);
         ("standard output", Box::new(anstream::stdout().lock()))
     };
     let result = out.write_all(text.as_bytes()).and_then(|()| out.flush());

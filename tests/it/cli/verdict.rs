@@ -32,11 +32,11 @@ fn run(folder: &Path, arguments: &str) -> Option<Value> {
     let status = output.status.code().unwrap();
     let text = meta0(arguments).current_dir(folder).output().unwrap();
     assert_eq!(text.status.code(), Some(status), "{arguments}");
-    if output.stdout.is_empty() {
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    if report["error"].is_object() {
         assert_ne!(status, 0, "{arguments}");
         return None;
     }
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["ok"], status == 0, "{arguments}: {report}");
     let word = report["verdict"].as_str().unwrap().to_uppercase().replace("OK_B", "OK, B");
     let word = word.replace('_', " ");

@@ -9,7 +9,7 @@ use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Topology};
 use crate::args::confirm::{ConfirmArgs, Inspection, inspect};
 use crate::args::name;
 use crate::args::rules::RuleArgs;
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, Input};
 use crate::notes::options::host_option_note;
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -236,5 +236,6 @@ impl FromStr for Locations {
 /// The error if the user names neither a file nor a namespace for an input.
 pub(crate) fn missing_input(option: &str) -> Failure {
     Failure::new(format!("{option} <FILE> is missing"))
+        .of_kind(Kind::Usage)
         .hint("name this file, or a running namespace with --namespace NS and --proxy HOST:PORT")
 }

@@ -23,7 +23,7 @@ use serde_path_to_error::Segment;
 use self::not_json::WrongContent;
 pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};
-use crate::failure::{Failure, RejectedName};
+use crate::failure::{Failure, Kind, RejectedName};
 use crate::notes::Note;
 use crate::topology::with_host_locations;
 use crate::words::{escaped, first_names};
@@ -87,7 +87,7 @@ impl Input {
         const KIND: FileKind = FileKind::SERVICES;
         let text = self.read(KIND)?;
         let services = meta0::read_services(&text, without_location).map_err(|error| {
-            let failure = Failure::because(self, &error);
+            let failure = self.failure(&error);
             match error {
                 ServiceListError::NoLocation { .. } => {
                     failure.hint("--location-from-address uses the host of the address instead")
@@ -112,13 +112,15 @@ impl Input {
             return Err(Failure::new(format!(
                 "{self} has no meta1 services, only others: {others}"
             ))
+            .of_kind(Kind::Input)
             .hint("`openio cluster list meta1 -f json` lists the meta1 services"));
         }
         if services.services().is_empty() {
-            return Err(Failure::new(format!("{self} has no services")).hint(KIND.source));
+            let failure = Failure::new(format!("{self} has no services"));
+            return Err(failure.of_kind(Kind::Input).hint(KIND.source));
         }
         let (passed_over, without_score) = (services.passed_over(), services.without_score());
-        let topology = Topology::new(services).map_err(|error| Failure::because(self, &error))?;
+        let topology = Topology::new(services).map_err(|error| self.failure(&error))?;
         let uses_hosts = without_location == MissingLocation::UseHost;
         let hosts = uses_hosts.then(|| with_host_locations(&topology)).flatten();
         let is_at_address = |it: &Service| *it.location() == Location::of_host(it.address());
@@ -167,8 +169,9 @@ impl Input {
         }
         let text = self.read(FileKind::MAPPING)?;
         parse_mapping(&text, digits, topology).map_err(|error| match error {
-            JsonError::Siblings { .. } => Failure::because(self, &error)
-                .hint("--digits has to be ns.meta1_digits of the namespace"),
+            JsonError::Siblings { .. } => {
+                self.failure(&error).hint("--digits has to be ns.meta1_digits of the namespace")
+            }
             _ => self.invalid(FileKind::MAPPING, &text, &error),
         })
     }
@@ -230,12 +233,17 @@ impl Input {
         self.open(kind).and_then(Decoder::read_all).map_err(|error| self.unreadable(kind, error))
     }
 
+    /// The failure for an error in the content.
+    fn failure(&self, error: &dyn Error) -> Failure {
+        Failure::because(self, error).of_kind(Kind::Input)
+    }
+
     /// The failure for a text that is not of the expected kind. If the text is recognized, the
     /// failure says what it is. Otherwise it has the parser's error.
     fn invalid(&self, kind: FileKind, text: &str, error: &dyn Error) -> Failure {
         match not_json::recognize(text).or_else(|| kind.mistaken_for(text)) {
             Some(mistake) => self.wrong_kind(&mistake, kind),
-            None => Failure::because(self, error).hint(kind.source),
+            None => self.failure(error).hint(kind.source),
         }
     }
 
@@ -260,6 +268,7 @@ impl Input {
         };
         let advice = mistake.advice.map(|advice| format!("{advice}; ")).unwrap_or_default();
         Failure::new(format!("{self} {}: expected {}{shown}", mistake.what, wanted.name))
+            .of_kind(Kind::Input)
             .hint(format!("{advice}{}", wanted.source))
     }
 
@@ -268,7 +277,8 @@ impl Input {
             ReadError::WrongContent(content) => return self.wrong_kind(&content, kind),
             ReadError::Io(error) => error,
         };
-        let failure = Failure::because(format_args!("can't read {self}"), &error);
+        let failure =
+            Failure::because(format_args!("can't read {self}"), &error).of_kind(Kind::Input);
         match error.kind() {
             io::ErrorKind::IsADirectory => {
                 self.wrong_kind(&WrongContent::new("is a folder", ""), kind)

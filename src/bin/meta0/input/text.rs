@@ -69,6 +69,9 @@ impl FileKind {
         if has(["command", "verdict"]) {
             return Some(WrongContent::new("is a report of meta0", text));
         }
+        if has(["ok", "error"]) {
+            return Some(WrongContent::new("is an error message of meta0", text));
+        }
         if has(["status", "message"]) {
             return Some(WrongContent::new("is an error message of a server", text));
         }
@@ -322,6 +325,7 @@ mod tests {
     fn answers_that_are_no_file_are_named() {
         for (text, what) in [
             (r#"{"status": 503, "message": "no meta0"}"#, "is an error message of a server"),
+            (r#"{"ok": false, "error": {}}"#, "is an error message of meta0"),
             (r#"{"command": "check", "verdict": "ok"}"#, "is a report of meta0"),
         ] {
             let found = FileKind::MAPPING.mistaken_for(text).unwrap();

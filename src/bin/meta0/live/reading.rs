@@ -9,7 +9,7 @@ use meta0::{Answer, Digits, Meta0Request, MissingLocation, Request, Topology};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::{Namespace, Proxy};
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::input::Input;
 use crate::words::escaped;
 
@@ -108,6 +108,7 @@ impl Namespace {
             self.silent.iter().map(|it| format!("{}: {}", it.proxy, it.reason)).collect();
         let name = escaped(&self.name);
         Failure::new(format!("can't read the {what} of {name}: {}", reasons.join("; ")))
+            .of_kind(Kind::Input)
             .hint(format!("check that this is a proxy of the namespace {name}"))
     }
 
