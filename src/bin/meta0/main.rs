@@ -10,6 +10,7 @@
 mod args;
 mod commands;
 mod failure;
+mod help;
 mod hints;
 mod input;
 mod live;

@@ -7,12 +7,12 @@ use std::time::Duration;
 use itertools::Itertools;
 use tempfile::TempDir;
 
-use super::{answer, complaint, meta0};
+use super::{answer, complaint, meta0, names_in};
 use crate::fixtures::fixture;
 use crate::namespace::{Namespace, Server, Settings};
 use crate::notation::filled;
 
-const COMMANDS: [&str; 27] = [
+const COMMANDS: [&str; 29] = [
     "",
     "bootstrap",
     "check",
@@ -39,6 +39,8 @@ const COMMANDS: [&str; 27] = [
     "plan rest",
     "plan undo",
     "plan waves",
+    "audit",
+    "dump",
     "help",
 ];
 
@@ -56,13 +58,81 @@ fn everyday_options_come_first_and_no_option_is_missing() {
         let [short, long] =
             ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
         let (short, long) = (options(&short), options(&long));
-        assert!(short.len() <= 15, "{command}: {short:?}");
+        assert!(short.len() <= 21, "{command}: {short:?}");
         assert!(long.starts_with(&short), "{command}: {short:?} {long:?}");
     }
     let all = answer(&mut meta0("rebalance --help"), 0);
     for option in ["--degradation", "--hold-base", "--max-per-service", "--unknown", "--strict"] {
         assert!(options(&all).contains(&option), "{option}: {all}");
     }
+}
+
+/// The commands that a help lists, in its order.
+fn commands(help: &str) -> Vec<&str> {
+    let (list, _) = help.split_once("\nOptions:").unwrap();
+    list.lines().filter_map(|line| line.strip_prefix("  ")?.split("  ").next()).collect()
+}
+
+#[test]
+fn daily_work_comes_first_then_what_ifs_then_plan_files() {
+    let help = answer(&mut meta0("-h"), 0);
+    let words = ["Daily work:", "  check ", "  plan run ", "What if:", "  lose ", "Plan files:"];
+    assert!(words.map(|word| help.find(word).unwrap()).is_sorted(), "{help}");
+}
+
+/// The manual pages come from the definitions, and the lists in the help are written by hand.
+#[test]
+fn the_long_help_lists_every_command_once() {
+    let folder = tempfile::tempdir().unwrap();
+    answer(meta0("man .").current_dir(&folder), 0);
+    let pages = names_in(folder.path());
+    let pages = pages.iter().filter_map(|page| page.strip_prefix("meta0-")?.strip_suffix(".1"));
+    let all = pages.map(|page| page.replace('-', " ")).filter(|it| it != "plan");
+    let all = all.sorted().collect_vec();
+    let [program, plan] = ["--help", "plan --help"].map(|help| answer(&mut meta0(help), 0));
+    assert_eq!(commands(&program).into_iter().sorted().collect_vec(), all);
+    let of_plans = all.iter().filter_map(|it| it.strip_prefix("plan ")).collect_vec();
+    assert_eq!(commands(&plan).into_iter().sorted().collect_vec(), of_plans);
+}
+
+#[test]
+fn only_the_long_help_has_what_old_scripts_need() {
+    for (command, words) in [
+        ("", &["plan waves", "plan runner"][..]),
+        ("plan", &["  waves ", "  runner "]),
+        ("diff", &["--steps"]),
+        ("plan undo", &["--steps", "--partial"]),
+        ("plan apply", &["--partial"]),
+        ("bootstrap", &["--balanced-level", "--acceptable-degradation"]),
+    ] {
+        let [short, long] =
+            ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
+        for word in words {
+            assert!(long.contains(word) && !short.contains(word), "{command}: {word}");
+        }
+    }
+}
+
+#[test]
+fn the_short_help_has_the_options_of_all_recipes() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let pages = fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().path());
+    let pages = pages.chain([root.join("README.md")]).map(|it| fs::read_to_string(it).unwrap());
+    let text = pages.collect::<String>().replace("\\\n", " ");
+    let recipes = text.lines().map(|line| line.trim_start_matches([' ', '$']));
+    let mut missing = Vec::new();
+    for command in &COMMANDS[1..28] {
+        let [short, long] =
+            ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
+        let start = format!("meta0 {command} ");
+        let used = recipes.clone().filter_map(|line| line.strip_prefix(&start));
+        let used = used.flat_map(str::split_whitespace).chain(["--format"]).unique();
+        let (short, long) = (options(&short), options(&long));
+        let hidden = used.filter(|word| long.contains(word) && !short.contains(word));
+        missing.extend(hidden.map(|option| format!("{command} {option}")));
+    }
+    assert_eq!(missing, [""; 0]);
+    assert!(options(&answer(&mut meta0("check -h"), 0)).contains(&"--down"));
 }
 
 #[test]

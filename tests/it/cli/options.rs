@@ -15,13 +15,14 @@ const CLUSTER: &str = "p=s1.r1.h1.v q=s1.r1.h1.w r=s1.r1.h2.v s=s1.r2.h3.v t=s2.
                        u=s2.r3.h5.v v=s2.r4.h6.v w=s2.r4.h6.w x=s2.r4.h7.v";
 
 /// Options of rules, each with a value that matters there, beside what may have to be said too.
-const OPTIONS: [[&str; 2]; 10] = [
+const OPTIONS: [[&str; 2]; 11] = [
     ["--replicas 2", ""],
     ["--digits 2", ""],
     ["--min-dist 3", ""],
     ["--level site", ""],
     ["--degradation 1", "--level site"],
     ["--at-most site=1", ""],
+    ["--max-load s1=4", ""],
     ["--tolerance 50%", ""],
     ["--drain q", ""],
     ["--hold v", ""],
@@ -29,13 +30,14 @@ const OPTIONS: [[&str; 2]; 10] = [
 ];
 
 /// What of a report says only how it was asked for.
-const ASKED: [&str; 12] = [
+const ASKED: [&str; 13] = [
     "digits",
     "replicas",
     "min_dist",
     "level",
     "degradation",
     "at_most",
+    "max_load",
     "tolerance",
     "kept",
     "drained",
@@ -86,7 +88,7 @@ fn every_option_makes_a_difference_where_it_can() {
     ] {
         for [option, others] in OPTIONS {
             let (plain, errors) = outcome(command, others);
-            assert!(plain.is_object(), "{command} {others}: {errors}");
+            assert!(plain["verdict"].is_string(), "{command} {others}: {errors}");
             let is_unused = unused.contains(&option.split(' ').next().unwrap());
             let (mut report, errors) = outcome(command, &format!("{option} {others}"));
             let says_so = take_note_of_no_effect(&mut report);
@@ -128,19 +130,19 @@ fn every_rule_is_in_its_file_and_in_reports() {
     let help = meta0("rules --help").output().unwrap().stdout;
     let help = String::from_utf8(help).unwrap();
     let (options, _) = help.split_once("Print help").unwrap();
-    let options = options.lines().filter(|line| line.trim_start().starts_with("--"));
-    // The others are --namespace, --proxy and --spread, which have tests of their own.
+    let options = options.lines().filter(|line| line.starts_with("      --"));
+    // The others are --rules, --remove, --namespace, --proxy and --spread, which have tests of their own.
     assert_eq!(
         options.count(),
-        OPTIONS.len() + 3,
+        OPTIONS.len() + 5,
         "an option is missing here, or in EVERYDAY: {help}"
     );
 }
 
 /// What a shell alias adds to every command.
 const ALL: &str = "--services s.json --location-from-address --rules r.json --digits 1 --replicas 3 \
-    --min-dist 1 --level host --degradation 0 --at-most host=3 --tolerance 5% --drain e:1 --hold d:1 \
-    --hold-base 1";
+    --min-dist 1 --level host --degradation 0 --at-most host=3 --max-load 99 --tolerance 5% \
+    --drain e:1 --hold d:1 --hold-base 1";
 
 #[test]
 fn every_command_accepts_a_whole_description() {

@@ -13,7 +13,9 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight, whole};
+use crate::args::{
+    Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight, whole,
+};
 use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
@@ -58,12 +60,16 @@ pub(crate) struct RuleArgs {
 
     /// Give all domains of this level equal loads. With `cluster`, each service gets a load by its
     /// weight, wherever it is [default: level of --min-dist]
-    #[arg(long, visible_alias = "balanced-level", value_name = "LEVEL", value_parser = load_level())]
+    ///
+    /// OpenIO's name for this option is --balanced-level, which works too.
+    #[arg(long, alias = "balanced-level", value_name = "LEVEL", value_parser = load_level())]
     pub(crate) level: Option<LoadLevel>,
 
     /// Keep the quorum of every base if any N domains of --level fail. `auto` is the maximum: 1
     /// with 3 replicas, 2 with 5 [default: 0]
-    #[arg(long, visible_alias = "acceptable-degradation", value_name = "N|auto")]
+    ///
+    /// OpenIO's name for this option is --acceptable-degradation, which works too.
+    #[arg(long, alias = "acceptable-degradation", value_name = "N|auto")]
     #[arg(allow_negative_numbers = true)]
     pub(crate) degradation: Option<Degradation>,
 

@@ -41,7 +41,7 @@ const UNCOMPARED: &str = "OpenIO doesn't show what a stray file contains. If the
 /// The report lists missing files, files on services outside the mapping, and destroyed or unused bases.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "namespace proxy rules repair yes")))]
+#[command(mut_args(|option| order(option, "namespace proxy rules repair yes format")))]
 #[command(mut_args(hide_rules))]
 pub(crate) struct AuditArgs {
     #[command(flatten)]

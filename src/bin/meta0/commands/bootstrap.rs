@@ -17,8 +17,8 @@ use crate::safety::{SEARCH_STEPS, Spreads, stopped, worst_loss};
 use crate::topology::has_level;
 use crate::words::{escaped, plural};
 
-const EVERYDAY: &str =
-    "services namespace proxy rules digits replicas min-dist level degradation upload output html";
+const EVERYDAY: &str = "services namespace proxy rules digits replicas min-dist level degradation \
+                        upload output html format";
 
 const FIRST_CONTAINER: &str =
     "The services load it within a minute: until then, no container can be created";

@@ -53,7 +53,7 @@ it is 0 unless there is an error.";
 /// can fail while every base keeps its quorum.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT list fail-on cron html")))]
+#[command(mut_args(|option| order(option, "INPUT down drain list fail-on cron html format")))]
 #[command(mut_args(|option| hide(option, &["hold", "hold-base"])))]
 pub(crate) struct CheckArgs {
     #[command(flatten)]

@@ -30,7 +30,7 @@ Example: what do 2 more replicas cost, and what do they give?
 /// rules and the new ones. Each set of rules has its own weights. No plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "from-rules INPUT level degradation at-most")))]
+#[command(mut_args(|option| order(option, "from-rules INPUT level degradation at-most format")))]
 pub(crate) struct CompareArgs {
     /// File with the old rules. All other options give the new rules
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]

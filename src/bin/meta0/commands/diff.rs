@@ -28,7 +28,7 @@ Example: write a plan that undoes it, with the requests to carry it out:
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(hide_rules))]
-#[command(mut_args(|option| order(option, "digits services output plan steps")))]
+#[command(mut_args(|option| order(option, "digits services output plan format")))]
 pub(crate) struct DiffArgs {
     /// Old mapping; - is standard input
     #[arg(value_hint = ValueHint::FilePath)]

@@ -19,7 +19,7 @@ The folder gets services.json, mapping.json and rules.json. Give them to other c
 /// Save the services, the mapping and the rules of a running namespace.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "namespace proxy rules")))]
+#[command(mut_args(|option| order(option, "namespace proxy rules format")))]
 pub(crate) struct DumpArgs {
     /// New or empty folder for the files
     #[arg(value_name = "DIR", value_hint = ValueHint::DirPath)]

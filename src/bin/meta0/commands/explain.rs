@@ -36,7 +36,7 @@ Give the rules of the namespace: the answers depend on them.";
 /// bases in common.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "container INPUT all")))]
+#[command(mut_args(|option| order(option, "container INPUT all format")))]
 pub(crate) struct ExplainArgs {
     /// Base, prefix, container ID, service or location
     #[arg(value_name = "WHAT", required_unless_present = "container", value_parser = name())]

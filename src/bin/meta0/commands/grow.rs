@@ -22,7 +22,7 @@ Example: add a rack, then a second one:
 /// The mapping is rebalanced as it is, and again after each step. No plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT html")))]
+#[command(mut_args(|option| order(option, "INPUT html format")))]
 pub(crate) struct GrowArgs {
     /// Locations of the new services of one step: par1.r09.h{1..4}.d{1,2}
     #[arg(required = true, value_name = "LOCATIONS")]

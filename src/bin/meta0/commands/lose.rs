@@ -48,7 +48,7 @@ The exit status is 1 if a base can lose its quorum.";
 /// No file is written, except by --html and --svg.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "any temporary INPUT level html")))]
+#[command(mut_args(|option| order(option, "any temporary INPUT level html format")))]
 #[command(mut_arg("level", |level| level.help(LEVEL).long_help(LEVEL)))]
 pub(crate) struct LoseArgs {
     /// Services that fail: addresses, IDs or locations

@@ -25,6 +25,7 @@ use clap::builder::Styles;
 use clap::{ArgMatches, Args, Command, CommandFactory, Error, FromArgMatches, Parser};
 
 use crate::failure::Failure;
+use crate::help::with_groups;
 use crate::report::Verdict;
 use crate::terminal::{BAD, STRONG};
 
@@ -100,7 +101,7 @@ fn command<A: Args + 'static>(
     Definition { name, add_options: A::augment_args, parse: Box::new(parse) }
 }
 
-/// All commands, in the order of the help.
+/// All commands. `help.rs` gives each its place in the help.
 fn commands() -> impl Iterator<Item = Definition> {
     [
         command("bootstrap", bootstrap::run),
@@ -129,7 +130,7 @@ fn commands() -> impl Iterator<Item = Definition> {
 fn program(only: Option<&str>) -> Command {
     let commands = commands().filter(|it| only.is_none_or(|name| it.name == name));
     let commands = commands.map(|it| ignore_case((it.add_options)(Command::new(it.name))));
-    Cli::command().subcommands(commands)
+    with_groups(Cli::command().subcommands(commands))
 }
 
 /// Lets all options with a list of words accept them in any letter case.

@@ -25,7 +25,7 @@ Example: how can the cluster survive the loss of any site? Of any 2 racks?
 /// each does to the loads. No plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT html")))]
+#[command(mut_args(|option| order(option, "INPUT html format")))]
 pub(crate) struct OutliveArgs {
     /// Number of domains that fail together
     #[arg(value_name = "N", value_parser = up_to(u16::MAX))]

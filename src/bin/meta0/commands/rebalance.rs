@@ -11,6 +11,9 @@ use crate::report::{Cell, Chart, Report, Section, Table, Verdict};
 use crate::terminal::STRONG;
 use crate::words::{agree, if_any, plural};
 
+const EVERYDAY: &str =
+    "INPUT level weight spread add down drain max-moves max-per-service plan html format";
+
 const HELP: &str = "\
 Examples: first look at the result of draining a host, then write the plan:
   meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
@@ -36,7 +39,7 @@ If the rules can't be satisfied, the exit status is 1 and no file is written.";
 /// with fewer moves exists. Without --plan and --output, no file is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT drain max-moves plan html")))]
+#[command(mut_args(|option| order(option, EVERYDAY)))]
 pub(crate) struct RebalanceArgs {
     #[command(flatten)]
     input: InputArgs,

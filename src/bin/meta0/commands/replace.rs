@@ -36,7 +36,7 @@ Example: two servers have new addresses and kept their disks:
 /// further moves make the mapping valid and balanced, unless --only is given.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT add only no-copy plan html")))]
+#[command(mut_args(|option| order(option, "INPUT add down only no-copy plan html format")))]
 pub(crate) struct ReplaceArgs {
     /// Old service: address, ID, or location of several services
     #[arg(value_parser = name())]

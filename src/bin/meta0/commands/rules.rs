@@ -7,8 +7,8 @@ use crate::failure::Failure;
 use crate::output::{Output, Staged};
 use crate::report::Verdict;
 
-const EVERYDAY: &str = "namespace proxy digits replicas min-dist level degradation at-most \
-                        max-load spread tolerance drain hold hold-base output";
+const EVERYDAY: &str = "rules namespace proxy digits replicas min-dist level degradation at-most \
+                        max-load spread tolerance drain hold hold-base remove output";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:

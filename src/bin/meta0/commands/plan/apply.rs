@@ -34,7 +34,7 @@ pub(crate) struct ApplyArgs {
     output: Output,
 
     /// Write only the changed bases, for a merge by meta0
-    #[arg(long, help_heading = "Output")]
+    #[arg(long, help_heading = "Output", hide_short_help = true)]
     partial: bool,
 
     #[command(flatten)]

@@ -35,7 +35,7 @@ Example: undo the finished changes of an interrupted plan:
 
 #[derive(Debug, Args)]
 #[command(mut_arg("mapping", |mapping| mapping.help("Current mapping; - is standard input")))]
-#[command(mut_args(|option| order(option, "mapping services plan steps namespace proxy output")))]
+#[command(mut_args(|option| order(option, "mapping services plan namespace proxy output format")))]
 pub(crate) struct RestUndoArgs {
     #[command(flatten)]
     file: PlanFileArgs,
@@ -43,7 +43,9 @@ pub(crate) struct RestUndoArgs {
     #[command(flatten)]
     _location: Hidden<LocationArgs>,
 
-    /// Current services, needed for --steps; - is standard input
+    /// Current services; - is standard input
+    ///
+    /// They are needed for --steps.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
     services: Option<Input>,
 

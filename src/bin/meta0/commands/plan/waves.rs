@@ -16,7 +16,7 @@ const HELP: &str = "\
 Example:
   meta0 plan waves plan.json --mapping mapping.json --dir waves";
 
-/// Write two mapping files for each wave: one with its changes, and one that undoes them.
+/// Write two mapping files for each wave: one makes its changes, one undoes them.
 ///
 /// Each file has only the bases that the wave changes: wave-0001.json as they are after the wave,
 /// and wave-0001.rollback.json as they are before it.
