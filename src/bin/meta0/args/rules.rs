@@ -5,6 +5,7 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::{env, fmt};
 
+use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::{
     Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
@@ -12,7 +13,9 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight};
+use crate::args::{
+    Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight, whole,
+};
 use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
@@ -47,22 +50,26 @@ pub(crate) struct RuleArgs {
     pub(crate) replicas: Option<u16>,
 
     /// Number of hex digits that name a base: `ns.meta1_digits` of the namespace [default: 4]
-    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    #[arg(long, value_name = "N", value_parser = whole::<Digits>, allow_negative_numbers = true)]
     pub(crate) digits: Option<Digits>,
 
     /// Put replicas of a base on different volumes (1), hosts (2), racks (3) or sites (4)
     /// [default: 1]
-    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    #[arg(long, value_name = "N", value_parser = whole::<MinDist>, allow_negative_numbers = true)]
     pub(crate) min_dist: Option<MinDist>,
 
     /// Give all domains of this level equal loads. With `cluster`, each service gets a load by its
     /// weight, wherever it is [default: level of --min-dist]
-    #[arg(long, visible_alias = "balanced-level", value_name = "LEVEL", value_parser = load_level())]
+    ///
+    /// OpenIO's name for this option is --balanced-level, which works too.
+    #[arg(long, alias = "balanced-level", value_name = "LEVEL", value_parser = load_level())]
     pub(crate) level: Option<LoadLevel>,
 
     /// Keep the quorum of every base if any N domains of --level fail. `auto` is the maximum: 1
     /// with 3 replicas, 2 with 5 [default: 0]
-    #[arg(long, visible_alias = "acceptable-degradation", value_name = "N|auto")]
+    ///
+    /// OpenIO's name for this option is --acceptable-degradation, which works too.
+    #[arg(long, alias = "acceptable-degradation", value_name = "N|auto")]
     #[arg(allow_negative_numbers = true)]
     pub(crate) degradation: Option<Degradation>,
 
@@ -80,6 +87,7 @@ pub(crate) struct RuleArgs {
     /// hosts as a bootstrap does. Without it, plans do this only where it costs no move
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true", hide_possible_values = true)]
+    #[arg(value_parser = BoolishValueParser::new())]
     pub(crate) spread: Option<bool>,
 
     /// How far a load may be outside its fair share: 0.05, 5% or 1/20 [default: 0]
