@@ -49,10 +49,10 @@ impl<'a> Pairs<'a> {
         }
         receivers.first()?;
         let is_receiver = |host: &u16| receivers.iter().any(|it| it.host == *host);
-        let receives: Vec<_> = hosts.iter().map(is_receiver).collect();
+        let by_place: Vec<_> = hosts.iter().map(is_receiver).collect();
         let mut pairs = Self { hosts, receivers };
         for row in solver.bases.rows.chunks_exact(solver.bases.width) {
-            for &place in row.iter().filter(|it| receives.get(it.index()) == Some(&true)) {
+            for &place in row.iter().filter(|it| by_place.get(it.index()) == Some(&true)) {
                 pairs.add(row, place, 1);
             }
         }

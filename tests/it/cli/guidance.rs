@@ -72,7 +72,7 @@ fn a_plan_shows_the_bases_that_start_empty() {
     let plan: Value =
         serde_json::from_slice(&fs::read(folder.path().join("p.json")).unwrap()).unwrap();
     let shown = run(&folder, "plan show p.json");
-    let line = shown.lines().find(|line| line.contains(" empty")).expect(&shown);
+    let line = shown.lines().find(|line| line.starts_with("dead ")).expect(&shown);
     for base in plan["starting_empty"].as_array().unwrap() {
         assert!(line.contains(base.as_str().unwrap()), "{shown}");
     }

@@ -20,7 +20,7 @@ use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
 use crate::notes::Note;
-use crate::notes::services::gone_note;
+use crate::notes::gone::gone_note;
 use crate::output::{Named, SOURCE};
 use crate::topology::{find_service, with_changed};
 use crate::words::{escaped, if_any, quoted_option, quoted_path};

@@ -20,7 +20,7 @@ use crate::words::{caps_text, if_any, plural, quoted_path};
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
-  meta0 rules --digits 4 --replicas 3 --min-dist 2 > rules.json
+  meta0 rules --digits 4 --replicas 3 --min-dist 2 -o rules.json
   meta0 compare --from-rules rules.json --rules rules.json --replicas 5 \\
     --services services.json --mapping mapping.json";
 

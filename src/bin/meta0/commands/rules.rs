@@ -12,7 +12,7 @@ const EVERYDAY: &str = "rules namespace proxy digits replicas min-dist level deg
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:
-  meta0 rules --digits 4 --replicas 3 --min-dist 2 --drain par1.r01 > rules.json
+  meta0 rules --digits 4 --replicas 3 --min-dist 2 --drain par1.r01 -o rules.json
   meta0 rebalance --services services.json --mapping mapping.json --rules rules.json
 
 Example: add a drained host to that file:

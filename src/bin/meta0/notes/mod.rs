@@ -1,8 +1,7 @@
-//! Notes: lines of a report or an error, each with an optional hint. `services.rs` and
-//! `locations.rs` make those about a list of services, `plan.rs` those about a plan, `options.rs`
-//! those about options without effect, and `meta0.rs` and `running.rs` those about a running
-//! namespace.
+//! Notes: lines of a report or an error, each with an optional hint. Each file makes those about one
+//! subject.
 
+pub(crate) mod gone;
 pub(crate) mod locations;
 pub(crate) mod meta0;
 pub(crate) mod options;

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU16;
-use std::slice;
 
 use meta0::{
-    CheckReport, Digits, Level, Naming, Ratio, Rules, Service, ServiceIndex, Shares, Topology,
+    CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Shares, Topology,
 };
 
 use crate::input::Cluster;
@@ -17,7 +16,7 @@ use crate::notes::locations::{
 use crate::notes::options::{GivenCaps, host_option_note, loose_rule_notes};
 use crate::price::times;
 use crate::topology::{has_level, take_domains, with_changed};
-use crate::words::{agree, caps_text, first_names, plural, quoted_option, sorted_names};
+use crate::words::{agree, caps_text, first_names, plural, sorted_names};
 
 /// The notes about a list of services.
 pub(crate) fn service_notes(
@@ -46,21 +45,6 @@ pub(crate) fn service_notes(
     notes.extend(host_option_note(cluster).into_iter().chain(loose_rule_notes(caps, rules)));
     notes.extend(unequal_loads(&cluster.topology, digits, rules));
     notes
-}
-
-/// A note about the names in a rules file that the cluster no longer has.
-pub(crate) fn gone_note(file: &str, gone: &[String], naming: Naming<'_>) -> Option<Note> {
-    let remove = quoted_option("--remove", gone.first()?);
-    let similar = gone.iter().find_map(|name| {
-        let similar = naming.all("", slice::from_ref(name)).err()?.similar;
-        (!similar.is_empty()).then(|| format!("; {name} resembles {}", similar.join(", ")))
-    });
-    let (names, similar) = (first_names(gone), similar.unwrap_or_default());
-    let text = format!("{file} names {names}, which the list of services lacks{similar}");
-    let hint = format!(
-        "such a name has no effect. `meta0 rules --rules FILE {remove} -o FILE` takes it out"
-    );
-    Some(Note::with_hint("gone", text, hint))
 }
 
 /// A note about services that hold replicas and are missing from the list. Those in `expected` are

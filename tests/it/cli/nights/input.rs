@@ -120,7 +120,7 @@ fn the_digits_are_forgotten_or_too_many() {
 #[test]
 fn the_digits_are_forgotten_where_three_services_hold_all() {
     let folder = cluster("a b c d", &circle(0, "a b c", 3));
-    refused(&folder, "rebalance", "--digits ", "--digits N");
+    refused(&folder, "rebalance", "the digits ", "--digits N");
     _ = planned(&folder, "rebalance --digits 4", 4);
     _ = planned(&folder, "rebalance --digits 0", 0);
 }
