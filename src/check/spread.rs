@@ -166,7 +166,12 @@ impl<'a> CappedServices<'a> {
         let (mut crowded, mut places) = (Vec::new(), Vec::new());
         // The bases by the number of levels at which they are confined.
         let mut by_depth = [0; 5];
+        let apart = Apart::new(self, &name_places);
         for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
+            if apart.holds_for(row) {
+                by_depth[apart.depth] += 1;
+                continue;
+            }
             locate(row, &name_places, &mut places);
             if self.is_crowded(&places) {
                 crowded.push(base);
@@ -190,6 +195,46 @@ impl<'a> CappedServices<'a> {
             before = std::array::from_fn(|level| if level < depth { before[level] + 1 } else { 0 });
             (0..depth).any(|level| before[level] >= caps[level])
         })
+    }
+}
+
+/// A quick test for the usual base: its replicas are up, and in different domains of the coarsest
+/// level that has several. No cap can crowd it.
+struct Apart {
+    /// The number of levels above this one.
+    depth: usize,
+    /// The most replicas that the caps of these levels allow.
+    most: usize,
+    /// For each name, a bit for its domain. 0 if it is unknown or down. Domains can share a bit.
+    bits: Vec<u64>,
+}
+
+impl Apart {
+    fn new(services: &CappedServices<'_>, name_places: &[Place]) -> Self {
+        let topology = services.topology;
+        let is_divided = |level: &Level| topology.domains(*level).len() > 1;
+        let level = Level::ALL.into_iter().find(is_divided).unwrap_or(Level::Volume);
+        let caps = services.services.iter().take(1).flat_map(|it| &it.caps[..level.index()]);
+        let bit = |place: &Place| {
+            let service = *topology.by_location().get(place.index())?;
+            topology.at(service).is_up().then(|| 1 << (topology.domain_at(level, service) % 64))
+        };
+        Self {
+            depth: level.index(),
+            most: caps.min().map_or(usize::MAX, |&cap| cap.into()),
+            bits: name_places.iter().map(|place| bit(place).unwrap_or(0)).collect(),
+        }
+    }
+
+    #[inline]
+    fn holds_for(&self, row: &[Name]) -> bool {
+        let mut taken = 0;
+        let is_alone = |name: &Name| {
+            let (bit, before) = (self.bits[name.index()], taken);
+            taken |= bit;
+            taken != before
+        };
+        (2..=self.most).contains(&row.len()) && row.iter().all(is_alone)
     }
 }
 
