@@ -161,9 +161,9 @@ impl From<Keys> for RulesFile {
             level => (None, level.is_some()),
         };
         Self {
-            at_most, cluster_level, decimal_weight, degradation, digits, drained, held, held_bases,
-            level, min_dist, namespace, proxies, replicas, spread, tolerance, weight, weight_from,
-            at_most_in, max_load,
+            at_most, at_most_in, cluster_level, decimal_weight, degradation, digits, drained, held,
+            held_bases, level, max_load, min_dist, namespace, proxies, replicas, spread, tolerance,
+            weight, weight_from,
         }
     }
 }
@@ -179,8 +179,8 @@ impl From<RulesFile> for Keys {
         let levels = at_most.or_else(|| (!domains.is_empty()).then(BTreeMap::new));
         let at_most = levels.map(|levels| Caps { levels, domains });
         Self {
-            at_most, degradation, digits, drained, held, held_bases, level, min_dist, namespace,
-            proxies, replicas, spread, tolerance, weight, weight_from, max_load,
+            at_most, degradation, digits, drained, held, held_bases, level, max_load, min_dist,
+            namespace, proxies, replicas, spread, tolerance, weight, weight_from,
         }
     }
 }

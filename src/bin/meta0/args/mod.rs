@@ -4,13 +4,13 @@
 //! The doc comment of an argument is its help text. An option that OpenIO also has keeps OpenIO's
 //! name.
 
+mod caps;
 mod confirm;
 mod input;
 mod output;
 mod rules;
 
-use std::collections::BTreeMap;
-use std::num::{NonZeroU16, NonZeroU32};
+use std::num::NonZeroU32;
 use std::str::FromStr;
 
 use clap::builder::{
@@ -19,6 +19,7 @@ use clap::builder::{
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
 use meta0::{DecimalWeight, Level, LocationError, Rules, RulesError};
 
+pub(crate) use self::caps::{Caps, at_most};
 pub(crate) use self::confirm::{
     ConfirmArgs, DIGITS, Dead, Inspection, Inspector, Unknown, inspect, require_level,
 };
@@ -174,40 +175,6 @@ pub(crate) fn max_load(text: &str) -> Result<(String, NonZeroU32), &'static str>
         (name, Ok(number)) if !name.is_empty() => Ok((name.to_owned(), number)),
         _ => Err("expected a number of bases above 0, like 5000 for all services or host1=3000"),
     }
-}
-
-const EXPECTED: &str = "expected a maximum for some levels or locations, like site=2,host=1 or \
-                        main=2,backup=1, or for all four levels, like 2.2.1.1";
-
-/// The maximum number of replicas of a base in a domain.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Caps {
-    pub(crate) levels: BTreeMap<Level, u16>,
-    pub(crate) domains: BTreeMap<String, NonZeroU16>,
-}
-
-pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
-    let mut parts: Vec<_> = text.split(',').map(str::to_owned).collect();
-    // 2.2.1.1 stands for site=2,rack=2,host=1,volume=1.
-    let numbers: Vec<_> = text.split('.').collect();
-    if numbers.len() == Level::ALL.len() && !text.contains('=') {
-        let levels = Level::ALL.iter().zip(numbers);
-        parts = levels.map(|(level, number)| format!("{level}={number}")).collect();
-    }
-    let mut caps = Caps::default();
-    for part in &parts {
-        let (name, cap) = part.rsplit_once('=').filter(|it| !it.0.is_empty()).ok_or(EXPECTED)?;
-        let (name, cap) = (name.trim(), whole::<NonZeroU16>(cap));
-        let cap = cap.map_err(|_| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
-        let is_repeated = match parse_level(name) {
-            Ok(level) => caps.levels.insert(level, cap.get()).is_some(),
-            Err(_) => caps.domains.insert(name.to_owned(), cap).is_some(),
-        };
-        if is_repeated {
-            return Err(format!("{name} has two numbers: expected one"));
-        }
-    }
-    Ok(caps)
 }
 
 /// Parses the path of a rules file. `-` is a file name here: standard input is reserved for the

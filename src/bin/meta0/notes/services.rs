@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU16;
 
-use meta0::{
-    CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Shares, Topology,
-};
+use meta0::{CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Shares, Topology};
 
 use crate::input::Cluster;
 use crate::notes::Note;

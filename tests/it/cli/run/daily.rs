@@ -45,6 +45,11 @@ fn the_daily_jobs_work_in_their_order() {
         let title = section.lines().next().unwrap();
         match title {
             "Move bases to new services" => {
+                // The services load the first mapping when they start, or within a minute.
+                for service in &SERVICES[..4] {
+                    lab.server.namespace().stop(service);
+                    lab.server.namespace().start(service);
+                }
                 lab.write_to_all_bases();
                 lab.server.namespace().start("e:1");
                 lab.server.namespace().start("f:1");
