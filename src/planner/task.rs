@@ -62,15 +62,20 @@ impl<'a> Task<'a> {
         topology: &'a Topology,
         goal: Goal,
     ) -> Result<Self, RebalanceError> {
-        let task = Self::prepare(mapping, topology, goal)?;
-        if task.fits_max_loads() {
-            return Ok(task);
+        if !topology.has_max_loads() {
+            return Self::prepare(mapping, topology, goal);
         }
-        let fits = |raised: &Topology| {
-            Task::prepare(mapping, raised, task.goal.clone()).is_ok_and(|it| it.fits_max_loads())
+        let mut proof = match Self::prepare(mapping, topology, goal.clone()) {
+            Ok(task) if task.fits_max_loads() => return Ok(task),
+            Ok(task) => Unsatisfiable::overloaded(&task.topology, goal.rules(), 0),
+            // The maximum that the shares need can be too small beside fixed replicas.
+            Err(RebalanceError::Unsatisfiable(proof)) if proof.max_load.is_some() => proof,
+            Err(error) => return Err(error),
         };
-        let needed = topology.smallest_max_load(mapping.num_bases(), fits);
-        let proof = Unsatisfiable::overloaded(&task.topology, task.goal.rules(), needed);
+        let fits = |raised: &Topology| {
+            Task::prepare(mapping, raised, goal.clone()).is_ok_and(|it| it.fits_max_loads())
+        };
+        proof.max_load = Some(topology.smallest_max_load(mapping.num_bases(), fits));
         Err(RebalanceError::Unsatisfiable(proof))
     }
 
