@@ -163,21 +163,42 @@ impl PrefixMapping {
     ) -> Result<Plan, DecommissionError> {
         let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
         let goal = Goal::Decommission { services, options: options.clone() };
-        let task = Task::new(self, topology, goal).map_err(DecommissionError::from_rebalance)?;
-        let is_leaving = |&name: &Name| task.roles.role(task.ids.id(name)) == Role::Leaving;
-        let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
-        if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
-            return Err(DecommissionError::NotHeld { base });
-        }
-        let survey = task.survey();
-        if survey.broken.iter().any(|broken| broken.stuck > 0) {
-            return Err(nowhere_to_go(&task, &survey));
-        }
+        let task = match Task::new(self, topology, goal.clone()) {
+            Err(RebalanceError::Unsatisfiable(
+                proof @ Unsatisfiable { max_load: Some(needed), .. },
+            )) => {
+                // The error may name a maximum only if nothing else is in the way.
+                if let Ok(task) = Task::new(self, &topology.with_max_loads_raised(needed), goal) {
+                    survey_freed(&task, options)?;
+                }
+                return Err(DecommissionError::Unsatisfiable(proof));
+            }
+            task => task.map_err(DecommissionError::from_rebalance)?,
+        };
+        let survey = survey_freed(&task, options)?;
         let solution = solve(&task, survey)?;
         // Only the optimal strategy yields a certificate.
         let proof = solution.complete.is_some().then(|| task.prove(&solution));
         Ok(task.plan(solution.changes, proof))
     }
+}
+
+/// Surveys the mapping. Fails unless each named base frees a replica, and the caps leave each freed
+/// replica a place.
+fn survey_freed<'a>(
+    task: &'a Task<'_>,
+    options: &DecommissionOptions,
+) -> Result<Survey<'a>, DecommissionError> {
+    let is_leaving = |&name: &Name| task.roles.role(task.ids.id(name)) == Role::Leaving;
+    let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
+    if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
+        return Err(DecommissionError::NotHeld { base });
+    }
+    let survey = task.survey();
+    if survey.broken.iter().any(|broken| broken.stuck > 0) {
+        return Err(nowhere_to_go(task, &survey));
+    }
+    Ok(survey)
 }
 
 /// The bases with a freed replica that no service can take, grouped by reason.

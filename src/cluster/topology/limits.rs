@@ -9,7 +9,6 @@ use std::sync::Arc;
 use super::{Domain, Topology, TopologyError};
 use crate::cluster::location::Level;
 use crate::cluster::rules::Rules;
-use crate::cluster::service::Service;
 
 /// The caps of single domains.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -110,9 +109,18 @@ impl Topology {
         move |domain| self.named_cap(rules, level, domain).map_or(common, |own| own.min(common))
     }
 
-    /// Whether a service has a [maximum load](Service::with_max_load).
+    /// Whether a service has a [maximum load](crate::Service::with_max_load).
     pub(crate) fn has_max_loads(&self) -> bool {
         self.services.iter().any(|service| service.max_load().is_some())
+    }
+
+    /// The same topology, in which all maximum loads below `least` rise to it.
+    pub(crate) fn with_max_loads_raised(&self, least: u64) -> Self {
+        let least = NonZeroU32::new(u32::try_from(least).unwrap_or(u32::MAX));
+        self.with_each(self.by_location(), |service| {
+            let most = service.max_load().and_then(|most| Some(most).max(least));
+            service.with_max_load(most)
+        })
     }
 
     /// The smallest number to which all lower maximum loads have to rise, so that `fits` accepts
@@ -121,12 +129,7 @@ impl Topology {
         let (mut too_small, mut enough) = (1, u32::try_from(bases).unwrap_or(u32::MAX));
         while too_small + 1 < enough {
             let middle = u32::midpoint(too_small, enough);
-            let raise = |service: Service| {
-                let most =
-                    service.max_load().and_then(|most| Some(most).max(NonZeroU32::new(middle)));
-                service.with_max_load(most)
-            };
-            if fits(&self.with_each(self.by_location(), raise)) {
+            if fits(&self.with_max_loads_raised(middle.into())) {
                 enough = middle;
             } else {
                 too_small = middle;
