@@ -8,9 +8,9 @@
 //!
 //! # Algorithm
 //!
-//! 1. Each replica on an old service goes to the new service of the same rank. There are three
-//!    exceptions: the base has enough replicas without it, it already has one there, or a domain
-//!    would be over its cap.
+//! 1. Each replica on an old service goes to the new service of the same rank. There are four
+//!    exceptions: the base has enough replicas without it, it already has one there, a domain
+//!    would be over its cap, or the new service is at its maximum load.
 //! 2. This mapping is rebalanced with the old services drained. So replicas without a new place get
 //!    one, and all other problems are corrected, with the fewest moves from there.
 //! 3. The changes of both steps together are put in an order that breaks no rule.
@@ -19,7 +19,8 @@
 //! moves, the proof of this rebalance is valid for both.
 //!
 //! With [`ReplaceOptions::only`], step 2 is a decommission of the old services. The plan then is a
-//! decommission with a strategy of its own, and is verified as one.
+//! decommission with a strategy of its own, and is verified as one. If step 1 leaves the other
+//! replicas no room under the maximum loads, the decommission places all of them.
 
 use std::collections::BTreeSet;
 
@@ -153,13 +154,14 @@ impl PrefixMapping {
         if goal.limits_moves() {
             return Err(ReplaceError::Limited);
         }
-        let task = Task::new(self, topology, goal)?;
-        let pairs = Pairs::new(&task, topology, &names)?;
         if options.only {
-            Ok(pairs.plan_alone(self, topology, &rebalance)?)
-        } else {
-            Ok(pairs.plan_with_rebalance(&task, topology, &rebalance)?)
+            // This task only resolves the names, so its rebalance doesn't have to fit.
+            let unlimited = topology.with_each(topology.by_location(), |it| it.with_max_load(None));
+            let task = Task::new(self, &unlimited, goal)?;
+            return Ok(Pairs::new(&task, topology, &names)?.plan_alone(self, topology, &rebalance)?);
         }
+        let task = Task::new(self, topology, goal)?;
+        Ok(Pairs::new(&task, topology, &names)?.plan_with_rebalance(&task, topology, &rebalance)?)
     }
 }
 
@@ -256,10 +258,16 @@ impl<'a> Pairs<'a> {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Plan, DecommissionError> {
-        let solve = |task: &Task<'_>, _: Survey<'_>| {
+        let solve = |task: &Task<'_>, survey: Survey<'_>| {
             let exchanged = self.exchange(task, topology, options);
             let rest = self.decommission_options(&exchanged, options);
-            let rest = exchanged.decommission(topology, &self.old, &rest)?;
+            let rest = match exchanged.decommission(topology, &self.old, &rest) {
+                // The exchange has filled a new service that other replicas need.
+                Err(DecommissionError::Unsatisfiable(_)) => {
+                    return Ok(task.solve(survey).changes.into());
+                }
+                rest => rest?,
+            };
             let after = exchanged.apply(&rest).expect("the plan is for this mapping");
             Ok(task.changes_to(&after).into())
         };
