@@ -201,7 +201,8 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         loads += [n for _, n in placed]
     served, fixed, loads = at(choice), at(fixed), at(fixed + loads)
     had = at(n for row in before for n in {*row}) if limited else fixed
-    require(all(loads[x] <= max(top(x), had[x]) for x in bands), "a load is above its maximum")
+    has = at(n for row in after for n in {*row} & choice)  # A name that stands twice counts once.
+    require(all(has[x] <= max(top(x), had[x]) for x in bands), "a load is above its maximum")
     for x, (low, high) in bands.items():
         slope, most = p[x] - p[x[:-1]], min(total, max(top(x) - fixed[x], 0)) if x in served else 0
         turns = {0, most, low - fixed[x], high - fixed[x]}
