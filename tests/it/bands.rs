@@ -3,7 +3,7 @@
 //! Everything rises from 0, each thing at the pace of its weight, until a set of things has
 //! all that the rules let it hold; that set stands still, and the others rise on. First the
 //! units rise, all of weight 1, then the services inside each unit. The limits are those of the
-//! domains of all levels, by a recount of what a base may have in each.
+//! domains of all levels, by a recount of what the bases may have in each, and the maximum loads.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +12,7 @@ use std::ops::{Add, Mul, Sub};
 
 use meta0::{Band, Digits, Level, Ratio, Rules, Service, Tolerance, Topology};
 
-use crate::judge::cap;
+use crate::judge::{cap, named_cap};
 
 /// A fraction of its own, so that nothing of the library's is trusted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -157,27 +157,55 @@ pub(crate) fn cut<'a>(services: &[&'a Service], level: Level) -> Vec<Vec<&'a Ser
     domains.into_values().collect()
 }
 
-/// The most replicas of a base that services alike down to a level may hold,
-/// or any services when no level is given.
-fn capacity(services: &[&Service], level: Option<Level>, rules: Rules) -> usize {
-    let finer = level.map_or(0, |level| level.index() + 1);
-    let inside = match Level::ALL.get(finer) {
-        Some(&finer) => {
-            let domains = cut(services, finer).into_iter();
-            domains.map(|domain| capacity(&domain, Some(finer), rules)).sum()
-        }
-        None => services.len(),
-    };
-    level.map_or(inside, |level| inside.min(cap(rules, level)))
+/// The rules, with the caps of named domains, for a number of bases.
+#[derive(Clone, Copy)]
+struct Room<'a> {
+    named: &'a [(&'a str, usize)],
+    rules: Rules,
+    bases: usize,
+}
+
+impl Room<'_> {
+    /// The most replicas that services alike down to a level may hold, or any services when no
+    /// level is given.
+    fn of(self, services: &[&Service], level: Option<Level>) -> usize {
+        let finer = level.map_or(0, |level| level.index() + 1);
+        let inside = match Level::ALL.get(finer) {
+            Some(&finer) => cut(services, finer).iter().map(|it| self.of(it, Some(finer))).sum(),
+            None => services.iter().map(|service| self.of_service(service)).sum(),
+        };
+        let Some(level) = level else { return inside };
+        let named = named_cap(self.named, services[0], level).unwrap_or(usize::MAX);
+        inside.min(self.bases * cap(self.rules, level).min(named))
+    }
+
+    /// A service holds a base once.
+    fn of_service(self, service: &Service) -> usize {
+        service.max_load().map_or(self.bases, |most| self.bases.min(most.get() as usize))
+    }
+
+    fn is_enough(self, services: &[Service]) -> bool {
+        self.of(&available(services), None) >= self.bases * usize::from(self.rules.replicas())
+    }
+}
+
+/// The caps of the named domains of a topology.
+pub(crate) fn named_caps(topology: &Topology) -> Vec<(&str, usize)> {
+    topology.at_most().map(|(name, cap)| (name, cap.get().into())).collect()
 }
 
 fn available(services: &[Service]) -> Vec<&Service> {
     services.iter().filter(|service| service.is_up() && service.score() > 0).collect()
 }
 
-/// Whether a base can have all its replicas on these services.
+/// Whether a base can have all its replicas on these services, if no named domain has a cap.
 pub(crate) fn is_satisfiable(services: &[Service], rules: Rules) -> bool {
-    capacity(&available(services), None, rules) >= usize::from(rules.replicas())
+    Room { named: &[], rules, bases: 1 }.is_enough(services)
+}
+
+/// Whether so many bases can have all their replicas in a topology.
+pub(crate) fn has_room(topology: &Topology, rules: Rules, bases: usize) -> bool {
+    Room { named: &named_caps(topology), rules, bases }.is_enough(topology.services())
 }
 
 /// The limits of the domains of some levels, on parts of which each is inside
@@ -186,16 +214,15 @@ fn limits(
     services: &[&Service],
     parts: &[Vec<&Service>],
     levels: &[Level],
-    bases: usize,
-    rules: Rules,
+    room: Room<'_>,
 ) -> Vec<Limit> {
     let limit = |(level, domain): (Level, Vec<&Service>)| {
         let addresses: BTreeSet<_> = domain.iter().map(|service| service.address()).collect();
         let is_inside = |part: &usize| addresses.contains(parts[*part][0].address());
-        let most = capacity(&domain, Some(level), rules).min(rules.replicas().into());
+
         Limit {
             things: (0..parts.len()).filter(is_inside).collect(),
-            room: Exact::whole(bases * most),
+            room: Exact::whole(room.of(&domain, Some(level))),
         }
     };
     let domains = |&level: &Level| cut(services, level).into_iter().map(move |part| (level, part));
@@ -210,6 +237,7 @@ pub(crate) fn shares(
     rules: Rules,
 ) -> Option<BTreeMap<&str, Exact>> {
     let bases = digits.count();
+    let room = Room { named: &named_caps(topology), rules, bases };
     let available = available(topology.services());
     let (units, coarse) = if rules.is_cluster_level() {
         (vec![available.clone()], 0)
@@ -219,13 +247,15 @@ pub(crate) fn shares(
     let (coarse, fine) = Level::ALL.split_at(coarse);
     let total = Exact::whole(bases * usize::from(rules.replicas()));
     let alike = vec![1; units.len()];
-    let of_units = fill(&alike, limits(&available, &units, coarse, bases, rules), total)?;
+    let of_units = fill(&alike, limits(&available, &units, coarse, room), total)?;
     let mut shares = BTreeMap::new();
     for (unit, total) in units.iter().zip(of_units) {
         let alone: Vec<_> = unit.iter().map(|service| vec![*service]).collect();
-        let mut limits = limits(unit, &alone, fine, bases, rules);
-        // A service holds a base once.
-        let one = |thing| Limit { things: [thing].into(), room: Exact::whole(bases) };
+        let mut limits = limits(unit, &alone, fine, room);
+        let one = |at: usize| Limit {
+            things: [at].into(),
+            room: Exact::whole(room.of_service(unit[at])),
+        };
         limits.extend((0..unit.len()).map(one));
         let weights: Vec<_> = unit.iter().map(|service| service.weight().get().into()).collect();
         let parts = fill(&weights, limits, total)?;
@@ -257,7 +287,14 @@ impl Bands {
             floor: (share * (one - off)).floor(),
             ceil: (share * (one + off)).ceil(),
         };
-        let services = topology.services().iter().map(|service| band(share(service))).collect();
+        let of_service = |service: &Service| {
+            let Band { floor, ceil } = band(share(service));
+            Band {
+                floor,
+                ceil: service.max_load().map_or(ceil, |most| ceil.min(most.get().into())),
+            }
+        };
+        let services = topology.services().iter().map(of_service).collect();
         let domains = Level::ALL.map(|level| {
             let sum = |domain| {
                 let members = topology.members(domain).iter();
@@ -301,6 +338,18 @@ mod tests {
         assert_eq!(of(1, Level::Site), [3, 1, 2, 1].map(sevenths));
         assert_eq!(of(3, Level::Site), [16, 8, 16, 8].map(Exact::whole));
         assert_eq!(of(3, Level::Host), [12; 4].map(Exact::whole));
+    }
+
+    #[test]
+    fn named_caps_and_maximum_loads_leave_the_rest_to_the_others() {
+        let of = |text| -> Option<Vec<Exact>> {
+            let rules = Rules::new(2).unwrap();
+            Some(shares(&topology(text), digits(1), rules)?.into_values().collect())
+        };
+        let whole = |shares: [usize; 4]| Some(shares.map(Exact::whole).to_vec());
+        assert_eq!(of("a=h1.v<2 b=h1.w c=h1.x d=h2.v"), whole([2, 10, 10, 10]));
+        assert_eq!(of("a=h1.v<2 b=h1.w c=h1.x d=h2.v @h1=1"), whole([2, 7, 7, 16]));
+        assert_eq!(of("a=h1.v b=h1.w c=h1.x d=h2.v<15 @h1=1"), None);
     }
 
     #[test]

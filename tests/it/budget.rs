@@ -47,7 +47,7 @@ fn assert_least_to_mend(budget: &Budget, of_curve: usize) {
 
 /// Whether some loads are no further from their bands than those of an instance.
 fn is_harmless(instance: &Instance, loads: &[u64]) -> bool {
-    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance).unwrap();
     let before = judge::loads(&mapping.resolve(topology), topology);
     let [before, after] = [&*before, loads].map(|loads| {
@@ -131,7 +131,7 @@ fn a_budget_each_night_leads_to_the_goal_by_hardly_more_moves() {
                 break;
             }
         }
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         if mapping.rebalance(topology, &options(&instance)).unwrap().is_empty() {
             assert_valid_and_balanced(mapping, topology, *rules, *tolerance);
         } else {
@@ -174,7 +174,7 @@ fn what_a_forged_budget_proves_is_true() {
     let (mut accepted, mut refused) = (0, 0);
     for_all(400, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
-        let honest = plan(&instance, 1 + usize::try_from(seed % 9).unwrap());
+        let honest = plan(&instance, 1 + instance.picks.max_moves % 9);
         if honest.is_empty() {
             return;
         }

@@ -111,15 +111,15 @@ impl Cases {
 }
 
 /// Rebalances of every kind, with services and bases held, services drained, and limits.
-fn rebalances(instance: &Instance, seed: u64) -> Vec<(&'static str, Plan)> {
-    let Instance { topology, mapping, rules, tolerance } = instance;
-    let services = instance.some_services(seed);
+fn rebalances(instance: &Instance) -> Vec<(&'static str, Plan)> {
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
+    let services = instance.some_services();
     let (held, drained) = services.split_at(services.len() / 2);
     let whole = RebalanceOptions::new(*rules).tolerance(*tolerance);
     let drain = whole.clone().drain(drained);
     let holding = drain.clone().hold(held);
-    let crowded = whole.clone().hold(instance.far_services(seed)).drain(instance.near_one(seed));
-    let hold_bases = holding.clone().hold_bases(instance.some_bases(seed));
+    let crowded = whole.clone().hold(instance.far_services()).drain(instance.near_one());
+    let hold_bases = holding.clone().hold_bases(instance.some_bases());
     let limit = |options: &RebalanceOptions| options.clone().max_moves(3);
     let limit_each = |options: &RebalanceOptions| options.clone().max_moves_per_base(1);
     let by_weight = rules.degradation(0).unwrap().cluster_level();
@@ -142,9 +142,9 @@ fn rebalances(instance: &Instance, seed: u64) -> Vec<(&'static str, Plan)> {
 
 /// Decommissions by each strategy, of whole services or of some bases.
 fn decommissions(instance: &Instance, seed: u64) -> Vec<(&'static str, Plan)> {
-    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let leavers = instance.leavers(seed);
-    let held = if seed.is_multiple_of(2) { instance.some_services(seed) } else { Vec::new() };
+    let held = if seed.is_multiple_of(2) { instance.some_services() } else { Vec::new() };
     let names: Vec<_> = leavers.services.iter().map(String::as_str).collect();
     let strategies = [
         ("leaving", Strategy::Optimal),
@@ -192,10 +192,10 @@ fn both_verifiers_count_no_more_replicas_than_there_are() {
 fn both_verifiers_accept_honest_plans() {
     let mut cases = Cases::new("honest");
     for_all(150, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-        let instance = if seed % 3 == 0 { instance.with_put_locked(seed) } else { instance };
+        let instance = if seed % 3 == 0 { instance.with_put_locked() } else { instance };
         let Instance { topology, mapping, .. } = &instance;
         let resolved = mapping.resolve(topology);
-        let mut plans = rebalances(&instance, seed);
+        let mut plans = rebalances(&instance);
         plans.extend(decommissions(&instance, seed));
         for (kind, plan) in plans {
             let mut add = |way, before: &PrefixMapping, plan: &Plan| {
@@ -253,9 +253,8 @@ fn both_verifiers_refuse_the_same_forged_plans_of_other_kinds() {
     for turn in 0..200_usize {
         let seed = 1_000 + turn as u64;
         let instance = Instance::satisfiable(seed, Size::SMALL);
-        let instance =
-            if seed.is_multiple_of(3) { instance.with_put_locked(seed) } else { instance };
-        let mut plans = rebalances(&instance, seed);
+        let instance = if seed.is_multiple_of(3) { instance.with_put_locked() } else { instance };
+        let mut plans = rebalances(&instance);
         plans.extend(decommissions(&instance, seed));
         plans.retain(|(_, plan)| !plan.is_empty());
         for (at, (kind, plan)) in plans.into_iter().enumerate() {

@@ -10,6 +10,7 @@ use meta0::{
 use serde_json::{Value, json};
 
 use crate::instance::{Instance, Size, for_all, instances};
+use crate::judge::{self, Rule};
 use crate::notation::{self, mapping, topology};
 
 /// Every base of one digit on the same services, but for those said.
@@ -261,7 +262,7 @@ fn full_report(instance: &Instance) -> CheckReport {
 fn a_breach_has_the_numbers_that_it_is_broken_by() {
     for_all(300, instances(Size::SMALL), |instance, _| {
         let report = full_report(&instance);
-        let Instance { topology, rules, .. } = instance;
+        let (Instance { topology, rules, .. }, caps) = (&instance, instance.caps());
         let locate = |name: &String| topology.service(topology.find(name)?).map(Service::location);
         let examples = BreachKind::ALL.into_iter().flat_map(|kind| report.examples(kind));
         for breach in examples {
@@ -280,14 +281,9 @@ fn a_breach_has_the_numbers_that_it_is_broken_by() {
                 }
                 BrokenRule::Degradation(over) | BrokenRule::Crowded(over) => {
                     let is_crowded = matches!(breach.kind(), BreachKind::Crowded);
-                    let degradation =
-                        (rules.get_level() == over.level).then(|| rules.degradation_cap());
-                    let cap = if is_crowded {
-                        rules.get_at_most(over.level)
-                    } else {
-                        degradation.flatten()
-                    };
-                    assert_eq!(cap, Some(over.cap));
+                    let rule = if is_crowded { Rule::AtMost } else { Rule::Degradation };
+                    let near = judge::find(topology, &breach.services()[0]).unwrap();
+                    assert_eq!(caps.by(rule, over.level, near), Some(over.cap.into()));
                     assert!(count > over.cap.into());
                     assert!(places.iter().all(|place| place.shares(places[0], over.level)));
                 }
@@ -329,6 +325,9 @@ fn a_report_serializes_with_names_and_locations() {
             });
             if let Some(service) = service.filter(|_| topology.has_weights()) {
                 told["weight"] = json!(service.weight());
+            }
+            if let Some(most) = service.and_then(Service::max_load) {
+                told["max_load"] = json!(most);
             }
             told
         });

@@ -14,7 +14,7 @@ fn an_answer_is_what_the_plans_are() {
     for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         let other = Instance::any(seed + 1, Size::SMALL).rules;
-        let from = RebalanceOptions::new(instance.rules).drain(instance.some_services(seed));
+        let from = RebalanceOptions::new(instance.rules).drain(instance.some_services());
         let to = RebalanceOptions::new(other).tolerance(instance.tolerance);
         let plan = mapping.rebalance(topology, &to);
         let comparison = match mapping.compare_rules(topology, &from, &to) {

@@ -101,11 +101,12 @@ fn a_base_to_mend_has_its_replicas_until_then() {
 
 #[test]
 fn a_curve_ends_where_the_plan_does_under_a_hold() {
-    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
-        let held = instance.some_services(seed);
-        let options = options(&instance).hold(held).hold_bases(instance.some_bases(seed));
-        let curve = instance.mapping.rebalance_curve(&instance.topology, &options).unwrap();
-        let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
+    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
+        let held = instance.some_services();
+        let options = options(&instance).hold(held).hold_bases(instance.some_bases());
+        let curve = instance.mapping.rebalance_curve(&instance.topology, &options);
+        let Some(plan) = instance.rebalance(&options) else { return assert!(curve.is_err()) };
+        let curve = curve.unwrap();
         assert_eq!(left(&curve).last().copied(), Some((plan.moves(), 0, 0)));
         let is_restricted = plan.goal().is_some_and(Goal::may_miss_bands);
         let is_proven = |point: &CurvePoint| point.certificate().is_some();

@@ -43,6 +43,9 @@ impl Request<'_> {
     fn judge(&self, mapping: &PrefixMapping, topology: &Topology, plan: &Plan, least: (u64, u64)) {
         let after = mapping.apply(plan).expect("a plan for this mapping").resolve(topology);
         let before = mapping.resolve(topology);
+        judge::assert_max_loads_kept(&before, &after, topology);
+        let drained = self.services.iter().copied().filter(|_| self.bases.is_none());
+        let caps = judge::Caps::draining(topology, before.digits(), self.rules, drained);
         for base in before.digits().bases() {
             let loses = |name: &&str| {
                 self.services.contains(name) && self.bases.is_none_or(|bases| bases.contains(&base))
@@ -53,7 +56,7 @@ impl Request<'_> {
             let is_freed = before.services_of(base).any(|name| loses(&name));
             if is_freed {
                 assert!(!after.services_of(base).any(|name| loses(&name)), "base {base} is freed");
-                let rules = judge::judge_row(after.services_of(base), topology, self.rules);
+                let rules = judge::judge_row(after.services_of(base), &caps);
                 assert_eq!(rules, Ok(()), "base {base}");
             }
             let [had, has] =
@@ -108,7 +111,7 @@ fn the_loads_are_as_close_as_the_oracles() {
     for (size, seeds) in [(Size::TINY, 2_000), (Size::SMALL, 4_000), (Size::MIDDLE, 100)] {
         for_all(seeds, satisfiable(size), |instance, seed| {
             let Leavers { services, bases } = instance.leavers(seed);
-            let Instance { topology, mapping, rules, tolerance } = instance;
+            let Instance { topology, mapping, rules, tolerance, .. } = instance;
             let (services, bases) = (names(&services), bases.as_deref());
             let request = Request { services: &services, bases, rules, tolerance };
             let plan = mapping.decommission(&topology, &services, &request.options());
@@ -228,7 +231,7 @@ fn strategies_choose_what_a_scan_of_all_services_does() {
     let mut planned = 0;
     for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
         let Leavers { services, bases } = instance.leavers(seed);
-        let Instance { topology, mapping, rules, tolerance } = instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = instance;
         let services = names(&services);
         let request = Request { services: &services, bases: bases.as_deref(), rules, tolerance };
         for strategy in [Strategy::FewestBases, Strategy::MostAvailability] {
@@ -277,7 +280,7 @@ fn a_choice_sees_who_leaves_who_stays_and_who_may_take() {
     let mut asked = 0;
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Leavers { services, bases } = instance.leavers(seed);
-        let Instance { topology, mapping, rules, tolerance } = instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = instance;
         let (resolved, bases) = (mapping.resolve(&topology), bases.as_deref());
         let leavers = names(&services);
         let request = Request { services: &leavers, bases, rules, tolerance };

@@ -11,7 +11,7 @@ use meta0::{Base, Level, PrefixMapping, Rules, Service, ServiceIndex, Tolerance,
 
 use crate::bands::Bands;
 use crate::instance::Instance;
-use crate::judge::{self, Standing};
+use crate::judge::{self, Caps, Standing};
 use crate::oracle::Restrictions;
 
 /// The most services that may get something.
@@ -20,6 +20,7 @@ const LIMIT: usize = 4;
 /// What may be placed, on which services; a set of them is a bit for each.
 struct Choices<'a> {
     topology: &'a Topology,
+    caps: Caps<'a>,
     /// The services that may get something.
     open: Vec<ServiceIndex>,
     /// What stays where it is, and the loads of it.
@@ -32,6 +33,7 @@ impl<'a> Choices<'a> {
     fn new(
         mapping: &PrefixMapping,
         topology: &'a Topology,
+        rules: Rules,
         is_open: impl Fn(ServiceIndex) -> bool,
         keeps: impl Fn(Base, &str) -> bool,
     ) -> Option<Self> {
@@ -45,21 +47,21 @@ impl<'a> Choices<'a> {
         let open: Vec<_> = open.filter(|index| is_open(*index)).collect();
         let limit = if mapping.num_bases() == 1 { 2 * LIMIT } else { LIMIT };
         let kept_loads = judge::loads(&kept, topology);
-        (open.len() <= limit).then_some(Self { topology, open, kept, kept_loads })
+        let caps = Caps::new(topology, mapping.digits(), rules);
+        (open.len() <= limit).then_some(Self { topology, caps, open, kept, kept_loads })
     }
 
     /// Every set of open services that may join what a base keeps: as many as
     /// it wants, or as fit.
-    fn of(&self, base: Base, wants: usize, rules: Rules) -> Vec<u32> {
-        let allowed =
-            |set: &u32| set.count_ones() as usize <= wants && self.fits(base, *set, rules);
+    fn of(&self, base: Base, wants: usize) -> Vec<u32> {
+        let allowed = |set: &u32| set.count_ones() as usize <= wants && self.fits(base, *set);
         let sets: Vec<u32> = (0..1 << self.open.len()).filter(allowed).collect();
         let most = sets.iter().map(|set| set.count_ones()).max().unwrap_or_default();
         sets.into_iter().filter(|set| set.count_ones() == most).collect()
     }
 
     /// Whether no new replica breaks a rule with another one.
-    fn fits(&self, base: Base, set: u32, rules: Rules) -> bool {
+    fn fits(&self, base: Base, set: u32) -> bool {
         let service = |index: ServiceIndex| &self.topology.services()[index.index()];
         let new: Vec<&Service> = self.members(set).map(service).collect();
         let kept = self.kept.services_of(base).filter_map(|name| self.topology.find(name));
@@ -67,7 +69,7 @@ impl<'a> Choices<'a> {
         new.iter().all(|service| {
             Level::ALL.into_iter().all(|level| {
                 let alike = |s: &&&Service| s.location().shares(service.location(), level);
-                all.iter().filter(alike).count() <= judge::cap(rules, level)
+                all.iter().filter(alike).count() <= self.caps.of(level, service)
             })
         })
     }
@@ -76,12 +78,12 @@ impl<'a> Choices<'a> {
         self.open.iter().enumerate().filter(move |(bit, _)| set >> bit & 1 == 1).map(|(_, s)| *s)
     }
 
-    /// The least distance of services, of domains, and number of moves; each
-    /// base takes one of its sets, of which each costs what it says.
-    fn best(&self, bands: &Bands, sets: &[Vec<(u32, u64)>]) -> (u64, u64, u64) {
+    /// The fewest replicas above maximum loads, the least distance of services, of domains, and
+    /// number of moves; each base takes one of its sets, of which each costs what it says.
+    fn best(&self, bands: &Bands, sets: &[Vec<(u32, u64)>]) -> (u64, u64, u64, u64) {
         let rated = self.reached(sets).into_iter().map(|(loads, moves)| {
             let (services, domains) = judge::distance_of_loads(&loads, self.topology, bands);
-            (services, domains, moves)
+            (judge::overload(&self.kept_loads, &loads, self.topology), services, domains, moves)
         });
         rated.min().expect("every base has a set, if only the empty one")
     }
@@ -143,7 +145,7 @@ fn least(
     rules: Rules,
     tolerance: Tolerance,
     restrictions: Restrictions<'_>,
-) -> Option<(u64, u64, u64)> {
+) -> Option<(u64, u64, u64, u64)> {
     let Restrictions { held, drained, held_bases } = restrictions;
     let drained: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
     let topology = &topology.drained(&drained);
@@ -151,10 +153,10 @@ fn least(
     let is_held = |name: &str| held.contains(&name);
     let is_open = |index: ServiceIndex| !is_held(topology.services()[index.index()].address());
     let keeps = |base: Base, name: &str| is_held(name) || held_bases.contains(&base);
-    let choices = Choices::new(mapping, topology, is_open, keeps)?;
+    let choices = Choices::new(mapping, topology, rules, is_open, keeps)?;
     let replicas = usize::from(rules.replicas());
     let standing = |mapping: &PrefixMapping, base| {
-        Standing::of(mapping.services_of(base).unique(), topology, rules)
+        Standing::of(mapping.services_of(base).unique(), &choices.caps)
     };
     let sets = mapping.digits().bases().map(|base| {
         // No live copy goes for one that is held and down.
@@ -167,7 +169,7 @@ fn least(
         let holders: Vec<_> =
             mapping.services_of(base).filter_map(|name| topology.find(name)).collect();
         let moves = |set| choices.members(set).filter(|s| !holders.contains(s)).count() as u64;
-        choices.of(base, wants, rules).into_iter().map(|set| (set, moves(set))).collect()
+        choices.of(base, wants).into_iter().map(|set| (set, moves(set))).collect()
     });
     let bands = Bands::new(topology, mapping.digits(), rules, tolerance)?;
     Some(choices.best(&bands, &sets.collect::<Vec<_>>()))
@@ -186,15 +188,15 @@ pub(crate) struct Left {
 /// What each number of moves from 0 to all leaves at the best; `None` when there is too much to
 /// try. Loads that `lets` refuses don't count.
 pub(crate) fn curve(instance: &Instance, lets: impl Fn(&[u64]) -> bool) -> Option<Vec<Left>> {
-    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let mapping = &mapping.resolve(topology);
-    let choices = Choices::new(mapping, topology, |_| true, |_, _| false)?;
+    let choices = Choices::new(mapping, topology, *rules, |_| true, |_, _| false)?;
     let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance)?;
     let sets = mapping.digits().bases().map(|base| {
         let holders: Vec<_> =
             mapping.services_of(base).filter_map(|name| topology.find(name)).collect();
         let moves = |set| choices.members(set).filter(|s| !holders.contains(s)).count() as u64;
-        let sets = choices.of(base, rules.replicas().into(), *rules);
+        let sets = choices.of(base, rules.replicas().into());
         sets.into_iter().map(|set| (set, moves(set))).collect::<Vec<_>>()
     });
     let sets: Vec<_> = sets.collect();
@@ -232,9 +234,9 @@ pub(crate) fn curve(instance: &Instance, lets: impl Fn(&[u64]) -> bool) -> Optio
 /// How many replicas have to come to other services for all loads to be in their bands, while
 /// nothing has moved; `None` when there is too much to try.
 pub(crate) fn misplaced(instance: &Instance) -> Option<usize> {
-    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let mapping = &mapping.resolve(topology);
-    let choices = Choices::new(mapping, topology, |_| true, |_, _| false)?;
+    let choices = Choices::new(mapping, topology, *rules, |_| true, |_, _| false)?;
     let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance)?;
     let total = (mapping.num_bases() * usize::from(rules.replicas())) as u64;
     let loads = judge::loads(mapping, topology);
@@ -283,12 +285,12 @@ mod tests {
     fn the_oracle_finds_the_least_of_all() {
         let mut tried = 0;
         for_all(800, satisfiable(Size::TINY), |instance, seed| {
-            let Instance { topology, mapping, rules, tolerance } = instance;
+            let Instance { topology, mapping, rules, tolerance, .. } = instance;
             let all = least(&mapping, &topology, rules, tolerance, Restrictions::default());
             let Some(all) = all else { return };
-            assert_eq!((all.0, all.1), (0, 0), "a balanced mapping exists, seed {seed}");
+            assert_eq!((all.0, all.1, all.2), (0, 0, 0), "a balanced mapping exists, seed {seed}");
             let moves = oracle::least_moves(&mapping, &topology, rules, tolerance);
-            assert_eq!(moves, all.2);
+            assert_eq!(moves, all.3);
             tried += 1;
         });
         assert!(tried > 500, "{tried}");
@@ -298,18 +300,19 @@ mod tests {
     fn the_oracle_finds_the_least_under_restrictions() {
         let mut tried = 0;
         for_all(1_000, satisfiable(Size::TINY), |instance, seed| {
-            let Instance { topology, mapping, rules, tolerance } = &instance;
-            let held_bases = instance.some_bases(seed);
+            let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+            let held_bases = instance.some_bases();
             let restrictions = Restrictions {
-                held: &instance.some_services(seed),
-                drained: &instance.some_services(seed + 1_000_000),
+                held: &instance.some_services(),
+                drained: &instance.other_services(),
                 held_bases: if seed % 2 == 0 { &held_bases } else { &[] },
             };
             let of_oracle = oracle::least(mapping, topology, *rules, *tolerance, restrictions);
             let all = least(mapping, topology, *rules, *tolerance, restrictions);
             let (Some(least), Some(all)) = (of_oracle, all) else { return };
-            let found = (least.service_distance, least.domain_distance, least.moves);
-            assert_eq!(found, all, "{restrictions:?}");
+            assert_eq!(least.overloads, all.0 > 0, "{restrictions:?}");
+            let found = (0, least.service_distance, least.domain_distance, least.moves);
+            assert!(least.overloads || found == all, "{found:?}, {all:?} by {restrictions:?}");
             tried += 1;
         });
         assert!(tried > 300, "{tried}");
@@ -320,7 +323,7 @@ mod tests {
         let mut tried = 0;
         for_all(1_000, satisfiable(Size::TINY), |instance, seed| {
             let Leavers { services, bases } = instance.leavers(seed);
-            let Instance { topology, mapping, rules, tolerance } = &instance;
+            let Instance { topology, mapping, rules, tolerance, .. } = &instance;
             let mapping = &mapping.resolve(topology);
             let names: Vec<_> = services.iter().map(String::as_str).collect();
             let left: Vec<_> = names.iter().filter_map(|name| topology.find(name)).collect();
@@ -329,11 +332,13 @@ mod tests {
                 !names.contains(&name) || bases.as_ref().is_some_and(|some| !some.contains(&base))
             };
             let is_open = |index| !left.contains(&index);
-            let Some(choices) = Choices::new(mapping, of_bands, is_open, keeps) else { return };
+            let Some(choices) = Choices::new(mapping, of_bands, *rules, is_open, keeps) else {
+                return;
+            };
             let frees = |base| {
                 mapping.services_of(base).unique().count() - choices.kept.services_of(base).len()
             };
-            let sets = mapping.digits().bases().map(|base| choices.of(base, frees(base), *rules));
+            let sets = mapping.digits().bases().map(|base| choices.of(base, frees(base)));
             let sets: Vec<Vec<_>> = sets
                 .map(|sets| sets.into_iter().map(|s| (s, s.count_ones().into())).collect())
                 .collect();
@@ -343,9 +348,10 @@ mod tests {
                 .zip(&sets)
                 .all(|(base, sets)| sets.iter().all(|(_, moves)| *moves == frees(base) as u64));
             let bands = Bands::new(of_bands, mapping.digits(), *rules, *tolerance);
-            let all = bands.filter(|_| all_fit).map(|bands| {
-                let (distance, _, _) = choices.best(&bands, &sets);
-                (mapping.digits().bases().map(frees).sum::<usize>() as u64, distance)
+            let all = bands.filter(|_| all_fit).and_then(|bands| {
+                let (overload, distance, ..) = choices.best(&bands, &sets);
+                let moves = mapping.digits().bases().map(frees).sum::<usize>() as u64;
+                (overload == 0).then_some((moves, distance))
             });
             let found = oracle::least_decommission(
                 mapping,
@@ -368,10 +374,10 @@ mod tests {
             let Instance { topology, mapping, rules, .. } = &instance;
             let empty = PrefixMapping::new(crate::notation::digits(0));
             let base = empty.digits().base(0).unwrap();
-            let choices = Choices::new(&empty, topology, |_| true, |_, _| true).unwrap();
-            let sets = choices.of(base, rules.replicas().into(), *rules);
+            let choices = Choices::new(&empty, topology, *rules, |_| true, |_, _| true).unwrap();
+            let sets = choices.of(base, rules.replicas().into());
             let is_full = |set: &u32| set.count_ones() == u32::from(rules.replicas());
-            assert_eq!(sets.iter().any(is_full), instance.is_satisfiable());
+            assert_eq!(sets.iter().any(is_full), crate::bands::has_room(topology, *rules, 1));
             unsatisfiable += u32::from(!instance.is_satisfiable());
             assert!(mapping.num_bases() <= 16);
         });

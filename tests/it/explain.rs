@@ -24,13 +24,12 @@ fn exchanged(mapping: &PrefixMapping, base: Base, to: &str, from: Option<&str>) 
 /// How many moves it takes when the base has to be on a service: one, and what a rebalance
 /// has to move then, whichever service the base gives up.
 fn forced(instance: &Instance, base: &ExplainedBase, to: &str) -> usize {
-    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Instance { mapping, rules, tolerance, .. } = instance;
     let options = RebalanceOptions::new(*rules).tolerance(*tolerance).hold_bases([base.base()]);
     let moves = base.replicas().iter().map(|from| {
         let mapping = exchanged(mapping, base.base(), to, Some(from.name()));
-        let plan = mapping.rebalance(topology, &options).unwrap();
-        let ends_well = plan.shortfall().is_none();
-        if ends_well { 1 + plan.moves() } else { usize::MAX }
+        let plan = Instance { mapping, ..instance.clone() }.rebalance(&options);
+        plan.filter(|plan| plan.shortfall().is_none()).map_or(usize::MAX, |plan| 1 + plan.moves())
     });
     moves.min().unwrap()
 }
@@ -42,7 +41,7 @@ fn one_move_is_what_it_takes_to_force_a_base_there() {
         let options = BootstrapOptions::new(instance.rules).seed(seed);
         let digits = instance.mapping.digits();
         instance.mapping = PrefixMapping::bootstrap(&instance.topology, digits, &options).unwrap();
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let base = digits.base(usize::try_from(seed).unwrap() % digits.count()).unwrap();
         let base = mapping.explain_base(topology, base, &options).unwrap();
@@ -80,15 +79,19 @@ fn distances(mapping: &PrefixMapping, topology: &Topology, options: &CheckOption
 /// Whether a base may be on a service after an exchange: no domain around it is over its cap,
 /// and no load is further from its band.
 fn may_exchange(instance: &Instance, base: Base, to: &str, from: Option<&str>) -> bool {
-    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let after = exchanged(mapping, base, to, from);
     let place = topology.find(to).unwrap();
     let known = after.services_of(base).filter_map(|name| topology.find(name)).collect_vec();
+    let (caps, near) = (instance.caps(), judge::find(topology, to).unwrap());
     let keeps_caps = Level::ALL.into_iter().all(|level| {
         let domain = topology.domain_of(level, place);
         let inside = known.iter().filter(|other| topology.domain_of(level, **other) == domain);
         let count = inside.count();
-        judge::caps_by_rule(*rules).iter().all(|&(_, at, cap)| at != level || count <= cap)
+        judge::Rule::ALL
+            .iter()
+            .filter_map(|&rule| caps.by(rule, level, near))
+            .all(|cap| count <= cap)
     });
     let options = CheckOptions::new(*rules).tolerance(*tolerance);
     let [before, after] = [mapping, &after].map(|it| distances(it, topology, &options));
@@ -98,15 +101,19 @@ fn may_exchange(instance: &Instance, base: Base, to: &str, from: Option<&str>) -
 #[test]
 fn every_exchange_is_tried_whatever_is_wrong_with_a_mapping() {
     for_all(600, satisfiable(Size::SMALL), |instance, seed| {
-        let mut instance = instance.with_put_locked(seed);
+        let mut instance = instance.with_put_locked();
         instance.mapping = instance.mapping.resolve(&instance.topology);
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         // Those that are unavailable, down or unknown stay as well where they are held.
-        let held = if seed % 2 == 0 { instance.some_services(seed) } else { Vec::new() };
+        let held = if seed % 2 == 0 { instance.some_services() } else { Vec::new() };
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance).hold(held.clone());
         let place = usize::try_from(seed).unwrap() % mapping.num_bases();
         let base = mapping.digits().base(place).unwrap();
-        let explained = mapping.explain_base(topology, base, &options).unwrap();
+        let explained = match mapping.explain_base(topology, base, &options) {
+            Ok(explained) => explained,
+            // Held services can leave the others no room under their maximum loads.
+            Err(error) => return assert_eq!(mapping.rebalance(topology, &options), Err(error)),
+        };
         let names = mapping.services_of(base).collect_vec();
         if !names.iter().all_unique() {
             return;
@@ -158,7 +165,7 @@ fn every_exchange_is_tried_whatever_is_wrong_with_a_mapping() {
 #[test]
 fn a_load_is_what_a_recount_says() {
     for_all(400, satisfiable(Size::SMALL), |instance, _| {
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let mapping = &mapping.resolve(topology);
         let report = mapping.check(topology, &CheckOptions::new(*rules).tolerance(*tolerance));
@@ -181,7 +188,16 @@ fn a_load_is_what_a_recount_says() {
             }
             for portion in explained.portions() {
                 // Who has less than the others can't hold more.
-                assert_eq!(portion.full().is_some(), portion.share() < portion.water());
+                let is_at_max_load = serde_json::to_value(portion).unwrap()["at_max_load"] == true;
+                assert_eq!(
+                    portion.full().is_some() || is_at_max_load,
+                    portion.share() < portion.water()
+                );
+                if is_at_max_load && portion.level().is_none() {
+                    let most =
+                        judge::find(topology, load.name()).and_then(Service::max_load).unwrap();
+                    assert_eq!(portion.share(), Ratio::whole(most.get().into()));
+                }
                 let Some(full) = portion.full() else { continue };
                 let domains = topology.domains(full.level);
                 let place = domains.iter().position(|domain| domain.name() == full.name).unwrap();

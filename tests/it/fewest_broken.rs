@@ -15,8 +15,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use meta0::{Base, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 
+use crate::bands;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{self, Rule, Standing, crowded_by};
+use crate::judge::{self, Caps, Rule, Standing, crowded_by};
 use crate::oracle::{self, Restrictions, takes_too_much};
 
 /// What is the same for every base.
@@ -24,6 +25,7 @@ struct Search<'a> {
     /// The topology without what is drained.
     topology: &'a Topology,
     rules: Rules,
+    caps: Caps<'a>,
     held: BTreeSet<&'a str>,
     found: BTreeMap<BTreeSet<&'a str>, Fewest>,
 }
@@ -63,7 +65,7 @@ impl<'a> Search<'a> {
     }
 
     fn standing(&self, row: &BTreeSet<&str>) -> Standing {
-        Standing::of(row.iter().copied(), self.topology, self.rules)
+        Standing::of(row.iter().copied(), &self.caps)
     }
 
     /// The rules by which some domain is more crowded in one row than in another.
@@ -71,7 +73,7 @@ impl<'a> Search<'a> {
         let services = |row: &BTreeSet<&str>| -> Vec<&Service> {
             row.iter().filter_map(|name| judge::find(self.topology, name)).collect()
         };
-        crowded_by(&services(before), &services(after), self.rules)
+        crowded_by(&services(before), &services(after), &self.caps)
     }
 }
 
@@ -87,40 +89,44 @@ fn row(mapping: &PrefixMapping, base: Base) -> BTreeSet<&str> {
 fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves() {
     let (mut broken, mut without_room) = (0, 0);
     for_all(6_000, satisfiable(Size::TINY), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let (held, mut drained) = if seed % 2 == 0 {
-            (instance.some_services(seed), instance.some_services(seed + 1_000_000))
+            (instance.some_services(), instance.other_services())
         } else {
-            (instance.far_services(seed), instance.near_one(seed).into_iter().collect())
+            (instance.far_services(), instance.near_one().into_iter().collect())
         };
         drained.retain(|name| !held.contains(name));
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let options = options.hold(held.iter().copied()).drain(drained.iter().copied());
-        let Ok(plan) = mapping.rebalance(topology, &options) else { return };
+        let plan = mapping.rebalance(topology, &options);
         let whole = topology;
         let indices: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
         let topology = &topology.drained(&indices);
-        let [before, after] =
-            [mapping, &mapping.apply(&plan).unwrap()].map(|mapping| mapping.resolve(topology));
-        let found = BTreeMap::new();
-        let names = held.iter().copied().collect();
-        let mut search = Search { topology, rules: *rules, held: names, found };
-        let mut waives = BTreeMap::new();
-        for base in mapping.digits().bases() {
+        if !bands::has_room(topology, *rules, mapping.num_bases()) {
+            return assert!(plan.is_err());
+        }
+        let (before, caps) =
+            (mapping.resolve(topology), Caps::new(topology, mapping.digits(), *rules));
+        let (names, found) = (held.iter().copied().collect(), BTreeMap::new());
+        let mut search = Search { topology, rules: *rules, caps, held: names, found };
+        let fewest: Vec<_> =
+            mapping.digits().bases().map(|base| search.fewest(&row(&before, base))).collect();
+        let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
+        let waives = |base: Base| fewest[base.index()].waives.clone();
+        let least = oracle::least_waiving(mapping, whole, *rules, *tolerance, restrictions, waives)
+            .unwrap();
+        assert_eq!(plan.is_err(), least.overloads, "{held:?} {drained:?}");
+        let Ok(plan) = plan else { return };
+        let after = mapping.apply(&plan).unwrap().resolve(topology);
+        for (base, fewest) in mapping.digits().bases().zip(&fewest) {
             let (was, is) = (row(&before, base), row(&after, base));
             let (had, has) = (search.standing(&was), search.standing(&is));
             assert!(!takes_too_much(&had, &has, *rules), "{base}: {had:?}, {has:?}");
             assert!(search.crowded(&was, &is).is_empty(), "{base}: {was:?} to {is:?}");
-            let fewest = search.fewest(&was);
             assert_eq!(breaches(&has), fewest.breaches, "{base}: {was:?} to {is:?}");
             broken += breaches(&has);
             without_room += usize::from(!fewest.waives.is_empty());
-            waives.insert(base, fewest.waives);
         }
-        let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
-        let waives = |base| waives[&base].clone();
-        let least = oracle::least_waiving(mapping, whole, *rules, *tolerance, restrictions, waives)
-            .unwrap();
         let distance = judge::distance_from_bands(&after, topology, *rules, *tolerance);
         assert_eq!(
             distance,

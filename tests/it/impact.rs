@@ -160,7 +160,7 @@ fn every_round_of_a_restart_keeps_every_quorum() {
         let Instance { topology, mapping, .. } = &instance;
         let level = [Level::Host, Level::Volume, Level::Rack][usize::try_from(seed % 3).unwrap()];
         let services = if seed % 4 == 0 {
-            instance.some_services(seed)
+            instance.some_services()
         } else {
             topology.services().iter().map(Service::address).collect()
         };
@@ -199,9 +199,9 @@ fn every_round_of_a_restart_keeps_every_quorum() {
 }
 #[test]
 fn a_loss_is_what_a_recount_and_a_rebalance_say() {
-    for_all(300, instances(Size::SMALL), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance } = &instance;
-        let names = instance.some_services(seed);
+    for_all(300, instances(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+        let names = instance.some_services();
         let services = names.iter().map(|name| topology.find(name).unwrap()).collect_vec();
         let options = LossOptions::new(*rules).tolerance(*tolerance);
         let loss = mapping.lose(topology, &services, &options).unwrap();

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use itertools::Itertools;
-use meta0::{Base, Level, PrefixMapping, Rules, Service, Tolerance, Topology};
+use meta0::{Base, Digits, Level, PrefixMapping, Rules, Service, Tolerance, Topology};
 
-use crate::bands::Bands;
+use crate::bands::{self, Bands, Exact};
 
 /// Panics unless every base is valid and every load is in its band.
 #[track_caller]
@@ -15,8 +15,9 @@ pub(crate) fn assert_valid_and_balanced(
     rules: Rules,
     tolerance: Tolerance,
 ) {
+    let caps = Caps::new(topology, mapping.digits(), rules);
     for base in mapping.digits().bases() {
-        if let Err(fault) = judge_base(mapping, topology, rules, base) {
+        if let Err(fault) = judge_base(mapping, &caps, base) {
             let row = mapping.services_of(base).join(" ");
             panic!("base {:?} ({row}) {fault}, by {rules:?}", base.to_string());
         }
@@ -25,16 +26,44 @@ pub(crate) fn assert_valid_and_balanced(
     assert_eq!(distance, (0, 0), "services and domains outside their bands, by {rules:?}");
 }
 
+/// Panics if a service ends above its maximum load with more bases than it had.
+#[track_caller]
+pub(crate) fn assert_max_loads_kept(
+    before: &PrefixMapping,
+    after: &PrefixMapping,
+    topology: &Topology,
+) {
+    if has_max_loads(topology) {
+        assert_eq!(overload(&loads(before, topology), &loads(after, topology), topology), 0);
+    }
+}
+
+pub(crate) fn has_max_loads(topology: &Topology) -> bool {
+    topology.services().iter().any(|service| service.max_load().is_some())
+}
+
+/// The number of replicas above both the maximum load of their service and its `allowed` load.
+pub(crate) fn overload(allowed: &[u64], loads: &[u64], topology: &Topology) -> u64 {
+    let above = |(at, service): (usize, &Service)| {
+        Some(loads[at].saturating_sub(allowed[at].max(service.max_load()?.get().into())))
+    };
+    topology.services().iter().enumerate().filter_map(above).sum()
+}
+
+pub(crate) fn count_invalid(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> usize {
+    let caps = Caps::new(topology, mapping.digits(), rules);
+    mapping.digits().bases().filter(|&base| judge_base(mapping, &caps, base).is_err()).count()
+}
+
 /// What is wrong with a base, if anything.
 pub(crate) fn judge_base(
     mapping: &PrefixMapping,
-    topology: &Topology,
-    rules: Rules,
+    caps: &Caps<'_>,
     base: Base,
 ) -> Result<(), String> {
     match mapping.services_of(base).len() {
-        replicas if replicas == usize::from(rules.replicas()) => {
-            judge_row(mapping.services_of(base), topology, rules)
+        replicas if replicas == usize::from(caps.rules.replicas()) => {
+            judge_row(mapping.services_of(base), caps)
         }
         replicas => Err(format!("has {replicas} replicas")),
     }
@@ -43,19 +72,18 @@ pub(crate) fn judge_base(
 /// What is wrong with some replicas of a base, however many they are.
 pub(crate) fn judge_row<'a>(
     names: impl Iterator<Item = &'a str>,
-    topology: &Topology,
-    rules: Rules,
+    caps: &Caps<'_>,
 ) -> Result<(), String> {
     let mut services: Vec<&Service> = Vec::new();
     for name in names {
-        let service = find(topology, name);
+        let service = find(caps.topology, name);
         services.push(service.ok_or_else(|| format!("has {name}, which nobody knows"))?);
     }
-    judge_services(&services, rules)
+    judge_services(&services, caps)
 }
 
 /// What is wrong with a base on some services, however many they are.
-pub(crate) fn judge_services(services: &[&Service], rules: Rules) -> Result<(), String> {
+pub(crate) fn judge_services(services: &[&Service], caps: &Caps<'_>) -> Result<(), String> {
     if let Some(service) = services.iter().find(|service| !service.is_up() || service.score() <= 0)
     {
         return Err(format!("has {service}, which is unavailable"));
@@ -63,8 +91,8 @@ pub(crate) fn judge_services(services: &[&Service], rules: Rules) -> Result<(), 
     if let Some(service) = services.iter().duplicates_by(|service| service.address()).next() {
         return Err(format!("has {service} twice"));
     }
-    for level in Level::ALL {
-        let (most, cap) = (crowd(services, level), cap(rules, level));
+    for (level, near) in Level::ALL.into_iter().cartesian_product(services) {
+        let (most, cap) = (count_near(services, near, level), caps.of(level, near));
         if most > cap {
             return Err(format!("has {most} replicas in one {level}, not {cap} or fewer"));
         }
@@ -94,41 +122,52 @@ fn degradation_cap(rules: Rules) -> Option<u16> {
     may_be_lost.checked_div(rules.get_degradation())
 }
 
-/// The most of some services that are in one domain of a level.
-fn crowd(services: &[&Service], level: Level) -> usize {
-    let alike =
-        |a: &&Service| services.iter().filter(|b| a.location().shares(b.location(), level)).count();
-    services.iter().map(alike).max().unwrap_or_default()
+/// The cap of the domain of a level around a service, if `named` has its name.
+pub(crate) fn named_cap(named: &[(&str, usize)], service: &Service, level: Level) -> Option<usize> {
+    let tokens = Level::ALL[..=level.index()].iter().filter_map(|&it| service.location().token(it));
+    let is_its_name = |name: &str| match name {
+        "-" => tokens.clone().next().is_none(),
+        _ => name.split('.').eq(tokens.clone()),
+    };
+    named.iter().find(|(name, _)| is_its_name(name)).map(|(_, cap)| *cap)
+}
+
+/// The number of services in the domain of a level around `near`.
+fn count_near(services: &[&Service], near: &Service, level: Level) -> usize {
+    services.iter().filter(|other| other.location().shares(near.location(), level)).count()
 }
 
 /// The rules on distance and domains that some services break, each by what it
 /// alone says.
-pub(crate) fn broken_caps(services: &[&Service], rules: Rules) -> BTreeSet<&'static str> {
-    let is_close =
-        |[a, b]: [&&Service; 2]| a.location().distance(b.location()) < rules.get_min_dist().get();
-    let exceeds =
-        |level, cap: Option<u16>| cap.is_some_and(|cap| crowd(services, level) > usize::from(cap));
-    let binding = |level| rules.get_at_most(level).filter(|cap| *cap < rules.replicas());
-    let is_crowded = |level: &Level| exceeds(*level, binding(*level));
+fn broken_caps(services: &[&Service], caps: &Caps<'_>) -> Vec<&'static str> {
+    let min_dist = caps.rules.get_min_dist().get();
+    let is_close = |[a, b]: [&&Service; 2]| a.location().distance(b.location()) < min_dist;
+    let exceeds = |rule| {
+        Level::ALL.into_iter().cartesian_product(services).any(|(level, near)| {
+            caps.by(rule, level, near).is_some_and(|cap| count_near(services, near, level) > cap)
+        })
+    };
     let broken = [
         ("too_close", services.iter().array_combinations().any(is_close)),
-        ("degradation", exceeds(rules.get_level(), degradation_cap(rules))),
-        ("crowded", Level::ALL.iter().any(is_crowded)),
+        ("degradation", exceeds(Rule::Degradation)),
+        ("crowded", exceeds(Rule::AtMost)),
     ];
     broken.into_iter().filter(|(_, is_broken)| *is_broken).map(|(rule, _)| rule).collect()
 }
 
 /// The rules of which some domain holds more services now than its cap and than before.
-pub(crate) fn crowded_by(before: &[&Service], after: &[&Service], rules: Rules) -> BTreeSet<Rule> {
-    let count = |services: &[&Service], near: &Service, level| {
-        services.iter().filter(|other| other.location().shares(near.location(), level)).count()
+pub(crate) fn crowded_by(
+    before: &[&Service],
+    after: &[&Service],
+    caps: &Caps<'_>,
+) -> BTreeSet<Rule> {
+    let is_over = |&rule: &Rule| {
+        Level::ALL.into_iter().cartesian_product(after).any(|(level, near)| {
+            let count = |services| count_near(services, near, level);
+            caps.by(rule, level, near).is_some_and(|cap| count(after) > count(before).max(cap))
+        })
     };
-    let is_over = |(_, level, cap): &(Rule, Level, usize)| {
-        let is_over =
-            |near: &&Service| count(after, near, *level) > count(before, near, *level).max(*cap);
-        after.iter().any(is_over)
-    };
-    caps_by_rule(rules).into_iter().filter(is_over).map(|(rule, ..)| rule).collect()
+    Rule::ALL.into_iter().filter(is_over).collect()
 }
 
 /// A rule that caps what domains hold.
@@ -136,20 +175,89 @@ pub(crate) fn crowded_by(before: &[&Service], after: &[&Service], rules: Rules) 
 pub(crate) enum Rule {
     Distance,
     Degradation,
+    /// The caps of levels and of named domains, and the even caps of the rule `spread`.
     AtMost,
 }
 
-/// What each rule lets a domain of a level hold of one base.
-pub(crate) fn caps_by_rule(rules: Rules) -> Vec<(Rule, Level, usize)> {
-    let caps_of = |level: Level| {
-        let is_near = [3, 2, 1, 0][level.index()] < rules.get_min_dist().get();
-        let spread = (level == rules.get_level()).then(|| degradation_cap(rules)).flatten();
-        let said = rules.get_at_most(level).filter(|cap| *cap < rules.replicas());
-        [(Rule::Distance, is_near.then_some(1)), (Rule::Degradation, spread), (Rule::AtMost, said)]
-            .into_iter()
-            .filter_map(move |(rule, cap)| Some((rule, level, cap?.into())))
-    };
-    Level::ALL.into_iter().flat_map(caps_of).collect()
+impl Rule {
+    pub(crate) const ALL: [Self; 3] = [Self::Distance, Self::Degradation, Self::AtMost];
+}
+
+/// The cap of each domain of a topology, by each rule.
+pub(crate) struct Caps<'a> {
+    pub(crate) topology: &'a Topology,
+    pub(crate) rules: Rules,
+    named: Vec<(&'a str, usize)>,
+    /// By level, a service of each domain and its even cap. Empty without the rule `spread`.
+    even: [Vec<(&'a Service, usize)>; 4],
+}
+
+impl<'a> Caps<'a> {
+    pub(crate) fn new(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
+        Self::draining(topology, digits, rules, [])
+    }
+
+    /// The caps for a plan that drains some services: even caps follow from the shares of the others.
+    pub(crate) fn draining<'n>(
+        topology: &'a Topology,
+        digits: Digits,
+        rules: Rules,
+        drained: impl IntoIterator<Item = &'n str>,
+    ) -> Self {
+        let mut caps = Self {
+            topology,
+            rules,
+            named: bands::named_caps(topology),
+            even: [const { Vec::new() }; 4],
+        };
+        if !rules.is_spread() {
+            return caps;
+        }
+        let drained = drained.into_iter().filter_map(|name| topology.find(name)).collect_vec();
+        let target = topology.drained(&drained);
+        let Some(shares) = bands::shares(&target, digits, rules) else { return caps };
+        let even = |domain: Vec<&'a Service>| {
+            let share: Exact =
+                domain.iter().filter_map(|it| shares.get(it.address())).copied().sum();
+            (domain[0], usize::try_from(share.over(digits.count()).ceil()).unwrap().max(1))
+        };
+        // Two replicas in a volume break the minimum distance instead.
+        for level in [Level::Site, Level::Rack, Level::Host] {
+            let domains = bands::cut(&topology.services().iter().collect_vec(), level);
+            caps.even[level.index()] = domains.into_iter().map(even).collect();
+        }
+        caps
+    }
+
+    /// The cap that a rule sets for the domain of a level around a service.
+    pub(crate) fn by(&self, rule: Rule, level: Level, near: &Service) -> Option<usize> {
+        let rules = self.rules;
+        match rule {
+            Rule::Distance => {
+                ([3, 2, 1, 0][level.index()] < rules.get_min_dist().get()).then_some(1)
+            }
+            Rule::Degradation => {
+                degradation_cap(rules).filter(|_| level == rules.get_level()).map(usize::from)
+            }
+            Rule::AtMost => {
+                let mut even = self.even[level.index()].iter();
+                let even = even.find(|(it, _)| it.location().shares(near.location(), level));
+                let caps = [
+                    rules.get_at_most(level).map(usize::from),
+                    named_cap(&self.named, near, level),
+                    even.map(|(_, cap)| *cap),
+                ];
+                // A cap of all replicas is no rule, not even for a base with too many.
+                caps.into_iter().flatten().min().filter(|cap| *cap < rules.replicas().into())
+            }
+        }
+    }
+
+    /// The smallest of these caps, or the number of replicas.
+    pub(crate) fn of(&self, level: Level, near: &Service) -> usize {
+        let caps = Rule::ALL.into_iter().filter_map(|rule| self.by(rule, level, near));
+        caps.min().unwrap_or(self.rules.replicas().into())
+    }
 }
 
 /// How a base stands: what no wave and no limit may make worse.
@@ -165,11 +273,8 @@ pub(crate) struct Standing {
 }
 
 impl Standing {
-    pub(crate) fn of<'a>(
-        row: impl Iterator<Item = &'a str>,
-        topology: &Topology,
-        rules: Rules,
-    ) -> Self {
+    pub(crate) fn of<'a>(row: impl Iterator<Item = &'a str>, caps: &Caps<'_>) -> Self {
+        let Caps { topology, rules, .. } = *caps;
         let names: Vec<&str> = row.collect();
         let distinct: BTreeSet<&str> = names.iter().copied().collect();
         let known: Vec<_> = distinct.iter().filter_map(|name| find(topology, name)).collect();
@@ -185,7 +290,7 @@ impl Standing {
                 known.iter().filter(|service| !service.is_up() || service.score() <= 0).count(),
             ),
         ];
-        let caps = broken_caps(&known, rules).into_iter().map(|rule| (rule, 1));
+        let caps = broken_caps(&known, caps).into_iter().map(|rule| (rule, 1));
         let breaches = counts.into_iter().chain(caps).filter(|(_, count)| *count > 0).collect();
         let up = known.iter().filter(|service| service.is_up()).count();
         Self { breaches, replicas, up }
@@ -296,7 +401,7 @@ pub(crate) fn moves_between(before: &PrefixMapping, after: &PrefixMapping) -> us
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::notation::{mapping, topology};
+    use crate::notation::{digits, mapping, topology};
 
     #[test]
     fn every_fault_is_found() {
@@ -305,7 +410,9 @@ mod tests {
         let fault = |rules: Rules, row: &str| {
             let mapping = mapping(0, &format!(": {row}"));
             let base = mapping.digits().base(0).unwrap();
-            judge_base(&mapping, &topology, rules, base).err().unwrap_or_default()
+            judge_base(&mapping, &Caps::new(&topology, digits(0), rules), base)
+                .err()
+                .unwrap_or_default()
         };
         assert_eq!(fault(rules, "a b c"), "");
         assert_eq!(fault(rules, "a b"), "has 2 replicas");
@@ -343,7 +450,7 @@ mod tests {
         let topology = topology("a=r1.h1.v1 b=r1.h1.v2 c=r1.h2.v1 d=r1.h3.v1");
         let rules = Rules::new(3).unwrap();
         let broken = |rules: Rules, row: &str| {
-            let standing = Standing::of(row.split(' '), &topology, rules);
+            let standing = Standing::of(row.split(' '), &Caps::new(&topology, digits(0), rules));
             standing.breaches.into_keys().join(", ")
         };
         let close = rules.min_dist(2.try_into().unwrap());
@@ -359,11 +466,25 @@ mod tests {
     }
 
     #[test]
+    fn named_and_even_caps_differ_between_domains() {
+        let topology = topology("a=h1.v1 b=h1.v2 c=h2.v1 d=h2.v2 e=h2.v3 f=h3.v1 @h1=1");
+        let rules = Rules::new(3).unwrap();
+        let of_hosts = |rules, drained: &[&str]| {
+            let caps = Caps::draining(&topology, digits(1), rules, drained.iter().copied());
+            ["a", "c", "f"].map(|name| caps.of(Level::Host, find(&topology, name).unwrap()))
+        };
+        assert_eq!(of_hosts(rules, &[]), [1, 3, 3]);
+        assert_eq!(of_hosts(rules.spread(true), &[]), [1, 2, 1]);
+        assert_eq!(of_hosts(rules.spread(true), &["d", "e"]), [1, 1, 1]);
+    }
+
+    #[test]
     fn what_is_worse_is_found() {
         let topology = topology("a=h1 b=h2 c=h3 d=h4!0");
         let rules = Rules::new(3).unwrap();
         let worse = |before: &str, after: &str| {
-            let of = |row: &str| Standing::of(row.split_whitespace(), &topology, rules);
+            let caps = Caps::new(&topology, digits(0), rules);
+            let of = |row: &str| Standing::of(row.split_whitespace(), &caps);
             of(after).worse_than(&of(before), rules).is_some()
         };
         assert!(!worse("a b x", "a c x") && !worse("a b x", "a b c"));

@@ -1,11 +1,11 @@
 //! Limited plans where loads have little room: beside held services, or in a sliced mapping.
 
 use itertools::Itertools;
-use meta0::{Base, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use meta0::{Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
 
 use crate::bands::Bands;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge;
+use crate::judge::{self, count_invalid};
 use crate::notation::{digits, mapping, topology};
 
 /// A mapping of 16 bases. Each word is a base, and each letter a service. `-` is a missing base.
@@ -13,11 +13,6 @@ fn rows(text: &str) -> PrefixMapping {
     let rows = text.split(' ').enumerate().filter(|(_, row)| *row != "-");
     let mut rows = rows.map(|(base, row)| format!("{base:X}: {}", row.chars().join(" ")));
     mapping(1, &rows.join(" | "))
-}
-
-fn count_invalid(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> usize {
-    let is_invalid = |base: &Base| judge::judge_base(mapping, topology, rules, *base).is_err();
-    mapping.digits().bases().filter(is_invalid).count()
 }
 
 /// Whether a plan takes a service or domain further from its band.
@@ -114,18 +109,20 @@ fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
     }
 }
 
-/// Options that hold some services, and for every other seed some bases.
+/// Options that hold some services, and for half of the seeds some bases.
 fn holding(instance: &Instance, seed: u64) -> RebalanceOptions {
-    let bases = if seed.is_multiple_of(2) { instance.some_bases(seed) } else { Vec::new() };
-    RebalanceOptions::new(instance.rules).hold(instance.some_services(seed)).hold_bases(bases)
+    let bases = if seed % 6 < 3 { instance.some_bases() } else { Vec::new() };
+    RebalanceOptions::new(instance.rules).hold(instance.some_services()).hold_bases(bases)
 }
 
 #[test]
 fn the_bound_of_a_plan_with_holds_is_true() {
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let most = usize::try_from(seed % 13).unwrap();
-        let plan = mapping.rebalance(topology, &holding(&instance, seed).max_moves(most)).unwrap();
+        let most = instance.picks.max_moves;
+        let Some(plan) = instance.rebalance(&holding(&instance, seed).max_moves(most)) else {
+            return;
+        };
         let verified = plan.verify(mapping, topology).unwrap();
         let Some(budget) = verified.budget() else {
             return assert!(plan.lower_bound() <= Some(most));
@@ -149,8 +146,9 @@ fn no_load_gets_worse_if_no_base_needs_a_repair() {
         let lax = RebalanceOptions::new(*rules).tolerance(Tolerance::new(1, 1).unwrap());
         let mapping = mapping.apply(&mapping.rebalance(topology, &lax).unwrap()).unwrap();
         let replicas = mapping.digits().count() * usize::from(rules.replicas());
-        let most = usize::try_from(seed % 41).unwrap() % replicas;
-        let plan = mapping.rebalance(topology, &holding(&instance, seed).max_moves(most)).unwrap();
-        assert!(!makes_a_load_worse(&plan, &mapping, topology, *rules));
+        let most = instance.picks.max_moves % replicas;
+        let valid = Instance { mapping, ..instance.clone() };
+        let Some(plan) = valid.rebalance(&holding(&instance, seed).max_moves(most)) else { return };
+        assert!(!makes_a_load_worse(&plan, &valid.mapping, topology, *rules));
     });
 }

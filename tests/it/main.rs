@@ -28,6 +28,7 @@ mod json;
 mod judge;
 mod limited;
 mod mapping;
+mod max_load;
 mod namespace;
 mod notation;
 mod openio_names;

@@ -3,21 +3,42 @@
 use itertools::Itertools;
 use meta0::{Base, Digits, Level, MinDist, PrefixMapping, Rules, Service, Topology};
 
-/// Reads `a=s1.r1.h1.v1 b#id=s1.r2.h2*4!0`: address, service id, location, weight (1 unless
-/// said), score (100 unless said), `!down`, or `!locked` for one that is put-locked.
+/// Reads `a=s1.r1.h1.v1 b#id=s1.r2.h2*4<9!0 @s1=2`: address, service id, location, weight (1 unless
+/// said), maximum load, score (100 unless said), `!down`, or `!locked` for one that is put-locked.
+/// `@` begins the cap of a named domain.
 #[track_caller]
 pub(crate) fn topology(text: &str) -> Topology {
-    Topology::new(text.split_whitespace().map(service)).expect("a topology")
+    let (caps, services): (Vec<_>, Vec<_>) =
+        text.split_whitespace().partition(|it| it.starts_with('@'));
+    let caps = caps.iter().map(|it| it[1..].split_once('=').expect("@domain=cap"));
+    let topology = Topology::new(services.into_iter().map(service)).expect("a topology");
+    topology
+        .with_at_most(caps.map(|(name, cap)| (name, cap.parse().expect("a cap"))))
+        .expect("domains")
+}
+
+/// A topology of other services, with the caps of the named domains that it still has.
+#[track_caller]
+pub(crate) fn with_services(
+    topology: &Topology,
+    services: impl IntoIterator<Item = Service>,
+) -> Topology {
+    let other = Topology::new(services).expect("a topology");
+    let domains = Level::ALL.into_iter().flat_map(|level| other.domains(level));
+    let caps = topology.at_most().filter(|(name, _)| domains.clone().any(|it| it.name() == *name));
+    other.with_at_most(caps).expect("domains that it has")
 }
 
 #[track_caller]
 fn service(text: &str) -> Service {
     let (name, place) = text.split_once('=').expect("address=location");
     let (location, state) = place.split_once('!').unwrap_or((place, "100"));
+    let (location, max_load) = location.split_once('<').unwrap_or((location, ""));
     let (location, weight) = location.split_once('*').unwrap_or((location, "1"));
     let (address, id) = name.split_once('#').map_or((name, None), |(name, id)| (name, Some(id)));
     let service = Service::new(address, location.parse().expect("a location"))
-        .with_weight(weight.parse().expect("a weight"));
+        .with_weight(weight.parse().expect("a weight"))
+        .with_max_load(max_load.parse().ok());
     let service = match state {
         "down" => service.with_up(false),
         "locked" => service.with_put_locked(true),
@@ -77,9 +98,11 @@ pub(crate) fn show_topology(topology: &Topology) -> String {
             1 => String::new(),
             weight => format!("*{weight}"),
         };
-        format!("{}{id}={}{weight}{state}", service.address(), service.location())
+        let max_load = service.max_load().map(|most| format!("<{most}")).unwrap_or_default();
+        format!("{}{id}={}{weight}{max_load}{state}", service.address(), service.location())
     };
-    topology.services().iter().map(service).join(" ")
+    let caps = topology.at_most().unique().map(|(name, cap)| format!("@{name}={cap}"));
+    topology.services().iter().map(service).chain(caps).join(" ")
 }
 
 /// Writes the calls that build some rules.
@@ -91,6 +114,7 @@ pub(crate) fn show_rules(rules: Rules) -> String {
             .then(|| format!(".min_dist(\"{}\".parse().unwrap())", min_dist.get())),
         (level != min_dist.level()).then(|| format!(".level(Level::{level:?})")),
         (degradation > 0).then(|| format!(".degradation({degradation}).unwrap()")),
+        rules.is_spread().then(|| ".spread(true)".to_owned()),
     ];
     let caps = Level::ALL.into_iter().filter_map(|level| {
         Some(format!(".at_most(Level::{level:?}, {}).unwrap()", rules.get_at_most(level)?))
@@ -128,7 +152,8 @@ fn a_mapping_reads_as_written() {
 
 #[test]
 fn what_is_shown_reads_back() {
-    let text = "a=s1.r1.h1.v1 b#id=s1.r2.h2!0 c=v*65535!-5 d#x=h!80 e=v*2 f=v!down g=v!locked";
+    let text =
+        "a=s1.r1.h1.v1 b#id=s1.r2.h2!0 c=v*65535!-5 d#x=h!80 e=v*2<9 f=v!down g=v!locked @s1=2";
     assert_eq!(show_topology(&topology(text)), text);
     assert_eq!(show(&filled(1, &["b", "c"], "0: a | F: a b")).matches("b c").count(), 14);
     assert_eq!(show_rules(Rules::default()), "Rules::new(3).unwrap()");

@@ -11,7 +11,7 @@
 //! of its level allows beyond those that it keeps there. A service costs 1 when
 //! it is new to the base. Each load pays for its distance to its band: an arc with the room up to the floor and
 //! a reward, one with the room up to the ceiling, one without limit and with a
-//! penalty. The weights make the sum lexicographic.
+//! penalty. A load above its maximum pays most. The weights make the sum lexicographic.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,13 +20,15 @@ use meta0::{Band, Base, Level, PrefixMapping, Rules, ServiceIndex, Tolerance, To
 
 use crate::bands::Bands;
 use crate::flow::Network;
-use crate::judge::{self, Rule, Standing};
+use crate::judge::{self, Caps, Rule, Standing};
 use crate::notation;
 
 /// Beyond any number of moves.
 const DOMAIN_WEIGHT: i64 = 1 << 20;
 /// Beyond any distance of domains.
 const SERVICE_WEIGHT: i64 = 1 << 40;
+/// Beyond any distance of services.
+const OVERLOAD_WEIGHT: i64 = 1 << 50;
 
 /// The best that any plan can reach, and a mapping that does.
 #[derive(Debug, Clone)]
@@ -39,6 +41,8 @@ pub(crate) struct Least {
     /// although they don't fit: none replaces them. All else is then no measure
     /// of what a plan can reach.
     pub(crate) takes_too_much: bool,
+    /// Whether the replicas that may move have no room under the maximum loads.
+    pub(crate) overloads: bool,
 }
 
 /// What may not change.
@@ -121,14 +125,15 @@ pub(crate) fn least_within(
         .collect();
     let keeps = |base: Base, name: &str| held_bases.contains(&base) || held_names.contains(name);
     let held: BTreeSet<ServiceIndex> = find(held).into_iter().collect();
-    let mut task = Task::new(mapping, topology, rules, keeps);
+    let caps = &Caps::new(topology, mapping.digits(), rules);
+    let mut task = Task::new(mapping, caps, keeps);
     task.open.retain(|service| !held.contains(service));
     task.further = further;
     for (base, task) in mapping.digits().bases().zip(&mut task.bases) {
-        let up = |names: &mut dyn Iterator<Item = &str>| Standing::of(names, topology, rules).up;
+        let up = |names: &mut dyn Iterator<Item = &str>| Standing::of(names, caps).up;
         let wants = usize::from(rules.replicas()).saturating_sub(task.kept.len());
         let kept_up = up(&mut task.kept.iter().copied());
-        let before = Standing::of(mapping.services_of(base).unique(), topology, rules);
+        let before = Standing::of(mapping.services_of(base).unique(), caps);
         let least_up = before.least_up(task.kept.len() - kept_up, rules);
         let wants = wants.max(least_up.saturating_sub(kept_up));
         task.wants = if held_bases.contains(&base) { 0 } else { wants as u64 };
@@ -141,15 +146,21 @@ pub(crate) fn least_within(
         judge::distance_from_bands(&after, topology, rules, tolerance);
     let moves = judge::moves_between(mapping, &after) as u64;
     let takes_too_much = mapping.digits().bases().any(|base| {
-        let of = |mapping: &PrefixMapping| {
-            Standing::of(mapping.services_of(base).unique(), topology, rules)
-        };
+        let of = |mapping: &PrefixMapping| Standing::of(mapping.services_of(base).unique(), caps);
         let is_kept = |name| after.services_of(base).any(|other| other == name);
         let is_short = after.services_of(base).len() < usize::from(rules.replicas());
         is_short && !mapping.services_of(base).all(is_kept)
             || takes_too_much(&of(mapping), &of(&after), rules)
     });
-    Some(Least { service_distance, domain_distance, moves, mapping: after, takes_too_much })
+    let overloads = task.overloads(&after);
+    Some(Least {
+        service_distance,
+        domain_distance,
+        moves,
+        mapping: after,
+        takes_too_much,
+        overloads,
+    })
 }
 
 /// Whether a base has fewer replicas now, in all or up, than it had and than
@@ -161,7 +172,8 @@ pub(crate) fn takes_too_much(before: &Standing, after: &Standing, rules: Rules) 
 
 /// What decommissioning some services costs: the moves, and the least sum of
 /// the distances of services to their bands. `None` when the rules can't be
-/// satisfied without the services, or some freed replica has nowhere to go.
+/// satisfied without the services, or some freed replica has nowhere to go under
+/// the caps and the maximum loads.
 ///
 /// The services lose the named bases, or all of theirs; the bands are then of
 /// all available services, or of those that stay.
@@ -183,7 +195,8 @@ pub(crate) fn least_decommission(
     let bands = Bands::new(of_bands, mapping.digits(), rules, tolerance)?;
     let leaves_base =
         |base: Base, name: &str| leaves(name) && bases.is_none_or(|some| some.contains(&base));
-    let mut task = Task::new(mapping, of_bands, rules, |base, name| !leaves_base(base, name));
+    let caps = Caps::new(of_bands, mapping.digits(), rules);
+    let mut task = Task::new(mapping, &caps, |base, name| !leaves_base(base, name));
     task.open.retain(|service| !named.contains(service));
     let mut freed = 0;
     for (base, task) in mapping.digits().bases().zip(&mut task.bases) {
@@ -191,10 +204,10 @@ pub(crate) fn least_decommission(
         freed += task.wants;
     }
     let (placed, sent) = task.solve(&bands, [1, 0, 0]);
-    if sent < freed {
+    let after = task.mapping_with(&placed);
+    if sent < freed || task.overloads(&after) {
         return None;
     }
-    let after = task.mapping_with(&placed);
     let (distance, _) = judge::distance_from_bands(&after, of_bands, rules, tolerance);
     Some((freed, distance))
 }
@@ -203,7 +216,7 @@ pub(crate) fn least_decommission(
 struct Task<'a> {
     mapping: &'a PrefixMapping,
     topology: &'a Topology,
-    rules: Rules,
+    caps: &'a Caps<'a>,
     /// The services that may get something.
     open: Vec<ServiceIndex>,
     bases: Vec<BaseTask<'a>>,
@@ -221,10 +234,10 @@ struct BaseTask<'a> {
 impl<'a> Task<'a> {
     fn new(
         mapping: &'a PrefixMapping,
-        topology: &'a Topology,
-        rules: Rules,
+        caps: &'a Caps<'a>,
         keeps: impl Fn(Base, &str) -> bool,
     ) -> Self {
+        let topology = caps.topology;
         let base_task = |base| BaseTask {
             kept: mapping.services_of(base).filter(|name| keeps(base, name)).collect(),
             holds: mapping.services_of(base).filter_map(|name| topology.find(name)).collect(),
@@ -234,7 +247,7 @@ impl<'a> Task<'a> {
         let is_available = |index: &ServiceIndex| topology.services()[index.index()].is_available();
         let open = topology.by_location().iter().copied().filter(is_available).collect();
         let bases = mapping.digits().bases().map(base_task).collect();
-        Self { mapping, topology, rules, open, bases, further: &|_, _, _| usize::MAX }
+        Self { mapping, topology, caps, open, bases, further: &|_, _, _| usize::MAX }
     }
 
     /// The services that each base gets, and how many in all. The weights are
@@ -274,7 +287,8 @@ impl<'a> Task<'a> {
                 let vertex = network.vertex();
                 let members = self.topology.members(domain);
                 let load = members.iter().map(|member| kept[member.index()]).sum();
-                add_band(network, [vertex, above[members[0].index()]], *band, load, domain_weight);
+                let arc = [vertex, above[members[0].index()]];
+                add_band(network, arc, *band, load, None, domain_weight);
                 for member in members {
                     above[member.index()] = vertex;
                 }
@@ -282,10 +296,20 @@ impl<'a> Task<'a> {
         }
         for (index, &band) in bands.services.iter().enumerate() {
             let vertex = network.vertex();
-            add_band(network, [vertex, above[index]], band, kept[index], service_weight);
+            let most = self.topology.services()[index].max_load().map(|most| most.get().into());
+            add_band(network, [vertex, above[index]], band, kept[index], most, service_weight);
             above[index] = vertex;
         }
         above
+    }
+
+    /// Whether a service that may get something is above its maximum load and above what it keeps.
+    fn overloads(&self, after: &PrefixMapping) -> bool {
+        let (kept, mut loads) = (self.kept_loads(), judge::loads(after, self.topology));
+        for closed in self.topology.by_location().iter().filter(|it| !self.open.contains(it)) {
+            loads[closed.index()] = 0;
+        }
+        judge::overload(&kept, &loads, self.topology) > 0
     }
 
     /// How many replicas each available service keeps.
@@ -321,24 +345,23 @@ impl<'a> Task<'a> {
             let mut above = vertex;
             for level in Level::ALL {
                 let domain = self.domain(level, service);
-                above =
-                    *inside.entry((level, domain)).or_insert_with(|| {
-                        let count = |services: &mut dyn Iterator<Item = ServiceIndex>| {
-                            services.filter(|other| self.domain(level, *other) == domain).count()
-                        };
-                        let before = count(&mut base.holds.iter().copied());
-                        let caps = judge::caps_by_rule(self.rules).into_iter();
-                        let caps = caps.filter(|(_, other, _)| *other == level);
-                        let caps = caps.map(|(rule, _, cap)| {
-                            if base.waives.contains(&rule) { cap.max(before) } else { cap }
-                        });
-                        let cap = caps.min().unwrap_or(usize::from(u16::MAX));
-                        let cap = cap.min((self.further)(level, domain, before));
-                        let room = cap.saturating_sub(count(&mut kept.iter().copied()));
-                        let in_domain = network.vertex();
-                        network.arc(above, in_domain, room as u64, 0);
-                        in_domain
+                above = *inside.entry((level, domain)).or_insert_with(|| {
+                    let count = |services: &mut dyn Iterator<Item = ServiceIndex>| {
+                        services.filter(|other| self.domain(level, *other) == domain).count()
+                    };
+                    let before = count(&mut base.holds.iter().copied());
+                    let near = &self.topology.services()[service.index()];
+                    let caps = Rule::ALL.into_iter().filter_map(|rule| {
+                        let cap = self.caps.by(rule, level, near)?;
+                        Some(if base.waives.contains(&rule) { cap.max(before) } else { cap })
                     });
+                    let cap = caps.min().unwrap_or(usize::from(u16::MAX));
+                    let cap = cap.min((self.further)(level, domain, before));
+                    let room = cap.saturating_sub(count(&mut kept.iter().copied()));
+                    let in_domain = network.vertex();
+                    network.arc(above, in_domain, room as u64, 0);
+                    in_domain
+                });
             }
             let cost = if base.holds.contains(&service) { 0 } else { move_weight };
             arcs.push((service, network.arc(above, services[service.index()], 1, cost)));
@@ -362,11 +385,22 @@ impl<'a> Task<'a> {
 }
 
 /// What a load pays above the `kept` replicas that it has in any case.
-fn add_band(network: &mut Network, arc: [usize; 2], band: Band, kept: u64, weight: i64) {
+fn add_band(
+    network: &mut Network,
+    arc: [usize; 2],
+    band: Band,
+    kept: u64,
+    max_load: Option<u64>,
+    weight: i64,
+) {
     let [from, to] = arc;
     let below = band.floor.saturating_sub(kept);
     let inside = band.ceil.saturating_sub(band.floor.max(kept));
-    for (room, cost) in [(below, -weight), (inside, 0), (u64::from(u32::MAX), weight)] {
+    let endless = u64::from(u32::MAX);
+    let (above, beyond) =
+        max_load.map_or((endless, 0), |most| (most.saturating_sub(band.ceil.max(kept)), endless));
+    for (room, cost) in [(below, -weight), (inside, 0), (above, weight), (beyond, OVERLOAD_WEIGHT)]
+    {
         if room > 0 {
             network.arc(from, to, room, cost);
         }

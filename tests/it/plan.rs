@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use meta0::{
     Base, Change, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules, ServiceIndex,
-    StepKind, Tolerance, Topology,
+    StepKind, Topology,
 };
 use serde_json::Value;
 
@@ -24,17 +24,16 @@ pub(crate) fn plans(instance: &Instance, seed: u64) -> Vec<Plan> {
         options = options.bases(bases);
     }
     let decommission = mapping.decommission(topology, &names, &options).ok();
-    let rebalances = restrictions(instance, seed)
-        .map(|options| mapping.rebalance(topology, &options).expect("rules that can be kept"));
-    rebalances.into_iter().chain(decommission).collect()
+    let rebalances = restrictions(instance).map(|options| instance.rebalance(&options));
+    rebalances.into_iter().flatten().chain(decommission).collect()
 }
 
 /// A whole rebalance; one with services and bases held; and both with limits.
-fn restrictions(instance: &Instance, seed: u64) -> [RebalanceOptions; 6] {
+fn restrictions(instance: &Instance) -> [RebalanceOptions; 6] {
     let whole = RebalanceOptions::new(instance.rules);
-    let held = whole.clone().hold(instance.some_services(seed));
-    let held = held.hold_bases(instance.some_bases(seed));
-    let small = usize::try_from(seed % 7).expect("a small number");
+    let held = whole.clone().hold(instance.some_services());
+    let held = held.hold_bases(instance.some_bases());
+    let small = instance.picks.max_moves % 7;
     let limits = |options: &RebalanceOptions| {
         [options.clone().max_moves(small), options.clone().max_moves_per_base(1 + small % 2)]
     };
@@ -188,8 +187,7 @@ fn waves_keep_a_rule_that_none_of_the_others_covers() {
     let (topology, mapping, rules) = crowded_rack();
     let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
     assert!(plan.multi_move_bases() > 0);
-    let tolerance = Tolerance::default();
-    assert_waves_are_safe(&Instance { topology, mapping, rules, tolerance }, &plan);
+    assert_waves_are_safe(&Instance::new(topology, mapping, rules), &plan);
 }
 
 #[test]
@@ -202,21 +200,20 @@ fn what_is_down_leaves_before_a_quorum_is_lost() {
         for options in [whole.clone().max_moves(0), whole.clone().max_moves_per_base(1), whole] {
             let plan = mapping.rebalance(&topology, &options).unwrap();
             let (topology, mapping) = (topology.clone(), mapping.clone());
-            let tolerance = Tolerance::default();
-            assert_waves_are_safe(&Instance { topology, mapping, rules, tolerance }, &plan);
+            assert_waves_are_safe(&Instance::new(topology, mapping, rules), &plan);
         }
     }
 }
 
 /// Panics unless a wave moves at most one replica of a base, no base is worse
 /// after any wave than before the plan, and the last wave ends where the plan
-/// does.
+/// does, within the maximum loads.
 #[track_caller]
 pub(crate) fn assert_waves_are_safe(instance: &Instance, plan: &Plan) {
     let Instance { topology, mapping, rules, .. } = instance;
     let mut rows = rows(&mapping.resolve(topology));
-    let standing =
-        |row: &Vec<String>| judge::Standing::of(row.iter().map(String::as_str), topology, *rules);
+    let caps = judge::Caps::draining(topology, mapping.digits(), *rules, plan.drained());
+    let standing = |row: &Vec<String>| judge::Standing::of(row.iter().map(String::as_str), &caps);
     let before: BTreeMap<_, _> = rows.iter().map(|(base, row)| (*base, standing(row))).collect();
     for wave in plan.waves() {
         let mut moved = BTreeSet::new();
@@ -239,6 +236,7 @@ pub(crate) fn assert_waves_are_safe(instance: &Instance, plan: &Plan) {
     }
     let after = mapping.apply(plan).unwrap().resolve(topology);
     assert_eq!(sets(rows), sets(self::rows(&after)));
+    judge::assert_max_loads_kept(mapping, &after, topology);
 }
 
 fn rows(mapping: &PrefixMapping) -> BTreeMap<Base, Vec<String>> {

@@ -18,13 +18,13 @@ fn index(seed: u64, count: usize) -> usize {
 
 /// Plans of every kind for an instance.
 fn plans(instance: &Instance, seed: u64) -> Vec<Plan> {
-    let Instance { topology, mapping, rules, tolerance } = instance;
-    let services = instance.some_services(seed);
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
+    let services = instance.some_services();
     let (held, drained) = services.split_at(index(seed, services.len() + 1));
     let options = RebalanceOptions::new(*rules).tolerance(*tolerance).drain(drained.to_vec());
     let limited = options.clone().max_moves(3).max_moves_per_base(1);
-    let holding = options.clone().hold(held.to_vec()).hold_bases(instance.some_bases(seed));
-    let limited_holding = holding.clone().max_moves(index(seed, 9));
+    let holding = options.clone().hold(held.to_vec()).hold_bases(instance.some_bases());
+    let limited_holding = holding.clone().max_moves(instance.picks.max_moves);
     let all = [options, limited, holding, limited_holding];
     let mut plans: Vec<_> = all.iter().flat_map(|it| mapping.rebalance(topology, it)).collect();
 
@@ -127,7 +127,8 @@ fn keys(text: &str) -> Vec<String> {
 
 #[test]
 fn keys_stand_in_their_order() {
-    let all = "format command digits replicas min_dist level degradation at_most tolerance weight drained \
+    let all = "format command digits replicas min_dist level degradation at_most spread tolerance \
+        weight max_load at_most_in drained \
         held held_bases leaving bases strategy max_moves max_moves_per_base renamed \
         starting_empty digest digest_after moves removals lower_bound minimal certificate waves steps";
     let order: Vec<_> = all.split_whitespace().collect();

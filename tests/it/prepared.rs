@@ -21,7 +21,7 @@ fn plans_from_a_prepared_mapping_are_the_same() {
         let mapping = if seed % 2 == 0 { mapping.resolve(topology) } else { mapping.clone() };
         let prepared = mapping.prepare(topology, *rules);
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
-        let held = options.clone().hold(instance.some_services(seed));
+        let held = options.clone().hold(instance.some_services());
         let others = RebalanceOptions::new(Rules::new(2).unwrap());
         for topology in what_ifs(topology) {
             for options in [&options, &held, &others] {

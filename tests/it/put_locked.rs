@@ -20,9 +20,9 @@ fn locked_but<'a>(instance: &'a Instance, others: &[&str]) -> Vec<&'a str> {
 fn a_rebalance_holds_them_unless_they_are_drained_by_name() {
     let mut holding = 0;
     for_all(2_000, satisfiable(Size::SMALL), |free, seed| {
-        let instance = free.clone().with_put_locked(seed);
-        let Instance { topology, mapping, rules, tolerance } = &instance;
-        let drained = instance.some_services(seed + 1_000_000);
+        let instance = free.clone().with_put_locked();
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+        let drained = instance.other_services();
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance).drain(&drained);
         let options = if seed % 4 == 0 { options.max_moves(5) } else { options };
         let held = locked_but(&instance, &drained);
@@ -43,7 +43,7 @@ fn a_rebalance_holds_them_unless_they_are_drained_by_name() {
 fn a_decommission_gives_them_nothing() {
     let mut planned = 0;
     for_all(1_000, satisfiable(Size::SMALL), |free, seed| {
-        let instance = free.clone().with_put_locked(seed);
+        let instance = free.clone().with_put_locked();
         let Instance { topology, mapping, rules, .. } = &instance;
         let leavers = instance.leavers(seed);
         let names: Vec<_> = leavers.services.iter().map(String::as_str).collect();

@@ -7,7 +7,7 @@ use rand::seq::SliceRandom;
 
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::judge;
-use crate::notation::{digits, mapping, show, topology};
+use crate::notation::{digits, mapping, show, topology, with_services};
 use crate::oracle;
 use crate::vectors::vectors;
 
@@ -59,7 +59,7 @@ fn the_vectors_take_their_fewest_moves() {
 fn moves_are_as_few_as_the_oracles() {
     for (size, seeds) in [(Size::TINY, 2_000), (Size::SMALL, 3_000), (Size::MIDDLE, 100)] {
         for_all(seeds, satisfiable(size), |instance, seed| {
-            let Instance { topology, mapping, rules, tolerance } = instance;
+            let Instance { topology, mapping, rules, tolerance, .. } = instance;
             let (plan, _) = rebalance_within(&mapping, &topology, rules, tolerance);
             let least = oracle::least_moves(&mapping, &topology, rules, tolerance);
             assert_eq!(plan.moves() as u64, least, "seed {seed} of {size:?}");
@@ -113,7 +113,7 @@ fn shuffled(topology: &Topology, mapping: &PrefixMapping, seed: u64) -> (Topolog
         row.shuffle(&mut rng);
         other.assign_services(base, row).expect("a row of a mapping");
     }
-    (Topology::new(services).expect("services of a topology"), other)
+    (with_services(topology, services), other)
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn a_plan_that_moves_nothing_is_empty() {
 #[test]
 fn plans_do_not_depend_on_how_a_mapping_was_made() {
     for_all(300, satisfiable(Size::SMALL), |instance, _| {
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let base = mapping.digits().base(0).unwrap();
         let mut wide = mapping.clone();
         wide.assign_services(base, mapping.names()).unwrap();

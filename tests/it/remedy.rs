@@ -2,7 +2,7 @@
 
 use meta0::{Addition, Level, Location, MinDist, Remedy, Rules, Topology};
 
-use crate::bands::is_satisfiable;
+use crate::bands::has_room;
 use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::topology;
 
@@ -10,6 +10,10 @@ use crate::notation::topology;
 fn with(topology: &Topology, rules: Rules, remedy: &Remedy) -> Option<(Topology, Rules)> {
     let rules = match *remedy {
         Remedy::AtMost { level, cap } => rules.at_most(level, cap).ok()?,
+        Remedy::AtMostIn { ref domain, cap } => {
+            let caps = topology.at_most().chain([(domain.as_str(), cap.try_into().ok()?)]);
+            return Some((topology.with_at_most(caps).unwrap(), rules));
+        }
         Remedy::MinDist(min_dist) => rules.min_dist(min_dist),
         Remedy::Degradation(lost) => rules.degradation(lost).ok()?,
         Remedy::Replicas(replicas) => rules.with_replicas(replicas).ok()?,
@@ -43,6 +47,9 @@ fn locations(addition: &Addition, rules: Rules) -> impl Iterator<Item = Location
 fn less(rules: Rules, remedy: &Remedy) -> Option<Remedy> {
     match *remedy {
         Remedy::AtMost { level, cap } => Some(Remedy::AtMost { level, cap: cap - 1 }),
+        Remedy::AtMostIn { ref domain, cap } => {
+            Some(Remedy::AtMostIn { domain: domain.clone(), cap: cap - 1 })
+        }
         Remedy::MinDist(min_dist) => MinDist::new(min_dist.get() + 1).map(Remedy::MinDist),
         Remedy::Degradation(lost) => Some(Remedy::Degradation(lost + 1)),
         Remedy::Replicas(replicas) => Some(Remedy::Replicas(replicas + 1)),
@@ -62,8 +69,7 @@ fn each_remedy_works_and_nothing_less_of_its_kind_does() {
     let mut found = 0;
     for_all(20_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, rules, .. } = instance;
-        let is_kept =
-            |(topology, rules): (Topology, Rules)| is_satisfiable(topology.services(), rules);
+        let is_kept = |(topology, rules): (Topology, Rules)| has_room(&topology, rules, 1);
         let remedies = topology.remedies(rules);
         assert_eq!(remedies.is_empty(), is_kept((topology.clone(), rules)));
         for remedy in &remedies {

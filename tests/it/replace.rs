@@ -17,7 +17,7 @@ fn grown(seed: u64, instance: &Instance) -> Option<(Topology, String)> {
     let at = usize::try_from(seed).unwrap();
     let old = services[at % services.len()].address().to_owned();
     let beside = &services[if seed.is_multiple_of(3) { at / 3 } else { at } % services.len()];
-    let new = Service::new("new", beside.location().clone());
+    let new = Service::new("new", beside.location().clone()).with_max_load(beside.max_load());
     Some((instance.topology.with(new).ok()?, old))
 }
 
@@ -36,7 +36,7 @@ fn the_outcome_is_valid_and_balanced_and_no_base_is_worse_between() {
         assert!(plan.moves() >= fewest);
         assert_eq!(plan.is_minimal(), plan.moves() == fewest);
         assert!(!plan.is_minimal() || plan.verify(&before, &topology).is_ok());
-        assert_waves_are_safe(&Instance { topology, mapping: before, ..instance }, &plan);
+        assert_waves_are_safe(&Instance { topology: drained, mapping: before, ..instance }, &plan);
         planned += 1;
         minimal += u32::from(plan.is_minimal());
     });
@@ -77,11 +77,13 @@ fn a_replacement_beside_held_services_is_what_it_says() {
     let mut planned = 0;
     for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
         let Some((topology, old)) = grown(seed, &instance) else { return };
-        let held = instance.some_services(seed).into_iter().filter(|name| *name != old);
+        let held = instance.some_services().into_iter().filter(|name| *name != old);
         let options =
             RebalanceOptions::new(instance.rules).tolerance(instance.tolerance).hold(held);
         let Ok(plan) = instance.mapping.replace(&topology, &old, "new", &options) else { return };
         plan.verify(&instance.mapping, &topology).unwrap();
+        let after = instance.mapping.apply(&plan).unwrap();
+        judge::assert_max_loads_kept(&instance.mapping, &after, &topology);
         planned += 1;
     });
     assert!(planned > 1_000, "{planned}");
@@ -158,6 +160,7 @@ fn only_the_replicas_of_old_services_move_on_request() {
         }
         let Ok(plan) = plan else { return };
         let after = before.apply(&plan).unwrap();
+        judge::assert_max_loads_kept(&before, &after, &topology);
         for ((base, was), (_, is)) in before.iter().zip(after.iter()) {
             let (was, is) = (was.dedup().collect_vec(), is.dedup().collect_vec());
             if held.contains(&base) || !was.contains(&&*old) {

@@ -5,10 +5,10 @@ mod limits;
 mod names;
 mod repairs;
 
-use meta0::{Base, Level, PrefixMapping, Rules, Tolerance, Topology};
+use meta0::{Level, PrefixMapping, Rules, Tolerance, Topology};
 
 use crate::bands::Bands;
-use crate::judge::{self, Standing};
+use crate::judge::{self, Caps, Standing, count_invalid};
 use crate::notation::{filled, topology};
 use crate::rebalance::rules;
 
@@ -27,7 +27,7 @@ fn assert_no_worse(
 
 /// A service or domain that is further from its band than in each of the other mappings, by its
 /// place. The first of them is the one before the plan. No base may break a rule that it kept there,
-/// or lose what it had.
+/// or lose what it had, and no service may rise above its maximum load.
 #[track_caller]
 fn worse_load(
     others: &[&PrefixMapping],
@@ -39,8 +39,10 @@ fn worse_load(
 ) -> Option<usize> {
     let others: Vec<_> = others.iter().map(|mapping| mapping.resolve(topology)).collect();
     let (before, after) = (&others[0], &after.resolve(topology));
+    judge::assert_max_loads_kept(before, after, topology);
+    let caps = Caps::new(topology, before.digits(), rules);
     for base in before.digits().bases() {
-        let [was, is] = [before, after].map(|m| Standing::of(m.services_of(base), topology, rules));
+        let [was, is] = [before, after].map(|m| Standing::of(m.services_of(base), &caps));
         assert_eq!(is.worse_than(&was, rules), None, "seed {seed}: base {base}");
     }
     let bands = Bands::new(topology, before.digits(), rules, tolerance).unwrap();
@@ -51,11 +53,6 @@ fn worse_load(
     };
     let (was, is) = (others.iter().map(distances).collect::<Vec<_>>(), distances(after));
     (0..is.len()).find(|&at| was.iter().all(|was| is[at] > was[at]))
-}
-
-fn count_invalid(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> usize {
-    let is_invalid = |base: &Base| judge::judge_base(mapping, topology, rules, *base).is_err();
-    mapping.digits().bases().filter(is_invalid).count()
 }
 
 /// Replicas a and b share a rack and no host; d, on the host of b, is to take

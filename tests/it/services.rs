@@ -8,6 +8,7 @@ use meta0::{MissingLocation, Service, Topology, read_services};
 use serde_json::{Value, json};
 
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
+use crate::notation::with_services;
 
 #[track_caller]
 fn read(text: &str) -> Vec<Service> {
@@ -399,7 +400,11 @@ fn an_edited_topology_is_that_of_the_edited_list() {
 
         let rest = all.iter().filter(|other| *other != service).cloned();
         let without = topology.without(&[index, index]);
-        assert_eq!(without, Topology::new(rest).unwrap());
+        // The cap of a domain that is gone stays for its return.
+        assert_eq!(
+            without.with_at_most(without.at_most()).unwrap(),
+            with_services(&topology, rest)
+        );
         assert_eq!(without.with(service.clone()).unwrap(), topology);
         assert!(topology.with(service.clone()).is_err());
         assert_eq!(topology.without(&[]), topology);
@@ -409,7 +414,7 @@ fn an_edited_topology_is_that_of_the_edited_list() {
             let edit = |(place, other): (usize, &Service)| {
                 if place == at { edit(other.clone()) } else { other.clone() }
             };
-            Topology::new(all.iter().enumerate().map(edit)).unwrap()
+            with_services(&topology, all.iter().enumerate().map(edit))
         };
         for name in [Some(service.address()), service.id()].into_iter().flatten() {
             let scored = topology.with_score(name, -7).unwrap();
@@ -429,9 +434,9 @@ fn an_edited_topology_is_that_of_the_edited_list() {
 
 #[test]
 fn a_topology_is_read_as_it_is_written() {
-    for_all(300, instances(Size::SMALL), |instance, seed| {
-        let Instance { topology, .. } = instance.with_put_locked(seed);
+    for_all(300, instances(Size::SMALL), |instance, _| {
+        let Instance { topology, .. } = instance.with_put_locked();
         let json = serde_json::to_string(&topology).unwrap();
-        assert_eq!(Topology::new(read(&json)), Ok(topology));
+        assert_eq!(with_services(&topology, read(&json)), topology);
     });
 }

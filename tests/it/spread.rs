@@ -113,9 +113,7 @@ impl Case {
             |_| BTreeSet::new(),
             &cap,
         )?;
-        let is_valid =
-            |base| judge::judge_base(&least.mapping, &self.topology, self.rules, base).is_ok();
-        least.mapping.digits().bases().all(is_valid).then_some(least)
+        (judge::count_invalid(&least.mapping, &self.topology, self.rules) == 0).then_some(least)
     }
 
     /// Whether a plan is no better than an optimum under further caps.

@@ -36,14 +36,14 @@ fn a_rebalance_is_what_it_says() {
 fn a_restricted_rebalance_is_what_it_says() {
     let mut compared = 0;
     for_all(6_000, satisfiable(Size::SMALL), |instance, seed| {
-        let services = instance.some_services(seed);
+        let services = instance.some_services();
         let (held, drained) = services.split_at(services.len() / 2);
         let mut options = RebalanceOptions::new(instance.rules)
             .tolerance(instance.tolerance)
             .hold(held.iter().copied())
             .drain(drained.iter().copied());
         if seed % 2 == 0 {
-            options = options.hold_bases(instance.some_bases(seed));
+            options = options.hold_bases(instance.some_bases());
         }
         let Ok(plan) = instance.mapping.rebalance(&instance.topology, &options) else { return };
         compared += 1;

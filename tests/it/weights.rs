@@ -9,7 +9,7 @@ use meta0::{
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
-use crate::notation::{digits, mapping, topology};
+use crate::notation::{digits, mapping, topology, with_services};
 
 fn weight(weight: u16) -> NonZeroU16 {
     weight.try_into().unwrap()
@@ -18,17 +18,19 @@ fn weight(weight: u16) -> NonZeroU16 {
 /// The same services with other weights.
 fn with_weights(topology: &Topology, of: impl Fn(&Service) -> u16) -> Topology {
     let services = topology.services().iter().cloned();
-    Topology::new(services.map(|it| {
-        let weight = weight(of(&it));
-        it.with_weight(weight)
-    }))
-    .unwrap()
+    with_services(
+        topology,
+        services.map(|it| {
+            let weight = weight(of(&it));
+            it.with_weight(weight)
+        }),
+    )
 }
 
 #[test]
 fn equal_weights_give_the_same_as_none() {
     for_all(600, satisfiable(Size::SMALL), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let written = |weight: u16| {
             let topology = with_weights(topology, |_| weight);
             let options = BootstrapOptions::new(*rules).seed(seed);
@@ -81,7 +83,7 @@ fn a_heavier_service_takes_more_beside_others_only() {
 #[test]
 fn a_plan_keeps_its_weights_for_lists_without_any() {
     for_all(300, satisfiable(Size::SMALL), |instance, _| {
-        let Instance { topology, mapping, rules, tolerance } = instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = instance;
         let options = RebalanceOptions::new(rules).tolerance(tolerance);
         let plan = mapping.rebalance(&topology, &options).unwrap();
         let plan = Plan::from_json(plan.to_json()).unwrap();

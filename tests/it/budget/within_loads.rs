@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::{Base, Budget, Level, RebalanceOptions, Service, Tolerance};
+use meta0::{Base, Budget, Level, RebalanceOptions, Service};
 
 use super::{is_harmless, options};
 use crate::instance::{Instance, Size, for_all, satisfiable};
@@ -25,12 +25,12 @@ type Done = (usize, usize);
 
 /// The effect and result of each row that makes a base no worse, and keeps its held replicas.
 fn rows_of(instance: &Instance, base: Base, held: &[&str]) -> BTreeSet<(Effect, Done)> {
-    let Instance { topology, mapping, rules, .. } = instance;
+    let (Instance { topology, mapping, rules, .. }, caps) = (instance, instance.caps());
     let old = mapping.services_of(base).unique().collect_vec();
-    let standing = |row: &[&str]| Standing::of(row.iter().copied(), topology, *rules);
+    let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
     let known = |row: &[&str]| row.iter().filter_map(|it| judge::find(topology, it)).collect_vec();
     let (was, wanted) = (standing(&old), usize::from(rules.replicas()));
-    let was_valid = judge::judge_base(mapping, topology, *rules, base).is_ok();
+    let was_valid = judge::judge_base(mapping, &caps, base).is_ok();
     let held_down = old.iter().filter(|it| held.contains(it) && standing(&[it]).up == 0).count();
     let is_to_restore = !was.has_quorum() && was.up > 0 && 2 * held_down < wanted;
     let available = topology.services().iter().filter(|it| it.is_available()).map(Service::address);
@@ -41,7 +41,7 @@ fn rows_of(instance: &Instance, base: Base, held: &[&str]) -> BTreeSet<(Effect, 
         let is_allowed = (old.len().min(wanted)..=old.len().max(wanted)).contains(&row.len())
             && held.iter().all(|it| old.contains(it) == row.contains(it))
             && is.worse_than(&was, *rules).is_none()
-            && judge::crowded_by(&known(&old), &known(&row), *rules).is_empty();
+            && judge::crowded_by(&known(&old), &known(&row), &caps).is_empty();
         let change = |at: usize| {
             let service = topology.services().get(at).filter(|it| it.is_available());
             let has = |row: &[&str]| service.is_some_and(|it| row.contains(&it.address()));
@@ -82,7 +82,7 @@ fn best(instance: &Instance, held: &[&str], held_bases: &[Base]) -> Vec<Done> {
 
 fn budget(instance: &Instance, options: &RebalanceOptions) -> Option<Budget> {
     let Instance { topology, mapping, .. } = instance;
-    let plan = mapping.rebalance(topology, options).unwrap();
+    let plan = instance.rebalance(options)?;
     let budget = plan.verify(mapping, topology).unwrap().budget().copied();
     assert!(plan.shortfall().is_none_or(|left| left.budget() == budget.as_ref()));
     budget
@@ -92,8 +92,8 @@ fn budget(instance: &Instance, options: &RebalanceOptions) -> Option<Budget> {
 fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it() {
     let (mut all, mut exact, mut by_loads) = (0, 0, 0);
     for_all(600, satisfiable(Size::TINY), |instance, seed| {
-        let held = if seed % 4 == 0 { instance.some_services(seed) } else { Vec::new() };
-        let held_bases = if seed % 6 == 0 { instance.some_bases(seed) } else { Vec::new() };
+        let held = if seed % 4 == 0 { instance.some_services() } else { Vec::new() };
+        let held_bases = if seed % 6 == 0 { instance.some_bases() } else { Vec::new() };
         let options = options(&instance).hold(&held).hold_bases(held_bases.clone());
         for (most, best) in best(&instance, &held, &held_bases).into_iter().enumerate() {
             let Some(it) = budget(&instance, &options.clone().max_moves(most)) else { continue };
@@ -118,7 +118,7 @@ fn full_host() -> Instance {
     let mut rows = rows.enumerate().map(|(at, row)| format!("{at:X}: {}", row.chars().join(" ")));
     let mapping = mapping(1, &rows.join(" | "));
     let rules = rules(3, 2).level(Level::Volume);
-    Instance { topology, mapping, rules, tolerance: Tolerance::ZERO }
+    Instance::new(topology, mapping, rules)
 }
 
 #[test]
@@ -149,14 +149,14 @@ fn counts(instance: &Instance, options: &RebalanceOptions) -> Vec<usize> {
 fn holding_a_base_that_needs_no_move_changes_no_count() {
     let mut compared = 0;
     for_all(1_000, satisfiable(Size::SMALL).every(8, Size::MIDDLE), |instance, seed| {
-        let Instance { topology, mapping, rules, .. } = &instance;
-        let held = if seed % 4 == 1 { instance.some_services(seed) } else { Vec::new() };
+        let (Instance { topology, mapping, .. }, caps) = (&instance, instance.caps());
+        let held = if seed % 4 == 1 { instance.some_services() } else { Vec::new() };
         let free = options(&instance).hold(held);
-        let whole = mapping.rebalance(topology, &free).unwrap();
-        let limited = free.max_moves(whole.moves() * usize::try_from(seed % 7).unwrap() / 7);
+        let Some(whole) = instance.rebalance(&free) else { return };
+        let limited = free.max_moves(whole.moves() * (instance.picks.max_moves % 7) / 7);
         let part = mapping.rebalance(topology, &limited).unwrap();
         let needs_no_move = |base: &Base| {
-            judge::judge_base(&mapping.resolve(topology), topology, *rules, *base).is_ok()
+            judge::judge_base(&mapping.resolve(topology), &caps, *base).is_ok()
                 && !whole.changed_bases().chain(part.changed_bases()).contains(base)
         };
         let Some(base) = mapping.digits().bases().find(needs_no_move) else { return };

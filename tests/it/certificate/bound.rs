@@ -39,10 +39,10 @@ fn no_numbers_prove_more_than_the_optimum() {
         let Instance { topology, mapping, rules, .. } = &instance;
         let mut options = RebalanceOptions::new(*rules);
         if seed % 3 == 0 {
-            options = options.hold(instance.some_services(seed));
-            options = options.hold_bases(instance.some_bases(seed));
+            options = options.hold(instance.some_services());
+            options = options.hold_bases(instance.some_bases());
         }
-        let plan = mapping.rebalance(topology, &options).unwrap();
+        let Some(plan) = instance.rebalance(&options) else { return };
         let goal = plan.goal().unwrap();
         let prove =
             |certificate: &Certificate| certificate.lower_bound(mapping, topology, goal).unwrap();

@@ -13,8 +13,9 @@ use rand::rngs::StdRng;
 use rand::seq::index::sample;
 
 use crate::bands::{Bands, cut};
-use crate::instance::Instance;
-use crate::judge::Standing;
+
+use crate::instance::{Size, for_all, instances};
+use crate::judge::{Caps, Standing};
 use crate::share::some_rules;
 
 /// A service as a few small numbers.
@@ -116,8 +117,9 @@ impl<'a> Naive<'a> {
             loads: BTreeMap::new(),
             tolerated: [Some(u32::MAX); 4],
         };
+        let caps = Caps::new(topology, mapping.digits(), rules);
         for base in mapping.digits().bases() {
-            naive.look_at(base.index(), mapping.services_of(base), rules);
+            naive.look_at(base.index(), mapping.services_of(base), &caps);
         }
         naive
     }
@@ -127,10 +129,10 @@ impl<'a> Naive<'a> {
         services.find(|service| service.address() == name || service.id() == Some(name))
     }
 
-    fn look_at<'m>(&mut self, base: usize, names: impl Iterator<Item = &'m str>, rules: Rules) {
+    fn look_at<'m>(&mut self, base: usize, names: impl Iterator<Item = &'m str>, caps: &Caps<'_>) {
         let names: Vec<&str> =
             names.map(|name| self.service(name).map_or(name, Service::address)).collect();
-        let standing = Standing::of(names.iter().copied(), self.topology, rules);
+        let standing = Standing::of(names.iter().copied(), caps);
         let is_lost = standing.replicas > 0 && !standing.has_quorum();
         let lost = [("dead", is_lost && standing.up == 0), ("without_quorum", is_lost)];
         let lost = lost.into_iter().filter(|(_, is)| *is).map(|(kind, _)| (kind, 1));
@@ -166,15 +168,14 @@ fn withstands(sizes: &[usize], quorum: usize) -> Option<u32> {
 
 /// Panics unless the check of a mapping finds what the plain one does, with this number of examples.
 #[track_caller]
-fn assert_agrees(topology: Topology, mapping: PrefixMapping, rules: Rules, examples: usize) {
+fn assert_agrees(topology: &Topology, mapping: PrefixMapping, rules: Rules, examples: usize) {
     let tolerance = Tolerance::default();
-    let instance = Instance { topology, mapping, rules, tolerance };
-    let Instance { topology, mapping, .. } = instance;
-    let bands = Bands::new(&topology, mapping.digits(), rules, tolerance);
-    let naive = Naive::new(&mapping, &topology, rules);
+
+    let bands = Bands::new(topology, mapping.digits(), rules, tolerance);
+    let naive = Naive::new(&mapping, topology, rules);
     let options = CheckOptions::new(rules).examples(examples);
-    for mapping in [mapping.resolve(&topology), mapping] {
-        assert_same(&mapping.check(&topology, &options), &naive, bands.as_ref(), examples);
+    for mapping in [mapping.resolve(topology), mapping] {
+        assert_same(&mapping.check(topology, &options), &naive, bands.as_ref(), examples);
     }
 }
 
@@ -253,6 +254,15 @@ fn assert_same_bands(
     assert_eq!(report.domains_outside_band(), Some(outside));
 }
 
+/// These instances have the rule `spread`, caps of named domains and maximum loads.
+#[test]
+fn agrees_on_the_instances_of_the_planners() {
+    for_all(1_000, instances(Size::SMALL), |instance, seed| {
+        let examples = usize::try_from(seed % 3).unwrap();
+        assert_agrees(&instance.topology, instance.mapping, instance.rules, examples);
+    });
+}
+
 /// Names for a base, and how many more than the rules want it has.
 fn row() -> impl Strategy<Value = (Vec<u16>, i32)> {
     let surplus = prop::sample::select(vec![0, 0, 0, 0, 0, 0, 1, 2, -1, -2]);
@@ -270,7 +280,7 @@ proptest! {
         damage in prop::collection::vec((0..256_usize, prop::collection::vec(any::<u16>(), 0..=12)), 0..20),
     ) {
         let mapping = mapping_of(&spots, rules, digits, &damage);
-        assert_agrees(topology_of(&spots), mapping, rules, 5);
+        assert_agrees(&topology_of(&spots), mapping, rules, 5);
     }
 
     /// Most of these bases are valid, and they differ in the losses that they survive.
@@ -289,7 +299,7 @@ proptest! {
         let mut row = || sample(&mut rng, 30, replicas.into()).into_iter().map(|n| format!("a:{n}"));
         let mapping = PrefixMapping::from_rows(digits, digits.bases().map(|base| (base, row())));
         let rules = Rules::new(replicas).unwrap().at_most(Level::Rack, cap).unwrap();
-        assert_agrees(Topology::new((0..30).map(service)).unwrap(), mapping.unwrap(), rules, 1);
+        assert_agrees(&Topology::new((0..30).map(service)).unwrap(), mapping.unwrap(), rules, 1);
     }
 
     /// So the check passes some bases, counts some by their shape, and examines some.
@@ -308,6 +318,6 @@ proptest! {
         });
         let names: Vec<Vec<u16>> = names.collect();
         let rows: Vec<_> = order.into_iter().map(|row| names[row].clone()).enumerate().collect();
-        assert_agrees(topology_of(&spots), mapping_of(&spots, rules, 1, &rows), rules, examples);
+        assert_agrees(&topology_of(&spots), mapping_of(&spots, rules, 1, &rows), rules, examples);
     }
 }

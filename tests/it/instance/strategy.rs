@@ -1,15 +1,18 @@
-//! Instances as a proptest strategy. One that fails shrinks to fewer bases, services and rules.
+//! Instances as a proptest strategy. One that fails shrinks to fewer bases, services, rules and
+//! holds, and to lower limits.
 
 use std::cell::{Cell, RefCell};
 use std::{env, fmt};
 
 use itertools::Itertools;
-use meta0::{Digits, PrefixMapping, Rules, Service, Tolerance, Topology};
+use meta0::{Digits, PrefixMapping, Rules, Service, Tolerance};
 use proptest::prelude::*;
 use proptest::strategy::{NewTree, ValueTree};
 use proptest::test_runner::{TestError, TestRunner};
 
+use super::draw::Draw;
 use super::{Instance, Size};
+use crate::notation;
 
 /// Runs a test on instances, and panics with the smallest one that fails. The test also gets a seed
 /// for its own choices.
@@ -38,7 +41,13 @@ pub(super) fn run(
 /// Instances whose rules can be satisfied.
 pub(crate) fn satisfiable(size: Size) -> Instances {
     let first = env::var("META0_SEED").map_or(0, |seed| seed.parse::<u64>().unwrap() << 32);
-    Instances { size, other_size: None, is_satisfiable: true, next_seed: Cell::new(first) }
+    Instances {
+        size,
+        other_size: None,
+        is_satisfiable: true,
+        has_max_loads: false,
+        next_seed: Cell::new(first),
+    }
 }
 
 /// Instances whose rules may be impossible to satisfy.
@@ -53,6 +62,7 @@ pub(crate) struct Instances {
     size: Size,
     other_size: Option<(u64, Size)>,
     is_satisfiable: bool,
+    has_max_loads: bool,
     next_seed: Cell<u64>,
 }
 
@@ -60,6 +70,11 @@ impl Instances {
     /// Gives every `n`th instance another size.
     pub(crate) fn every(self, n: u64, size: Size) -> Self {
         Self { other_size: Some((n, size)), ..self }
+    }
+
+    /// Draws maximum loads for every instance.
+    pub(crate) fn with_max_loads(self) -> Self {
+        Self { has_max_loads: true, ..self }
     }
 }
 
@@ -71,7 +86,7 @@ pub(crate) struct Case {
 
 impl fmt::Debug for Case {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "\n{:?}let seed = {};", self.instance, self.seed)
+        write!(f, "\n{:?}let seed = {};\n// {:?}", self.instance, self.seed, self.instance.picks)
     }
 }
 
@@ -83,8 +98,10 @@ impl Strategy for Instances {
         let seed = self.next_seed.replace(self.next_seed.get() + 1);
         let other_size = self.other_size.filter(|(n, _)| seed.is_multiple_of(*n));
         let size = other_size.map_or(self.size, |(_, size)| size);
-        let draw = if self.is_satisfiable { Instance::satisfiable } else { Instance::any };
-        let current = Case { instance: draw(seed, size), seed };
+        let mut draw = Draw::new(seed, size);
+        draw.has_max_loads = self.has_max_loads;
+        let instance = if self.is_satisfiable { draw.satisfiable() } else { draw.any() };
+        let current = Case { instance, seed };
         let is_satisfiable = self.is_satisfiable;
         Ok(Shrinker { current, failed: None, untried: Vec::new(), is_satisfiable })
     }
@@ -124,7 +141,7 @@ impl ValueTree for Shrinker {
 
 /// The instances that are one step simpler, the largest steps first.
 fn simpler(instance: &Instance) -> Vec<Instance> {
-    let Instance { topology, mapping, rules, .. } = instance;
+    let Instance { topology, mapping, rules, picks, .. } = instance;
     let rows = mapping.iter().map(|(_, row)| row.collect_vec()).collect_vec();
     let with_rows = |rows: &[Vec<&str>]| {
         let digits = Digits::try_from(u8::try_from(rows.len().ilog(16)).unwrap()).unwrap();
@@ -136,12 +153,16 @@ fn simpler(instance: &Instance) -> Vec<Instance> {
         with_rows(&others.collect_vec())
     };
     let with_services = |services: Vec<Service>| {
-        let topology = Topology::new(services).unwrap();
-        Instance { topology, ..instance.clone() }
+        let topology = notation::with_services(topology, services);
+        Instance { picks: picks.clone().within(&topology), topology, ..instance.clone() }
     };
     let mut all = Vec::new();
     if rows.len() > 1 {
-        all.extend(rows.chunks(rows.len() / 16).map(with_rows));
+        let count = rows.len() / 16;
+        all.extend(rows.chunks(count).enumerate().map(|(at, rows)| Instance {
+            picks: picks.clone().of_bases(at * count, count),
+            ..with_rows(rows)
+        }));
     }
     let services = topology.services();
     if services.len() > 1 {
@@ -153,7 +174,21 @@ fn simpler(instance: &Instance) -> Vec<Instance> {
     all.push(with_services(
         services.iter().map(|it| if is_used(it) { it.clone() } else { plain(it) }).collect(),
     ));
-    let other_rules = [Rules::new(rules.replicas()), rules.with_replicas(rules.replicas() - 1)];
+    for at in services.iter().positions(|it| it.max_load().is_some()) {
+        let mut services = services.to_vec();
+        services[at] = services[at].clone().with_max_load(None);
+        all.push(with_services(services));
+    }
+    for (name, _) in topology.at_most() {
+        let topology = topology.with_at_most(topology.at_most().filter(|it| it.0 != name)).unwrap();
+        all.push(Instance { topology, ..instance.clone() });
+    }
+    all.extend(picks.simpler().into_iter().map(|picks| Instance { picks, ..instance.clone() }));
+    let other_rules = [
+        Rules::new(rules.replicas()),
+        Ok(rules.spread(false)),
+        rules.with_replicas(rules.replicas() - 1),
+    ];
     all.extend(
         other_rules.into_iter().flatten().map(|rules| Instance { rules, ..instance.clone() }),
     );

@@ -2,22 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use meta0::{Level, PrefixMapping, Rules};
+use meta0::{Level, PrefixMapping, Rules, Topology};
 use proptest::test_runner::TestError;
 
 use super::draw::{Draw, Start};
 use super::strategy::run;
-use super::{Instance, Size, for_all, instances, satisfiable};
-use crate::{judge, notation};
+use super::{Instance, Picks, Size, for_all, instances, satisfiable};
+use crate::{bands, judge, notation};
 
 #[test]
 fn every_kind_of_fault_comes_up() {
     let mut found = BTreeSet::new();
     for_all(300, satisfiable(Size::SMALL), |instance, _| {
-        let Instance { topology, mapping, rules, .. } = instance;
-        let mapping = mapping.resolve(&topology);
+        let (mapping, caps) = (instance.mapping.resolve(&instance.topology), instance.caps());
         for base in mapping.digits().bases() {
-            let standing = judge::Standing::of(mapping.services_of(base), &topology, rules);
+            let standing = judge::Standing::of(mapping.services_of(base), &caps);
             found.extend(standing.breaches.into_keys());
         }
     });
@@ -60,9 +59,44 @@ fn every_kind_of_cap_comes_up() {
 }
 
 #[test]
+fn spread_named_caps_and_maximum_loads_come_up_and_bind() {
+    let mut counts = [0; 3];
+    for_all(300, satisfiable(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let services = topology.services().iter();
+        let unnamed = Topology::new(services.clone().cloned()).unwrap();
+        let unlimited =
+            notation::with_services(topology, services.map(|it| it.clone().with_max_load(None)));
+        let invalid = |topology, rules| judge::count_invalid(mapping, topology, rules);
+        let shares = |topology| bands::shares(topology, mapping.digits(), *rules);
+        let plain = rules.spread(false);
+        counts[0] += usize::from(invalid(topology, *rules) > invalid(topology, plain));
+        counts[1] += usize::from(shares(topology) != shares(&unnamed));
+        counts[2] += usize::from(shares(topology) != shares(&unlimited));
+    });
+    assert!(counts.into_iter().all(|count| count >= 3), "{counts:?}");
+}
+
+#[test]
+fn holds_and_limits_shrink() {
+    let result = run(50, &instances(Size::SMALL), |it, _| {
+        assert!(
+            it.some_services().is_empty() || it.some_bases().is_empty() || it.picks.max_moves < 3
+        );
+    });
+    let Err(TestError::Fail(_, case)) = result else { panic!("no failure") };
+    let (services, bases) = (case.instance.some_services(), case.instance.some_bases());
+    assert_eq!((services.len(), bases.len(), case.instance.picks.max_moves), (1, 1, 3));
+    assert_eq!(
+        (case.instance.topology.services().len(), case.instance.mapping.num_bases()),
+        (1, 1)
+    );
+}
+
+#[test]
 fn a_balanced_start_is_balanced() {
     for_all(200, satisfiable(Size::MIDDLE), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance } = instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = instance;
         let mut draw = Draw::new(seed, Size::MIDDLE);
         let rows = draw.start(Start::Balanced, &topology, rules, mapping.digits());
         let mut balanced = PrefixMapping::new(mapping.digits());
@@ -82,7 +116,7 @@ fn read_back(text: &str) -> Instance {
     };
     let number = |open: &str, close| between(open, close)?.parse::<u16>().ok();
     let replicas = number("Rules::new(", ')').expect("replicas");
-    let mut rules = Rules::new(replicas).expect("replicas");
+    let mut rules = Rules::new(replicas).expect("replicas").spread(text.contains(".spread(true)"));
     rules = rules.degradation(number(".degradation(", ')').unwrap_or_default()).unwrap();
     if let Some(min_dist) = between(".min_dist(\"", '"') {
         rules = rules.min_dist(min_dist.parse().expect("a distance"));
@@ -101,6 +135,7 @@ fn read_back(text: &str) -> Instance {
         mapping: notation::mapping(u8::try_from(digits).expect("digits"), quoted[3]),
         rules,
         tolerance: quoted[quoted.len() - 2].parse().expect("a tolerance"),
+        picks: Picks::default(),
     }
 }
 
@@ -112,7 +147,7 @@ fn what_an_instance_prints_builds_it() {
         assert_eq!(level(&back), level(&instance));
         // The level of the distance is the one that rules have unless they name it.
         let rules = back.rules.level(level(&instance));
-        assert_eq!(Instance { rules, ..back }, instance);
+        assert_eq!(Instance { rules, picks: instance.picks.clone(), ..back }, instance);
     });
 }
 

@@ -1,9 +1,12 @@
 //! Held and drained services, and held bases, without limits on moves.
 
-use meta0::{BreachKind, DecommissionOptions, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{
+    BreachKind, DecommissionOptions, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
+    Topology,
+};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{self, Standing};
+use crate::judge::{self, Caps, Standing};
 use crate::notation::{filled, mapping, show, topology};
 use crate::oracle::{self, Restrictions};
 use crate::rebalance::rules;
@@ -11,9 +14,9 @@ use crate::rebalance::rules;
 #[test]
 fn held_and_drained_services_cost_what_the_oracle_says() {
     let mut compared = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
-        let held = instance.some_services(seed);
-        let mut drained = instance.some_services(seed + 1_000_000);
+    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
+        let held = instance.some_services();
+        let mut drained = instance.other_services();
         drained.retain(|name| !held.contains(name));
         let options = RebalanceOptions::new(instance.rules)
             .tolerance(instance.tolerance)
@@ -28,9 +31,9 @@ fn held_and_drained_services_cost_what_the_oracle_says() {
 #[test]
 fn held_bases_cost_what_the_oracle_says() {
     let mut compared = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
-        let held_bases = instance.some_bases(seed);
-        let services = instance.some_services(seed);
+    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
+        let held_bases = instance.some_bases();
+        let services = instance.some_services();
         let (held, drained) = services.split_at(services.len() / 2);
         let options = RebalanceOptions::new(instance.rules)
             .tolerance(instance.tolerance)
@@ -66,13 +69,17 @@ fn costs_what_the_oracle_says(
     options: &RebalanceOptions,
     restrictions: Restrictions<'_>,
 ) -> bool {
-    let Instance { topology, mapping, rules, tolerance } = instance;
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let Restrictions { held, drained, held_bases } = restrictions;
     let plan = mapping.rebalance(topology, options);
     let Some(least) = oracle::least(mapping, topology, *rules, *tolerance, restrictions) else {
         assert!(plan.is_err(), "the rules can't be satisfied");
         return false;
     };
+    if matches!(&plan, Err(RebalanceError::Unsatisfiable(error)) if error.max_load.is_some()) {
+        assert!(least.overloads || least.takes_too_much, "{restrictions:?}");
+        return false;
+    }
     let plan = plan.unwrap_or_else(|error| panic!("{error}, by {restrictions:?}"));
     let after = mapping.apply(&plan).unwrap().resolve(topology);
     let before = mapping.resolve(topology);
@@ -81,11 +88,13 @@ fn costs_what_the_oracle_says(
     }
     assert!(plan.changed_bases().all(|base| !held_bases.contains(&base)), "{held_bases:?}");
     assert_none_taken(&before, &after, topology, *rules);
+    judge::assert_max_loads_kept(&before, &after, topology);
     assert!(plan.is_minimal(), "{:?} by {restrictions:?}", plan.lower_bound());
     assert!(after.rebalance(topology, options).unwrap().is_empty(), "{restrictions:?}");
     if least.takes_too_much {
         return false;
     }
+    assert!(!least.overloads, "{restrictions:?}");
     let drained: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
     let found = judge::distance_from_bands(&after, &topology.drained(&drained), *rules, *tolerance);
     let wanted = (least.service_distance, least.domain_distance);
@@ -103,9 +112,10 @@ fn assert_none_taken(
     topology: &Topology,
     rules: Rules,
 ) {
+    let caps = Caps::new(topology, before.digits(), rules);
     for base in before.digits().bases() {
         let [had, has] =
-            [before, after].map(|mapping| Standing::of(mapping.services_of(base), topology, rules));
+            [before, after].map(|mapping| Standing::of(mapping.services_of(base), &caps));
         assert!(!oracle::takes_too_much(&had, &has, rules), "base {base}: {had:?}, {has:?}");
     }
 }

@@ -16,7 +16,7 @@ use crate::rebalance::rules;
 fn most_moves_at_once_are_kept_to_and_nearly_all_are_made() {
     let (mut made, mut allowed) = (0, 0);
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance } = instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = instance;
         let options = RebalanceOptions::new(rules).tolerance(tolerance);
         let whole = mapping.rebalance(&topology, &options).unwrap();
         for most in [0, 1, whole.moves() / 2, whole.moves()] {
@@ -36,7 +36,7 @@ fn most_moves_at_once_are_kept_to_and_nearly_all_are_made() {
 #[test]
 fn most_moves_of_a_base_are_kept_to() {
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance } = instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = instance;
         for most in 0..3 {
             let options =
                 RebalanceOptions::new(rules).tolerance(tolerance).max_moves_per_base(most);
@@ -58,9 +58,9 @@ fn most_moves_of_a_base_are_kept_to() {
 /// invalid. The linear program leaves 2,578, and the bound without the loads is 2,533.
 #[test]
 fn limits_make_nothing_worse_if_many_bases_are_invalid() {
-    let mut large = 0;
+    let (mut large, mut exceptions) = (0, 0);
     for_all(80, satisfiable(Size::LARGE), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         if count_invalid(mapping, topology, *rules) <= 600 {
             return;
         }
@@ -78,6 +78,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules));
             let missed = budget.to_mend().saturating_sub(budget.least_to_mend());
             if (seed, most) == (54, 6_330) {
+                exceptions += 1;
                 assert!(budget.to_mend() <= 2_625, "{budget:?}");
                 assert!((2_570..=2_578).contains(&budget.least_to_mend()), "{budget:?}");
             } else {
@@ -86,6 +87,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
         }
     });
     assert!(large > 24, "{large}");
+    assert!(exceptions == 1 || std::env::var_os("META0_SEED").is_some());
 }
 
 /// In these clusters, an early path takes a domain out of its band, and no later one corrects this.
@@ -93,7 +95,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
 #[test]
 fn moves_of_undone_paths_are_spent_again() {
     for seed in [9_245, 10_325] {
-        let Instance { topology, mapping, rules, tolerance } =
+        let Instance { topology, mapping, rules, tolerance, .. } =
             Instance::satisfiable(seed, Size::MIDDLE);
         let options = RebalanceOptions::new(rules).tolerance(tolerance);
         let all = mapping.rebalance(&topology, &options).unwrap().moves();
@@ -165,7 +167,7 @@ fn grown_tenfold(rules: Rules) -> (PrefixMapping, Topology) {
 #[test]
 fn an_option_that_can_not_bind_changes_nothing() {
     for_all(400, satisfiable(Size::SMALL), |instance, _| {
-        let Instance { topology, mapping, rules, tolerance } = &instance;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let free = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let whole = mapping.rebalance(topology, &free).unwrap().moves();
         let limited = free.clone().max_moves(whole / 2);
@@ -187,8 +189,9 @@ fn an_option_that_can_not_bind_changes_nothing() {
             (&held, held.clone().hold([name, name]).max_moves_per_base(replicas + 9)),
         ];
         for (at, (without, with)) in alike.into_iter().enumerate() {
-            let [without, with] =
-                [without, &with].map(|options| mapping.rebalance(topology, options).unwrap());
+            let [without, with] = [without, &with].map(|options| instance.rebalance(options));
+            assert_eq!(without.is_some(), with.is_some(), "{at}");
+            let (Some(without), Some(with)) = (without, with) else { continue };
             assert!(without.changes().eq(with.changes()), "{at}");
             let left = |plan: &meta0::Plan| plan.shortfall().map(|left| left.report().clone());
             assert_eq!(left(&without), left(&with), "{at}");
@@ -226,17 +229,16 @@ fn as_many_moves_are_made_as_are_allowed() {
 /// is rare.
 #[test]
 fn two_limits_are_kept_to_whatever_is_held() {
-    let mut worse = 0;
+    let (mut worse, mut further) = (0, 0);
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let held = instance.some_services(seed);
-        let drained = instance.some_services(seed + 1).into_iter().filter(|it| !held.contains(it));
-        let options =
-            RebalanceOptions::new(*rules).hold(&held).hold_bases(instance.some_bases(seed));
+        let held = instance.some_services();
+        let drained = instance.other_services().into_iter().filter(|it| !held.contains(it));
+        let options = RebalanceOptions::new(*rules).hold(&held).hold_bases(instance.some_bases());
         let drained: Vec<_> = if seed % 2 == 0 { drained.collect() } else { Vec::new() };
         let options = options.drain(&drained);
         let Ok(whole) = mapping.rebalance(topology, &options) else { return };
-        let [most, per_base] = [seed % 20, seed / 20 % 4].map(|it| usize::try_from(it).unwrap());
+        let (most, per_base) = (instance.picks.max_moves % 20, instance.picks.max_moves_per_base);
         let limited = options.max_moves(most).max_moves_per_base(per_base);
         let plan = mapping.rebalance(topology, &limited).unwrap();
         let moves = plan.changes().filter(|change| change.to.is_some()).map(|change| change.base);
@@ -252,11 +254,12 @@ fn two_limits_are_kept_to_whatever_is_held() {
             if worse_load(&others, &after, topology, *rules, tolerance, seed).is_some() {
                 let [was, is] = [mapping, &after].map(|it| count_invalid(it, topology, *rules));
                 assert!(is < was);
-                worse += 1;
+                *if instance.has_further_rules() { &mut further } else { &mut worse } += 1;
             }
         }
     });
-    assert!(worse < 10, "{worse}");
+    // The further rules leave less room, so about 2 % of their plans need a worse load.
+    assert!(worse < 7 && further < 10, "{worse}, {further}");
 }
 
 /// The cluster may stay in this state for weeks, and each service has to write what it gets.

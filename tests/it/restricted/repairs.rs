@@ -4,7 +4,7 @@ use meta0::{Level, RebalanceOptions, Rules, Tolerance};
 
 use super::{assert_no_worse, count_invalid, crowded_rack};
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge;
+
 use crate::notation::{base, digits, filled, mapping, show, topology};
 use crate::rebalance::rules;
 
@@ -80,10 +80,7 @@ fn moves_go_first_to_bases_that_can_become_valid() {
     let invalid = |most| {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(most)).unwrap();
         let after = mapping.apply(&plan).unwrap();
-        let bases = after.digits().bases();
-        bases
-            .filter(|&base| judge::judge_base(&after, &topology, rules(2, 1), base).is_err())
-            .count()
+        count_invalid(&after, &topology, rules(2, 1))
     };
     assert_eq!([0, 1, 2, 3].map(invalid), [4, 3, 2, 2]);
 }
@@ -134,9 +131,9 @@ fn bases_that_lack_replicas_are_filled_where_their_domains_have_room() {
 /// Beside held services, small plans one after the other make as many bases valid as one plan.
 #[test]
 fn evening_by_evening_all_bases_become_valid() {
-    for_all(400, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(400, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let options = RebalanceOptions::new(*rules).hold(instance.some_services(seed));
+        let options = RebalanceOptions::new(*rules).hold(instance.some_services());
         let Ok(whole) = mapping.rebalance(topology, &options) else { return };
         // A dead base needs all its replicas at once, and perhaps a move that keeps loads even.
         let evening = options.clone().max_moves(usize::from(rules.replicas()) + 1);

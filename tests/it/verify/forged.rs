@@ -95,14 +95,14 @@ impl Forger {
 }
 
 fn honest(instance: &Instance, seed: u64) -> Option<Plan> {
-    let Instance { topology, mapping, rules, tolerance } = instance;
-    let services = instance.some_services(seed);
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
+    let services = instance.some_services();
     let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
     let plan = match seed / 2 % 4 {
         0 => mapping.rebalance(topology, &options),
         1 => mapping.rebalance(topology, &options.drain(services)),
         2 => {
-            let held = options.hold(services).hold_bases(instance.some_bases(seed));
+            let held = options.hold(services).hold_bases(instance.some_bases());
             mapping.rebalance(topology, &held)
         }
         _ => {

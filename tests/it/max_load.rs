@@ -1,0 +1,192 @@
+//! Maximum loads: no plan exceeds them, and an error names the smallest maximum that fits.
+
+use std::num::NonZeroU32;
+
+use meta0::{
+    DecommissionError, DecommissionOptions, Plan, RebalanceError, RebalanceOptions, ReplaceError,
+    ReplaceOptions, Rules, Service, Shares, Strategy, Topology, VerifyError,
+};
+use serde_json::json;
+
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
+use crate::notation::{filled, mapping, topology, with_services};
+use crate::oracle::{self, Restrictions};
+use crate::{bands, judge};
+
+/// The same topology with no maximum load below `least`.
+fn raised(topology: &Topology, least: u64) -> Topology {
+    let least = NonZeroU32::new(least.try_into().unwrap());
+    let raise =
+        |it: &Service| it.clone().with_max_load(it.max_load().and(it.max_load().max(least)));
+    with_services(topology, topology.services().iter().map(raise))
+}
+
+/// Panics unless `needed` is the smallest maximum with which the replicas fit.
+#[track_caller]
+fn assert_smallest(topology: &Topology, needed: u64, fits: impl Fn(&Topology) -> bool) {
+    assert_eq!((1..=needed).find(|&least| fits(&raised(topology, least))), Some(needed));
+}
+
+#[test]
+fn shares_that_do_not_fit_name_the_smallest_maximum() {
+    let mut refused = 0;
+    for_all(600, instances(Size::SMALL).with_max_loads(), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let fits = |it: &Topology| bands::shares(it, mapping.digits(), *rules).is_some();
+        let Err(error) = Shares::new(topology, mapping.digits(), *rules) else {
+            return assert!(fits(topology));
+        };
+        assert_eq!(error.max_load.is_some(), bands::has_room(topology, *rules, 1));
+        if let Some(needed) = error.max_load {
+            assert_smallest(topology, needed, fits);
+            refused += 1;
+        }
+    });
+    assert!(refused > 20, "{refused}");
+}
+
+#[test]
+fn a_refused_rebalance_names_the_smallest_maximum() {
+    let mut refused = 0;
+    for_all(400, satisfiable(Size::SMALL).with_max_loads(), |instance, _| {
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+        let (held, held_bases) = (instance.some_services(), instance.some_bases());
+        let mut drained = instance.other_services();
+        drained.retain(|name| !held.contains(name));
+        let options = RebalanceOptions::new(*rules).hold(&held).drain(&drained);
+        let options = options.hold_bases(held_bases.clone());
+        let Err(RebalanceError::Unsatisfiable(error)) = mapping.rebalance(topology, &options)
+        else {
+            return;
+        };
+        let Some(needed) = error.max_load else { return };
+        let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &held_bases };
+        assert_smallest(topology, needed, |topology| {
+            match oracle::least(mapping, topology, *rules, *tolerance, restrictions) {
+                // `fewest_broken` judges the bases without room.
+                Some(least) if least.takes_too_much => {
+                    mapping.rebalance(topology, &options).is_ok()
+                }
+                least => least.is_some_and(|least| !least.overloads),
+            }
+        });
+        refused += 1;
+    });
+    assert!(refused > 30, "{refused}");
+}
+
+#[test]
+fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
+    let (mut planned, mut refused) = (0, 0);
+    for_all(500, satisfiable(Size::SMALL).with_max_loads(), |instance, seed| {
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+        let leavers = instance.leavers(seed);
+        let names: Vec<_> = leavers.services.iter().map(String::as_str).collect();
+        let options = DecommissionOptions::new(*rules).tolerance(*tolerance);
+        let options = leavers.bases.iter().cloned().fold(options, DecommissionOptions::bases);
+        let fits = |topology: &Topology| {
+            let bases = leavers.bases.as_deref();
+            oracle::least_decommission(mapping, topology, *rules, *tolerance, &names, bases)
+                .is_some()
+        };
+        for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {
+            match mapping.decommission(topology, &names, &options.clone().strategy(strategy)) {
+                Ok(plan) => {
+                    judge::assert_max_loads_kept(mapping, &mapping.apply(&plan).unwrap(), topology);
+                    planned += usize::from(!plan.is_empty());
+                }
+                Err(DecommissionError::Stranded { .. }) => {
+                    assert!(strategy != Strategy::Optimal && fits(topology));
+                }
+                Err(DecommissionError::Unsatisfiable(error)) if strategy == Strategy::Optimal => {
+                    let Some(needed) = error.max_load else { continue };
+                    assert_smallest(topology, needed, fits);
+                    refused += 1;
+                }
+                Err(_) => assert!(!fits(topology)),
+            }
+        }
+    });
+    assert!(planned > 100 && refused > 30, "{planned} planned, {refused} refused");
+}
+
+#[test]
+fn a_limited_plan_keeps_the_maximum_loads_whatever_is_held() {
+    let mut planned = 0;
+    for_all(600, satisfiable(Size::SMALL).with_max_loads(), |instance, _| {
+        let Instance { topology, mapping, rules, tolerance, picks } = &instance;
+        let free = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let held = free.clone().hold(instance.some_services());
+        for options in [held.clone().hold_bases(instance.some_bases()), held, free] {
+            let per_base = options.clone().max_moves_per_base(picks.max_moves_per_base);
+            let limited = [options.max_moves(picks.max_moves), per_base];
+            for plan in limited.iter().filter_map(|options| instance.rebalance(options)) {
+                judge::assert_max_loads_kept(mapping, &mapping.apply(&plan).unwrap(), topology);
+                plan.verify(mapping, topology).unwrap();
+                planned += usize::from(!plan.is_empty());
+            }
+        }
+    });
+    assert!(planned > 1_000, "{planned}");
+}
+
+/// Without `a`, the shares fit under 6. But `b` is held and empty, so `c` and `d` need 8.
+#[test]
+fn the_smallest_maximum_counts_held_services_if_the_shares_do_not_fit_either() {
+    let topology = topology("a=h1<4 b=h2<4 c=h3<4 d=h4<4");
+    let options = RebalanceOptions::new(Rules::new(1).unwrap()).drain(["a"]).hold(["b"]);
+    let refused = filled(1, &["a"], "").rebalance(&topology, &options);
+    let Err(RebalanceError::Unsatisfiable(error)) = refused else { panic!("{refused:?}") };
+    assert_eq!(error.max_load, Some(8));
+}
+
+/// `d` is held, so no maximum gives the freed replica of base 0 a place.
+#[test]
+fn a_decommission_names_no_maximum_if_a_replica_has_no_place_anyway() {
+    let topology = topology("a=h1 b=h2<1 c=h3 d=h4");
+    let before = mapping(1, "0: a b c | 1: a b c | 2: a c d");
+    let options = DecommissionOptions::new(Rules::default()).hold(["d"]);
+    let refused = before.decommission(&topology, ["a"], &options);
+    assert!(matches!(refused, Err(DecommissionError::NowhereToGo { .. })), "{refused:?}");
+}
+
+/// `new` has room for one base. Base 1 can go nowhere else, since `c` is on the host of `b`,
+/// and `d` is full.
+#[test]
+fn a_replacement_leaves_room_for_the_replica_that_has_no_other_place() {
+    let topology = topology("old=h1.v new=h2.v<1 b=h3.v c=h3.w d=h4.v<15");
+    let before = filled(1, &["b", "d"], "0: old d | 1: old b");
+    let rules = Rules::new(2).unwrap().min_dist("2".parse().unwrap());
+    let options = ReplaceOptions::new(RebalanceOptions::new(rules)).only(true);
+    let plan = before.replace_pairs(&topology, [("old", "new")], &options).unwrap();
+    let to_new = plan.changes().filter(|it| it.to == Some("new"));
+    assert!(to_new.map(|it| it.base.index()).eq([1]), "{plan}");
+    plan.verify(&before, &topology).unwrap();
+}
+
+/// A rebalance would have to place the missing bases, and has no room for them while `idle` is held.
+#[test]
+fn replacing_only_one_service_needs_room_only_for_its_replicas() {
+    let topology = topology("old=h1 new=h2<2 idle=h3");
+    let before = mapping(1, "0: old | 1: old");
+    let options = ReplaceOptions::new(RebalanceOptions::new(Rules::new(1).unwrap()).hold(["idle"]));
+    let replace =
+        |only| before.replace_pairs(&topology, [("old", "new")], &options.clone().only(only));
+    assert_eq!(replace(true).unwrap().moves(), 2);
+    assert!(matches!(
+        replace(false),
+        Err(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_)))
+    ));
+}
+
+#[test]
+fn a_plan_that_exceeds_its_maximum_loads_is_not_verified() {
+    let topology = topology("a=h1 b=h2<8 c=h3");
+    let before = filled(1, &["a"], "");
+    let options = DecommissionOptions::new(Rules::new(1).unwrap()).strategy(Strategy::FewestBases);
+    let plan = before.decommission(&topology, ["a"], &options).unwrap();
+    let mut forged = serde_json::to_value(plan).unwrap();
+    forged["max_load"]["b"] = json!(7);
+    let refused = Plan::from_json(forged.to_string()).unwrap().verify(&before, &topology);
+    assert_eq!(refused, Err(VerifyError::Overloaded { service: "b".to_owned() }));
+}
