@@ -29,12 +29,12 @@ const ROUNDED: u128 = 1000;
 /// # Examples
 ///
 /// ```
-/// use meta0::DecimalWeight;
+/// use meta0::files::DecimalWeight;
 ///
 /// let disks = ["3.63869".parse()?, "3.63869".parse()?, "7.27738".parse()?];
 /// assert!(DecimalWeight::scale(&disks).iter().map(|weight| weight.get()).eq([1, 1, 2]));
 /// assert_eq!("100.0".parse::<DecimalWeight>()?.to_string(), "100");
-/// # Ok::<(), meta0::DecimalWeightError>(())
+/// # Ok::<(), meta0::files::DecimalWeightError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DecimalWeight(u128);

@@ -167,7 +167,7 @@ impl FromStr for MinDist {
 /// assert_eq!(a.distance(&"host1.disk1".parse()?), 4);
 /// assert!(Location::new(["10.0.0.1", "disk0"]).is_err());
 /// assert_eq!(Location::of_host("10.0.0.1:6001").to_string(), "10-0-0-1.6001");
-/// # Ok::<(), meta0::LocationError>(())
+/// # Ok::<(), meta0::parts::LocationError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]

@@ -37,7 +37,7 @@ impl Location {
     ///
     /// ```
     /// assert_eq!(meta0::Location::expand("par1.r09.h{1..4}.d{1,2}")?.len(), 8);
-    /// # Ok::<(), meta0::InputError>(())
+    /// # Ok::<(), meta0::files::InputError>(())
     /// ```
     pub fn expand(pattern: &str) -> Result<Vec<Self>, InputError> {
         let expected = |seen: &dyn fmt::Display| {

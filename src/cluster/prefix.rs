@@ -70,7 +70,7 @@ impl FromStr for Prefix {
 ///
 /// const DIGITS: Digits = Digits::new(3).unwrap();
 /// assert_eq!(DIGITS.count(), 4096);
-/// # Ok::<(), meta0::PrefixError>(())
+/// # Ok::<(), meta0::parts::PrefixError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Digits(u8);
@@ -177,7 +177,7 @@ impl FromStr for Digits {
 ///
 /// assert_eq!([Base::parse("be", digits)?, Base::parse("BE00", digits)?], [base; 2]);
 /// assert!(Base::parse("BEEF", digits).is_err());
-/// # Ok::<(), meta0::PrefixError>(())
+/// # Ok::<(), meta0::parts::PrefixError>(())
 /// ```
 #[doc(alias = "shard")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -296,8 +296,9 @@ pub const fn prefix_to_base(prefix: Prefix, digits: Digits) -> Base {
 /// # Examples
 ///
 /// ```
-/// use meta0::{count_prefixes, generate_prefixes, generate_short_prefixes};
-/// use meta0::{prefix_siblings, prefix_to_base};
+/// use meta0::parts::{count_prefixes, generate_short_prefixes};
+/// use meta0::generate_prefixes;
+/// use meta0::parts::{prefix_siblings, prefix_to_base};
 ///
 /// let (prefix, digits) = ("BEEF".parse()?, "3".parse()?);
 /// assert_eq!(prefix_to_base(prefix, digits).to_string(), "BEE");
@@ -305,7 +306,7 @@ pub const fn prefix_to_base(prefix: Prefix, digits: Digits) -> Base {
 /// assert_eq!((prefix_siblings(prefix, digits).len(), count_prefixes(digits)), (16, 4096));
 /// assert_eq!(generate_prefixes(digits).next_back(), Some("FFF0".parse()?));
 /// assert_eq!(generate_short_prefixes(digits).nth(0xBEE), Some(prefix_to_base(prefix, digits)));
-/// # Ok::<(), meta0::PrefixError>(())
+/// # Ok::<(), meta0::parts::PrefixError>(())
 /// ```
 #[must_use]
 pub fn prefix_siblings(

@@ -238,7 +238,8 @@ impl Service {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, Rules, Service, Shares, Topology};
+    /// use meta0::reports::Shares;
+    /// use meta0::{Digits, Rules, Service, Topology};
     ///
     /// let service = |(name, most): (&str, u32)| {
     ///     Service::new(name, format!("{name}.d0").parse().unwrap()).with_max_load(most.try_into().ok())

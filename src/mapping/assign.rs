@@ -33,7 +33,8 @@ impl PrefixMapping {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{AssignError, Base, Digits, PrefixMapping};
+    /// use meta0::parts::AssignError;
+    /// use meta0::{Base, Digits, PrefixMapping};
     ///
     /// let digits = Digits::try_from(2)?;
     /// let mut mapping = PrefixMapping::new(digits);

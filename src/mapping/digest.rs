@@ -31,7 +31,7 @@ impl PrefixMapping {
     /// let (one, other, third) = (one?, other?, third?);
     /// assert_eq!(one.digest(), other.digest());
     /// assert_ne!(one.digest(), third.digest());
-    /// # Ok::<(), meta0::JsonError>(())
+    /// # Ok::<(), meta0::files::JsonError>(())
     /// ```
     #[must_use]
     pub fn digest(&self) -> u64 {

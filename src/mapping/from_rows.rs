@@ -38,7 +38,7 @@ impl PrefixMapping {
     /// let digits = Digits::try_from(1)?;
     /// let rows = BTreeMap::from([("B", vec!["s2", "s1"]), ("0", vec!["s1", "s3"])]);
     /// let bases = rows.iter().map(|(base, names)| Ok((Base::parse(base, digits)?, names)));
-    /// let bases: Vec<_> = bases.collect::<Result<_, meta0::PrefixError>>()?;
+    /// let bases: Vec<_> = bases.collect::<Result<_, meta0::parts::PrefixError>>()?;
     /// let mapping = PrefixMapping::from_rows(digits, bases)?;
     /// assert!(mapping.names().eq(["s1", "s2", "s3"]));
     /// assert_eq!(mapping.missing_bases().count(), 14);

@@ -13,7 +13,7 @@
 //! #[derive(Serialize, Deserialize)]
 //! struct Namespace {
 //!     name: String,
-//!     #[serde(with = "meta0::with_digits")]
+//!     #[serde(with = "meta0::files::with_digits")]
 //!     mapping: PrefixMapping,
 //! }
 //!

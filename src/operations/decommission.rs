@@ -59,7 +59,7 @@ impl PrefixMapping {
     /// };
     ///
     /// let service = |n: u8| Ok(Service::new(format!("10.0.0.{n}:6001"), format!("h{n}.d0").parse()?));
-    /// let services: Result<Vec<_>, meta0::LocationError> = (1..=4).map(service).collect();
+    /// let services: Result<Vec<_>, meta0::parts::LocationError> = (1..=4).map(service).collect();
     /// let topology = Topology::new(services?)?;
     /// let rules = Rules::new(3)?.min_dist(MinDist::HOST);
     /// let digits = Digits::try_from(2)?;
@@ -115,7 +115,8 @@ impl PrefixMapping {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{DecommissionOptions, Freed, Rules};
+    /// use meta0::plans::Freed;
+    /// use meta0::{DecommissionOptions, Rules};
     /// # use meta0::{Digits, PrefixMapping, Service, Topology};
     /// # let service = |n: u8| Service::new(format!("s{n}"), format!("h{n}.d0").parse().unwrap());
     /// # let topology = Topology::new((1..=5).map(service))?;

@@ -21,7 +21,8 @@ impl PrefixMapping {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, PrefixMapping, Service, StepKind, Topology};
+    /// use meta0::proxy::StepKind;
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
     ///
     /// let digits = Digits::try_from(0)?;
     /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);

@@ -55,11 +55,13 @@ impl PrefixMapping {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+    /// use meta0::{
+    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+    /// };
     ///
     /// let cluster = |hosts: u8| {
     ///     let service = |n| Ok(Service::new(format!("10.0.0.{n}:6001"), format!("host{n}.d0").parse()?));
-    ///     let services: Result<Vec<_>, meta0::LocationError> = (1..=hosts).map(service).collect();
+    ///     let services: Result<Vec<_>, meta0::parts::LocationError> = (1..=hosts).map(service).collect();
     ///     Topology::new(services.unwrap())
     /// };
     /// let rules = Rules::new(3)?.min_dist("2".parse()?);
@@ -136,7 +138,9 @@ impl Task<'_> {
 /// Which service needs the most moves to drain?
 ///
 /// ```
-/// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+/// use meta0::{
+///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+/// };
 ///
 /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{}.d{n}", n / 2).parse().unwrap());
 /// let topology = Topology::new((0..7).map(service))?;

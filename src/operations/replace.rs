@@ -123,9 +123,9 @@ impl PrefixMapping {
     /// # Examples
     ///
     /// ```
+    /// use meta0::plans::ReplaceOptions;
     /// use meta0::{
-    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, ReplaceOptions, Rules, Service,
-    ///     Topology,
+    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
     /// };
     ///
     /// let host = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());

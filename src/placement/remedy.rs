@@ -33,7 +33,8 @@ use crate::util::Shown;
 /// # Examples
 ///
 /// ```
-/// use meta0::{Remedy, Rules, Service, Topology};
+/// use meta0::reports::Remedy;
+/// use meta0::{Rules, Service, Topology};
 ///
 /// let service = |n: u8| Service::new(format!("s{n}"), format!("rack{}.host{n}.d0", n % 2).parse().unwrap());
 /// let topology = Topology::new((0..4).map(service))?;

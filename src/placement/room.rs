@@ -109,10 +109,11 @@ const SHOWN: usize = 12;
 /// # Examples
 ///
 /// ```
-/// use meta0::{Digits, Level, Rules, Service, Shares, Topology};
+/// use meta0::reports::Shares;
+/// use meta0::{Digits, Level, Rules, Service, Topology};
 ///
 /// let service = |n: u8| Ok(Service::new(format!("s{n}"), format!("site{}.r.h.d{n}", n % 2).parse()?));
-/// let services: Result<Vec<_>, meta0::LocationError> = (0..6).map(service).collect();
+/// let services: Result<Vec<_>, meta0::parts::LocationError> = (0..6).map(service).collect();
 /// let topology = Topology::new(services?)?;
 /// let rules = Rules::new(5)?.at_most(Level::Site, 2)?;
 /// let refused = Shares::new(&topology, Digits::MAX, rules).unwrap_err();

@@ -66,7 +66,8 @@ impl fmt::Display for Band {
 /// # Examples
 ///
 /// ```
-/// use meta0::{Digits, Rules, Service, Shares, Topology};
+/// use meta0::reports::Shares;
+/// use meta0::{Digits, Rules, Service, Topology};
 ///
 /// let topology = Topology::new(vec![
 ///     Service::new("a", "h1.d1".parse()?),

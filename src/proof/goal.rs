@@ -20,7 +20,8 @@ use crate::util::{WordError, read_word};
 /// # Examples
 ///
 /// ```
-/// use meta0::{DecommissionOptions, Goal, RebalanceOptions, Rules, Tolerance};
+/// use meta0::proof::Goal;
+/// use meta0::{DecommissionOptions, RebalanceOptions, Rules, Tolerance};
 ///
 /// let rules = Rules::new(3)?;
 /// let goal = Goal::Rebalance(RebalanceOptions::new(rules).drain(["10.0.0.9:6001"]));

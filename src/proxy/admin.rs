@@ -19,7 +19,8 @@ use super::route::{Database, Form, Query, Route};
 /// # Examples
 ///
 /// ```
-/// use meta0::{AdminRequest, Answer, Database, Digits, Request};
+/// use meta0::proxy::{AdminRequest, Answer, Database, Request};
+/// use meta0::Digits;
 ///
 /// let base = Digits::try_from(2)?.base(0xAF).ok_or("no such base")?;
 /// let database = Database::from(base).on(["10.0.0.1:6001"]);

@@ -15,7 +15,7 @@ use super::route::{Form, Query, Reference, Route};
 /// # Examples
 ///
 /// ```
-/// use meta0::{Answer, DirectoryRequest, Reference, Request};
+/// use meta0::proxy::{Answer, DirectoryRequest, Reference, Request};
 ///
 /// let reference = Reference::named("shop", "cats & dogs");
 /// let service_type = "meta2".to_owned();

@@ -9,7 +9,8 @@ use crate::mapping::PrefixMapping;
 /// # Examples
 ///
 /// ```
-/// use meta0::{Answer, Meta0Request, MissingLocation, Request, Topology};
+/// use meta0::proxy::{Answer, Meta0Request, Request};
+/// use meta0::{MissingLocation, Topology};
 ///
 /// let request = Request::from(Meta0Request::Services { without_location: MissingLocation::Refuse });
 /// assert_eq!(request.path("OPENIO"), "/v3.0/OPENIO/conscience/list?type=meta1");

@@ -19,7 +19,8 @@ use crate::mapping::PrefixMapping;
 /// # Examples
 ///
 /// ```
-/// use meta0::{Answer, Digits, Request};
+/// use meta0::proxy::{Answer, Request};
+/// use meta0::Digits;
 ///
 /// let base = Digits::try_from(2)?.base(0xAF).ok_or("no such base")?;
 /// let request = Request::Status { base, services: vec!["10.0.0.1:6001".to_owned()] };

@@ -84,7 +84,10 @@ impl PrefixMapping {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{BootstrapOptions, Digits, Goal, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+    /// use meta0::proof::Goal;
+    /// use meta0::{
+    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+    /// };
     ///
     /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
     /// let cluster = |hosts: u8| Topology::new((1..=hosts).map(service));

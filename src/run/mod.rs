@@ -86,7 +86,9 @@ type Ending = Result<RunReport, RunError>;
 /// ```
 /// use std::time::Duration;
 ///
-/// use meta0::{Answer, Digits, Next, PrefixMapping, Run, RunError, RunOptions};
+/// use meta0::proxy::Answer;
+/// use meta0::run::{Next, Run, RunError, RunOptions};
+/// use meta0::{Digits, PrefixMapping};
 ///
 /// let mapping = |text: &str| PrefixMapping::from_json(text, Digits::MAX);
 /// let plan = mapping(r#"{"0000": ["a"]}"#)?.diff(&mapping(r#"{"0000": ["b"]}"#)?)?;
@@ -162,7 +164,9 @@ impl Run {
     /// ```
     /// use std::time::Duration;
     ///
-    /// use meta0::{Audit, Digits, Next, Request, Run, RunOptions};
+    /// use meta0::proxy::Request;
+    /// use meta0::run::{Audit, Next, Run, RunOptions};
+    /// use meta0::Digits;
     ///
     /// let mut run = Run::audit(Digits::try_from(1)?, ["c:1"], &RunOptions::new("OPENIO"));
     /// let audit: Audit = loop {

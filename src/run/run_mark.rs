@@ -20,7 +20,7 @@ const LIFETIME: u64 = 300;
 /// # Examples
 ///
 /// ```
-/// let mark = meta0::RunMark::new("/srv/plan.json", "admin1", 1_000);
+/// let mark = meta0::run::RunMark::new("/srv/plan.json", "admin1", 1_000);
 /// assert_eq!(mark.to_string(), "/srv/plan.json on admin1");
 /// assert!(mark.is_running(1_200) && !mark.is_running(1_400));
 /// ```

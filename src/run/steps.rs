@@ -34,7 +34,9 @@ impl Plan {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, PrefixMapping, Service, Step, StepKind, Topology, WithoutSteps};
+    /// use meta0::plans::WithoutSteps;
+    /// use meta0::proxy::{Step, StepKind};
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
     ///
     /// let service = |name: &str| Service::new(name, format!("host-{name}.d0").parse().unwrap());
     /// let cluster = Topology::new(["a", "b", "c", "d"].map(service))?;

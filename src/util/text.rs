@@ -55,7 +55,7 @@ pub(crate) fn first_few<T: fmt::Display>(items: impl Iterator<Item = T>, most: u
 /// # Examples
 ///
 /// ```
-/// let error = "wrong".parse::<meta0::Harm>().unwrap_err();
+/// let error = "wrong".parse::<meta0::questions::Harm>().unwrap_err();
 /// assert_eq!(error.text(), "wrong");
 /// assert_eq!(error.to_string(), "\"wrong\" is unknown: expected one of without_quorum, dead");
 /// ```

@@ -137,7 +137,8 @@ impl Rules {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, MinDist, Rules, Service, Shares, Topology};
+    /// use meta0::reports::Shares;
+    /// use meta0::{Digits, MinDist, Rules, Service, Topology};
     ///
     /// let service = |(name, weight): (&str, u16)| {
     ///     let location = format!("{name}.disk").parse().unwrap();
@@ -188,7 +189,7 @@ impl Rules {
     ///     Rules::new(3)?.degradation(2).unwrap_err().to_string(),
     ///     "a base with 3 replicas can't survive degradation 2: expected 1 or less"
     /// );
-    /// # Ok::<(), meta0::RulesError>(())
+    /// # Ok::<(), meta0::parts::RulesError>(())
     /// ```
     pub const fn degradation(mut self, degradation: u16) -> Result<Self, RulesError> {
         let replicas = self.replicas();
@@ -261,7 +262,7 @@ impl Rules {
     ///
     /// let rules = Rules::new(5)?.tolerating(Level::Site, 1)?.tolerating(Level::Host, 2)?;
     /// assert_eq!(rules.to_string(), "5 replicas, min_dist 1, level volume, at_most site=2,host=1");
-    /// # Ok::<(), meta0::RulesError>(())
+    /// # Ok::<(), meta0::parts::RulesError>(())
     /// ```
     pub const fn tolerating(self, level: Level, losses: u16) -> Result<Self, RulesError> {
         if self.tolerated(level) >= losses {
@@ -288,7 +289,7 @@ impl Rules {
     ///
     /// let rules = Rules::new(5)?.min_dist(MinDist::HOST).at_most(Level::Site, 2)?;
     /// assert_eq!(Level::ALL.map(|level| rules.tolerated(level)), [1, 1, 2, 2]);
-    /// # Ok::<(), meta0::RulesError>(())
+    /// # Ok::<(), meta0::parts::RulesError>(())
     /// ```
     #[must_use]
     pub const fn tolerated(self, level: Level) -> u16 {

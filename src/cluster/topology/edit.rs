@@ -30,7 +30,7 @@ impl Topology {
     /// assert_eq!(topology.without_named(["s0", "s1"])?, topology.without(&host));
     /// assert_eq!(topology.with_down_named(["h0"])?, rest);
     /// assert!(topology.without_named(["h7"]).is_err());
-    /// # Ok::<(), meta0::TopologyError>(())
+    /// # Ok::<(), meta0::parts::TopologyError>(())
     /// ```
     #[doc(alias = "evacuate")]
     #[must_use]
@@ -252,7 +252,8 @@ impl Topology {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, Level, Rules, Service, Shares, Topology};
+    /// use meta0::reports::Shares;
+    /// use meta0::{Digits, Level, Rules, Service, Topology};
     ///
     /// let service = |n: u8| Service::new(format!("s{n}"), format!("h{n}.d0").parse().unwrap());
     /// let topology = Topology::new((0..3).map(service))?.with_weight_named(["h0"], "2".parse()?)?;

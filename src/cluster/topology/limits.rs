@@ -35,7 +35,8 @@ impl Topology {
     /// Each base has its majority in the main site:
     ///
     /// ```
-    /// use meta0::{Digits, Level, Rules, Service, Shares, Topology};
+    /// use meta0::reports::Shares;
+    /// use meta0::{Digits, Level, Rules, Service, Topology};
     ///
     /// let location = |n: usize| format!("{}.r.h{n}.d", ["main", "backup"][n % 2]).parse().unwrap();
     /// let topology = Topology::new((0..8).map(|n| Service::new(format!("s{n}"), location(n))))?;

@@ -39,7 +39,8 @@ use crate::util::{Shown, read_whole};
 /// # Examples
 ///
 /// ```
-/// use meta0::{Degradation, PrefixMapping, RulesFile, Service, Topology};
+/// use meta0::files::{Degradation, RulesFile};
+/// use meta0::{PrefixMapping, Service, Topology};
 ///
 /// let text = r#"{"digits": 1, "min_dist": 2, "degradation": "auto", "drained": ["rack1.host3"], "weight": {"a": 2}}"#;
 /// let file: RulesFile = serde_json::from_str(text)?;
@@ -47,7 +48,7 @@ use crate::util::{Shown, read_whole};
 ///
 /// let service = |(name, location): (&str, &str)| Ok(Service::new(name, location.parse()?));
 /// let services = [("a", "rack1.host1.d"), ("b", "rack1.host2.d"), ("c", "rack1.host3.d")];
-/// let services: Result<Vec<_>, meta0::LocationError> = services.into_iter().map(service).collect();
+/// let services: Result<Vec<_>, meta0::parts::LocationError> = services.into_iter().map(service).collect();
 /// let topology = file.weigh(&Topology::new(services?)?)?;
 /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b", "c"]}"#, file.digits())?;
 /// let error = mapping.rebalance(&topology, &file.options()?).unwrap_err();

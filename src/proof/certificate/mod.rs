@@ -92,7 +92,8 @@ const MAX_NUMBER: i64 = 1 << 60;
 /// # Examples
 ///
 /// ```
-/// use meta0::{Digits, Goal, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+/// use meta0::proof::Goal;
+/// use meta0::{Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 ///
 /// let cluster = |hosts: u8| {
 ///     let service = |n| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());

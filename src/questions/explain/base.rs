@@ -21,10 +21,8 @@ use crate::util::{Shown, serialize_object};
 /// # Examples
 ///
 /// ```
-/// use meta0::{
-///     Base, Cost, Digits, Obstacle, PrefixMapping, RebalanceOptions, Rules, Service, ServiceState,
-///     Topology,
-/// };
+/// use meta0::questions::{Cost, Obstacle, ServiceState};
+/// use meta0::{Base, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 ///
 /// let service = |name: &str, place: &str| Service::new(name, place.parse().unwrap());
 /// let topology = Topology::new([

@@ -24,7 +24,8 @@ impl PrefixMapping {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, Harm, Level, PrefixMapping, Service, Topology, WorstOptions};
+    /// use meta0::questions::{Harm, WorstOptions};
+    /// use meta0::{Digits, Level, PrefixMapping, Service, Topology};
     ///
     /// let service = |name: &str| Service::new(name, format!("{name}.disk").parse().unwrap());
     /// let topology = Topology::new(["a", "b", "c", "d", "e"].map(service))?;

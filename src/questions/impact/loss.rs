@@ -132,9 +132,8 @@ impl fmt::Display for WeakenedBase {
 /// # Examples
 ///
 /// ```
-/// use meta0::{
-///     BootstrapOptions, Digits, Harm, Level, LossOptions, PrefixMapping, Rules, Service, Topology,
-/// };
+/// use meta0::questions::{Harm, LossOptions};
+/// use meta0::{BootstrapOptions, Digits, Level, PrefixMapping, Rules, Service, Topology};
 ///
 /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{}.disk{n}", n / 2).parse().unwrap());
 /// let topology = Topology::new((0..10).map(service))?;

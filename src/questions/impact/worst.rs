@@ -135,7 +135,8 @@ impl fmt::Display for DomainsLost {
 /// # Examples
 ///
 /// ```
-/// use meta0::{Digits, Level, PrefixMapping, Service, Topology, WorstOptions};
+/// use meta0::questions::WorstOptions;
+/// use meta0::{Digits, Level, PrefixMapping, Service, Topology};
 ///
 /// let service = |name: &str| Service::new(name, format!("{name}.disk").parse().unwrap());
 /// let topology = Topology::new(["a", "b", "c", "d"].map(service))?;

@@ -26,7 +26,7 @@ use crate::util::{Shown, distinct, read_whole};
 /// # Examples
 ///
 /// ```
-/// use meta0::{RoundRebalance, RoundFile, ScenarioFile, FilePart};
+/// use meta0::questions::{RoundRebalance, RoundFile, ScenarioFile, FilePart};
 ///
 /// let mut file = ScenarioFile::new(FilePart::Path("services.json".to_owned()));
 /// let mut failure = RoundFile::default();
@@ -77,7 +77,7 @@ impl ScenarioFile {
     /// # Examples
     ///
     /// ```
-    /// let file: meta0::ScenarioFile = serde_json::from_str(r#"{
+    /// let file: meta0::questions::ScenarioFile = serde_json::from_str(r#"{
     ///     "services": "fixtures/services-12.conscience.json",
     ///     "rules": {"digits": 2, "min_dist": 2},
     ///     "rounds": [{"add": ["par1.r04.h{01,02}.d{1,2}"], "rebalance": true}]

@@ -43,9 +43,8 @@ use crate::util::serialize_object;
 /// # Examples
 ///
 /// ```
-/// use meta0::{
-///     BootstrapOptions, Digits, Level, PrefixMapping, Round, Rules, Scenario, Service, Topology,
-/// };
+/// use meta0::questions::{Round, Scenario};
+/// use meta0::{BootstrapOptions, Digits, Level, PrefixMapping, Rules, Service, Topology};
 ///
 /// let host = |n: u8| Service::new(format!("10.0.0.{n}:6001"), format!("host{n}.d0").parse().unwrap());
 /// let topology = Topology::new((1..=4).map(host))?;
