@@ -51,7 +51,8 @@ impl ReplaceOptions {
     /// Sets whether only the replicas of the old services move. Defaults to false.
     ///
     /// Those that the rules don't allow on their new service are placed as by a
-    /// [decommission](PrefixMapping::decommission). Nothing else is repaired or balanced. The plan
+    /// [decommission](PrefixMapping::decommission). If the exchange would leave them no room under
+    /// the maximum loads, all replicas are placed so. Nothing else is repaired or balanced. The plan
     /// has the goal of a decommission and no certificate; [`Plan::verify`] proves that no plan has
     /// fewer moves.
     #[must_use]
