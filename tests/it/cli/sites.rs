@@ -27,7 +27,7 @@ impl Cluster {
             let location = format!("{site}.r.{site}{host}.v");
             json!({"address": format!("{site}{host}:1"), "location": location, "score": 9})
         };
-        let services = Value::from_iter(hosts.map(service));
+        let services: Value = hosts.map(service).collect();
         fs::write(self.0.path().join("services.json"), services.to_string()).unwrap();
     }
 
