@@ -232,9 +232,11 @@ fn plans_do_not_depend_on_how_a_mapping_was_made() {
         assert_eq!((wide.digest(), wide.to_json()), (mapping.digest(), mapping.to_json()));
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         for options in [options.clone(), options.clone().max_moves(3), options.hold_bases([base])] {
-            let [of_wide, plan] =
-                [&wide, mapping].map(|it| it.rebalance(topology, &options).unwrap().to_json());
+            let [of_wide, plan] = [&wide, mapping]
+                .map(|it| it.rebalance(topology, &options).map(|plan| plan.to_json()));
             assert_eq!(of_wide, plan);
+            // A held base can leave no room under the maximum loads.
+            assert!(plan.is_ok() || !options.get_hold_bases().is_empty());
         }
     });
 }
