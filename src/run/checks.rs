@@ -25,8 +25,9 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
     }
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.mapping.clone());
-    if let Some(base) = plan.changed_bases().next().filter(|_| meta0::is_empty(&mapping)) {
-        check_missing(handle, base).await?;
+    // A stale meta0 may have missed the first link. Its list is checked after its update.
+    if checked.stale_meta0.is_empty() {
+        check_missing(handle, plan).await?;
     }
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
     let in_changes = plan.changes().flat_map(|change| change.from.into_iter().chain(change.to));
@@ -132,7 +133,9 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
 }
 
 /// Checks an empty list at one base. If meta0 is only damaged, a link would cut all data off.
-async fn check_missing(handle: &Handle, base: Base) -> Result<(), RunError> {
+pub(super) async fn check_missing(handle: &Handle, plan: &Plan) -> Result<(), RunError> {
+    let is_empty = handle.with(|state| meta0::is_empty(&state.mapping));
+    let Some(base) = plan.changed_bases().next().filter(|_| is_empty) else { return Ok(()) };
     let request = Request::Has { base, services: Vec::new() };
     match ask(handle, 0, &request).await {
         // meta0 calls itself "partially initiated" or "partially missing".

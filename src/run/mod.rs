@@ -323,11 +323,15 @@ async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     let mut abandoned = [&preview.restored[..], &preview.starting_empty].concat();
     abandoned.sort_unstable();
     handle.with(|state| state.abandoned = Some(abandoned));
+    let was_stale = !stale_meta0.is_empty();
     state::confirm(handle, Preview { hanging, stale_meta0, meta0_failure, mark, ..preview }).await;
     if !handle.with(|state| state.is_mapping_known || state.stop.is_some())
         && meta0::list(handle).await.is_ok()
     {
         agenda = handle.with(prepare)?.0;
+    }
+    if was_stale {
+        checks::check_missing(handle, &plan).await?;
     }
     drop(plan);
     let was_interrupted = running::begin(handle).await?;

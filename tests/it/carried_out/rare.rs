@@ -327,3 +327,15 @@ fn the_late_link_of_a_killed_run_is_awaited_although_it_left_no_old_copy() {
             "Healthy", "writes": 5}"#,
     ]);
 }
+
+#[test]
+fn a_stale_meta0_that_missed_the_first_link_is_updated() {
+    assert_all_hold(&[r#"{"bases": [{"first": 1, "past": "FileLost", "surplus": -1}], "batch": 2,
+            "ends_back": true, "faults": {"late_links": 25, "orphans": 10, "races": 10,
+            "writes_between_peers": 10}, "jobs": 8, "legs": [{"incidents": [[77, "Kill"]],
+            "pause": 17, "scope": "Audit"}, {"incidents": [[2, {"FreezeMeta0": 0}], [2, {"Down":
+            2}], [23, "Kill"]], "replayed_links": 3, "scope": "Whole"}, {"incidents": [[2,
+            {"Down": 7}], [31, {"FreezeMeta0": 1}]], "removes_kept": true, "scope": "Whole"}],
+            "patience": 5, "release": "V6", "removes_kept": true, "replicas": 3,
+            "returns_singly": true, "seed": 41011, "state": {"Missing": 1}, "wave": 1}"#]);
+}
