@@ -23,7 +23,7 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
         // Enough new services always do, where those are not too many.
         let is_impossible = topology.available() < usize::from(losses);
         if ways.is_empty() && !is_impossible {
-            // The known gap of `a_way_is_found_if_more_replicas_exceed_the_maximum_loads`.
+            // The known gap of `known_gap_a_way_is_found_if_more_replicas_exceed_the_maximum_loads`.
             assert!(judge::has_max_loads(topology));
             excused += 1;
         }
@@ -54,7 +54,7 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
 
 #[test]
 #[ignore = "known gap: ways add services for the caps, but not for the maximum loads"]
-fn a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
+fn known_gap_a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
     let topology = topology("a=h1.v<16 b=h2.v<8 c=h3.v<8");
     let options = RebalanceOptions::new(Rules::new(1).unwrap());
     let ways = filled(1, &["a"], "").ways_to_outlive(&topology, Level::Host, 1, &options).unwrap();

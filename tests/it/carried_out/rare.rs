@@ -339,3 +339,23 @@ fn a_stale_meta0_that_missed_the_first_link_is_updated() {
             "patience": 5, "release": "V6", "removes_kept": true, "replicas": 3,
             "returns_singly": true, "seed": 41011, "state": {"Missing": 1}, "wave": 1}"#]);
 }
+
+#[test]
+#[ignore = "known gap: the old services fetch the file of the base that started empty"]
+fn known_gap_the_way_back_keeps_the_old_data_while_clients_write() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}, {"first": 1,
+            "is_only_resized": true, "more_moves": 1, "past": "Written"}], "batch": 200,
+            "digits": 1, "faults": {"failed_fetches": 40, "late_links": 25, "races": 10,
+            "split_slaves": 40, "writes_between_peers": 40}, "jobs": 1, "legs": [{"incidents":
+            [[0, {"Down": 4}], [56, "Kill"]], "pause": 86, "scope": "Whole"}, {"incidents":
+            [[39, {"PageInstead": 502}], [23, {"PageInstead": 503}], [18, "RequestLost"], [93,
+            "Kill"]], "is_back": true, "scope": "Whole"}, {"incidents": [[5, {"Stall": 27}],
+            [30, {"Down": 3}], [2, {"Down": 4}], [4, "LateLink"], [5, {"PageAfter": 503}], [1,
+            {"Stall": 62}]], "pause": 22, "replayed_links": 255, "scope": "Whole"}], "patience":
+            0, "release": "V5_2_3", "removes_kept": true, "replicas": 3, "returns_singly": true,
+            "seed": 450693, "sequel": {"dying": [0, 2], "legs": [{"incidents": [[2, "Up"], [5,
+            {"FreezeProxy": 18}], [2, "Up"]], "is_back": true, "scope": "Settle"}]}, "state":
+            {"Dead": {"legs": 1, "services": [2, 1, 3]}}, "wave": 2, "writes": 60}"#,
+    ]);
+}
