@@ -359,3 +359,23 @@ fn known_gap_the_way_back_keeps_the_old_data_while_clients_write() {
             {"Dead": {"legs": 1, "services": [2, 1, 3]}}, "wave": 2, "writes": 60}"#,
     ]);
 }
+
+#[test]
+#[ignore = "known gap: the run removes the file of a service that the mapping names"]
+fn known_gap_no_file_is_removed_while_meta0_names_its_service() {
+    assert_all_hold(&[
+        r#"{"bases": [{"is_only_resized": true, "more_moves": 1, "past": "Stale", "surplus":
+            1}, {"first": 1, "is_only_resized": true, "more_moves": 1, "past": "Written"},
+            {"first": 2, "more_moves": 2, "past": "Written"}], "batch": 2, "digits": 1,
+            "faults": {"failed_fetches": 40, "orphans": 40, "races": 10, "split_slaves": 10,
+            "writes_between_peers": 40}, "jobs": 2, "legs": [{"incidents": [[3, {"Down": 2}],
+            [39, {"Down": 6}], [5, {"FreezeProxy": 81}], [4, {"Down": 6}], [0, {"Down": 8}], [1,
+            "LateLink"], [35, "RequestLost"], [68, "Stop"]], "pause": 63, "replayed_links": 255,
+            "scope": "Settle"}, {"incidents": [[39, "RequestLost"], [2, "Up"], [36, {"Down":
+            5}], [4, {"Freeze": [0, 106]}], [14, {"Down": 3}], [4, {"PageInstead": 502}], [77,
+            "Kill"]], "scope": "Whole"}, {"incidents": [[27, {"PageAfter": 502}], [74, "Kill"]],
+            "pause": 94, "scope": "Audit"}], "patience": 0, "release": "V7", "removes_kept":
+            true, "replicas": 3, "seed": 525675, "state": {"Dead": {"legs": 3, "services":
+            [0]}}}"#,
+    ]);
+}
