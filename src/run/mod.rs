@@ -157,7 +157,8 @@ impl Run {
     /// for each base and 50 services. If bases have no file, it also reads up to 32 others. If you go on, it makes services fetch their missing files, and
     /// removes stray ones. A base is repaired only if all its services are up. A stray file is
     /// removed only if they all have the master's version, and it isn't
-    /// [kept](RunOptions::remove_kept).
+    /// [kept](RunOptions::remove_kept). No file is removed in the first 65 s, since the link of a
+    /// killed run may still arrive.
     ///
     /// # Examples
     ///

@@ -216,9 +216,12 @@ pub(in crate::run) fn earlier_effects(
     goal: &Goal<'_>,
     announced: &Peers,
 ) -> Vec<Effect> {
-    let Some(row) = facts.row.known().filter(|_| goal.kind != Kind::Repair) else {
-        return Vec::new();
-    };
+    let Some(row) = facts.row.known() else { return Vec::new() };
+    if goal.kind == Kind::Repair {
+        // A stray file can be the old copy of such a change. A late link would name it again.
+        let has_stray = goal.former.difference(row).any(|service| facts.has_file(service));
+        return Vec::from_iter(has_stray.then_some(Effect::Unknown));
+    }
     let others = &goal.course.services() - row;
     // Without a master, the database can't show the receiver that it names.
     let is_hidden = matches!(situation(facts, goal, row), Situation::WithoutQuorum(_));

@@ -361,8 +361,7 @@ fn known_gap_the_way_back_keeps_the_old_data_while_clients_write() {
 }
 
 #[test]
-#[ignore = "known gap: the run removes the file of a service that the mapping names"]
-fn known_gap_no_file_is_removed_while_meta0_names_its_service() {
+fn an_audit_awaits_the_late_link_of_a_killed_run_before_a_removal() {
     assert_all_hold(&[
         r#"{"bases": [{"is_only_resized": true, "more_moves": 1, "past": "Stale", "surplus":
             1}, {"first": 1, "is_only_resized": true, "more_moves": 1, "past": "Written"},
