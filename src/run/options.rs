@@ -84,8 +84,9 @@ impl RunOptions {
 
     /// Takes back what is done of the plan, the last wave first.
     ///
-    /// A base that [started empty](crate::Plan::starting_empty) returns to its old copies. What
-    /// was written to it in the meantime stays in the copies on its other services, which are kept.
+    /// A base that [started empty](crate::Plan::starting_empty) returns to its old copies, if the
+    /// [clients are stopped](Self::clients_stopped). What was written to it in the meantime stays in
+    /// the copies on its other services, which are kept.
     #[must_use]
     pub fn back(self, back: bool) -> Self {
         Self { back, ..self }
@@ -112,8 +113,9 @@ impl RunOptions {
         Self { allow_changed, ..self }
     }
 
-    /// Confirms that no client writes during the run. Without this, the bases of
-    /// [`Preview::single`](crate::Preview::single) are stuck.
+    /// Confirms that no client uses the namespace until the run is complete. Without this, the bases
+    /// of [`Preview::single`](crate::Preview::single) and
+    /// [`Preview::returning`](crate::Preview::returning) are stuck.
     #[must_use]
     pub fn clients_stopped(self, clients_stopped: bool) -> Self {
         Self { clients_stopped, ..self }

@@ -35,7 +35,8 @@ pub struct Preview {
     pub restored: Vec<Base>,
     /// The dead bases that start empty.
     pub starting_empty: Vec<Base>,
-    /// The bases that return to the data that they had before they started empty.
+    /// The bases that return to the data that they had before they started empty. They do so only
+    /// with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
     pub returning: Vec<Base>,
     /// The bases that can't change unless services return.
     pub blocked: Vec<Base>,
@@ -239,6 +240,9 @@ pub enum Hindrance {
     /// The base has a single replica, and OpenIO can't move it safely while clients write: see
     /// [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
     SingleReplica,
+    /// The base started empty. While it returns to its old copies, the request of a client can
+    /// overwrite them: see [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    ClientsRunning,
 }
 
 impl Hindrance {
@@ -295,6 +299,9 @@ impl fmt::Display for Hindrance {
             Self::SingleReplica => f.write_str(
                 "this version of OpenIO can lose writes while it moves a single replica",
             ),
+            Self::ClientsRunning => {
+                f.write_str("a client can make the old services lose their data on the way back")
+            }
         }
     }
 }

@@ -233,7 +233,7 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     wait_for_late_peers(facts)?;
     let (mut actions, mut old_copies) = (Vec::new(), Vec::new());
     for service in others.into_iter().filter(|service| !facts.lacks_file(service)) {
-        if kept.contains(&service) && !goal.remove_kept {
+        if kept.contains(&service) && !goal.gives_up_kept(&service) {
             old_copies.push((service, Retention::Kept));
         } else if !row.iter().all(|peer| facts.is_up(peer)) {
             old_copies.push((service, Retention::PeerDown));

@@ -44,6 +44,12 @@ impl Goal<'_> {
         matches!(self.kind, Kind::StartEmpty | Kind::Return)
     }
 
+    /// Whether the operator has given up the kept copy of a service. That never holds for the copies
+    /// to which a database has yet to return.
+    pub(super) fn gives_up_kept(&self, service: &str) -> bool {
+        self.remove_kept && !(self.kind == Kind::Return && self.course.last().contains(service))
+    }
+
     /// Whether a move passes through these peers.
     pub(super) fn passes(&self, peers: &Peers) -> bool {
         self.kind == Kind::Move && self.course.point(peers).is_some()

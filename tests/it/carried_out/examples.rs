@@ -10,7 +10,7 @@ use meta0::{
 
 use super::judge::{self, Way};
 use super::player::{Outcome, Player};
-use super::schedule::Incident;
+use super::schedule::{Incident, Schedule, Shape, State};
 use super::stage::{ADDRESSES, Stage, topology};
 use crate::namespace::{Faults, Namespace, PROXIES, Release, Set, Settings};
 use crate::notation::filled;
@@ -294,4 +294,24 @@ fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
         outline(&path, step.body().unwrap_or_default())
     });
     assert_eq!(sent.collect_vec(), steps.dedup().collect_vec());
+}
+
+#[test]
+fn a_way_back_that_is_stuck_keeps_the_old_data_even_with_remove_kept() {
+    let state = State::Dead { services: vec![0, 1, 2], legs: 1 };
+    let bases = vec![Shape::default()];
+    let schedule = Schedule { digits: 1, replicas: 3, bases, state, ..Schedule::default() };
+    let mut player = Player::new(Stage::new(&schedule, false), 0);
+    assert!(run(&mut player, &options()).unwrap().is_complete());
+    ADDRESSES[..3].iter().for_each(|address| player.stage.namespace.start(address));
+    player.watch.may_remove_kept = true;
+    let (subject, back) = (player.stage.subjects[0], options().back(true).remove_kept(true));
+
+    let report = run(&mut player, &back).unwrap();
+    assert_eq!(report.stuck[0].reason, Hindrance::ClientsRunning);
+    assert_eq!(player.stage.namespace.holders(subject.base), subject.old | subject.new);
+
+    assert!(run(&mut player, &back.clients_stopped(true)).unwrap().is_complete());
+    assert_eq!(player.stage.namespace.holders(subject.base), subject.old);
+    assert_eq!(player.stage.namespace.lost(subject.base), 0);
 }

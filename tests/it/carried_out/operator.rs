@@ -74,6 +74,7 @@ impl<'a> Operator<'a> {
         self.player.note(|| "=== a second plan".to_owned());
         self.player.stage.plan_again(self.schedule, sequel);
         self.player.watch.may_remove_kept = false;
+        self.stop_clients(false);
         self.dead = self.player.stage.dead;
         self.disturb(&sequel.legs, usize::MAX)?;
         self.finish(false).map(drop)
@@ -94,7 +95,7 @@ impl<'a> Operator<'a> {
             }
             let is_back = leg.is_back && self.can_go_back();
             self.player.note(|| format!("=== disturbed run, back: {is_back}, {:?}", leg.scope));
-            self.player.spares_dead_bases |= is_back;
+            self.prepare(is_back);
             self.player.stage.namespace.replay_list(leg.replayed_links.into());
             self.player.watch.may_remove_kept |= leg.removes_kept;
             let options = self.options(is_back).remove_kept(leg.removes_kept);
@@ -135,6 +136,20 @@ impl<'a> Operator<'a> {
         options.clients_stopped(self.player.stage.namespace.has_stopped_clients)
     }
 
+    /// Every second operator stops the clients before a base that started empty goes back. The
+    /// others wait for the hint.
+    fn prepare(&mut self, is_back: bool) {
+        let has_empty_start = self.player.stage.plan.starting_empty().len() > 0;
+        if is_back && has_empty_start && self.schedule.seed.is_multiple_of(2) {
+            self.stop_clients(true);
+        }
+    }
+
+    fn stop_clients(&mut self, are_stopped: bool) {
+        self.player.stage.namespace.has_stopped_clients = are_stopped;
+        self.player.writes = if are_stopped { 0 } else { self.schedule.writes };
+    }
+
     /// Does what a report asks for beside a repeat. Returns the new options, if they differ.
     fn follow_hints(&mut self, options: &RunOptions, report: &RunReport) -> Option<RunOptions> {
         let kinds = kinds(report);
@@ -143,8 +158,8 @@ impl<'a> Operator<'a> {
             self.player.watch.may_remove_kept = true;
             next = next.remove_kept(true);
         }
-        if kinds.iter().any(|kind| kind == "single_replica") {
-            (self.player.stage.namespace.has_stopped_clients, self.player.writes) = (true, 0);
+        if kinds.iter().any(|kind| kind == "single_replica" || kind == "clients_running") {
+            self.stop_clients(true);
             next = next.clients_stopped(true);
         }
         self.player.note(|| format!("the report has {kinds:?}"));
@@ -180,7 +195,7 @@ impl<'a> Operator<'a> {
 
     /// Undisturbed runs complete the plan, and the result is judged.
     fn finish(&mut self, ends_back: bool) -> Verdict<RunReport> {
-        self.player.spares_dead_bases |= ends_back;
+        self.prepare(ends_back);
         let outcome = self.repeat(ends_back)?;
         let Player { stage: Stage { namespace, subjects, .. }, watch, .. } = &mut self.player;
         subjects.iter().try_for_each(|it| judge::keeps_writes(namespace, watch, it.base))?;

@@ -9,7 +9,7 @@ use meta0::{
 
 use super::judge::{Verdict, fail};
 use super::schedule::Incident;
-use super::stage::{Kind, Stage, short_link, short_list};
+use super::stage::{Stage, short_link, short_list};
 use super::watch::Watch;
 use crate::namespace::{CALLER_TIMEOUT, Dice, Faults, Id, PROXIES, Reply, Request};
 
@@ -27,8 +27,6 @@ pub(super) struct Player {
     pub(super) writes: u8,
     /// The number of services that incidents may keep down at once.
     pub(super) most_down: usize,
-    /// Whether the clients of dead bases are stopped, as the manual demands for the way back.
-    pub(super) spares_dead_bases: bool,
     /// A proxy that answers nothing.
     pub(super) silent_proxy: Option<usize>,
     /// The number of times that meta0 lists the mapping before its file is damaged.
@@ -86,7 +84,6 @@ impl Player {
             stage,
             writes: 0,
             most_down: 0,
-            spares_dead_bases: false,
             silent_proxy: None,
             intact_lists: usize::MAX,
             sent: None,
@@ -355,9 +352,6 @@ impl Player {
         if self.dice.chance(self.writes) {
             let Stage { namespace, subjects, .. } = &mut self.stage;
             let Some(subject) = subjects.get(self.dice.below(subjects.len())) else { return };
-            if self.spares_dead_bases && subject.kind == Kind::Dead {
-                return;
-            }
             let proxy = self.dice.below(PROXIES);
             if self.writes < 100 && self.dice.chance(20) {
                 namespace.read(proxy, subject.base).ok();

@@ -341,8 +341,7 @@ fn a_stale_meta0_that_missed_the_first_link_is_updated() {
 }
 
 #[test]
-#[ignore = "known gap: the old services fetch the file of the base that started empty"]
-fn known_gap_the_way_back_keeps_the_old_data_while_clients_write() {
+fn the_way_back_waits_for_the_clients_to_stop() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}, {"first": 1,
             "is_only_resized": true, "more_moves": 1, "past": "Written"}], "batch": 200,

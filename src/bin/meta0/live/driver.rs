@@ -250,7 +250,7 @@ fn advice(reason: &Hindrance) -> &'static str {
             "save these files: they may be the only data. If the mapping is out of date, restart the \
              meta0 services and repeat the command"
         }
-        Hindrance::SingleReplica => {
+        Hindrance::SingleReplica | Hindrance::ClientsRunning => {
             "stop all clients, and repeat the command with --clients-stopped"
         }
         Hindrance::OtherPeers => "finish the plan that changes these bases, or take it back",

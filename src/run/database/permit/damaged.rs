@@ -136,6 +136,9 @@ pub(in crate::run::database) fn check_old_data(facts: &Facts, goal: &Goal<'_>) -
     require(goal.kind == Kind::Return, Hindrance::OtherPeers)?;
     require(has_quorum(old, |it| facts.is_up(it)), Hindrance::NoQuorum)?;
     require(old.iter().any(|it| facts.has_file(it)), Hindrance::NoOldCopy)?;
+    // The present master outlasts the link. An old service that a client reaches meanwhile would
+    // follow it, and fetch its file.
+    require(goal.clients_stopped, Hindrance::ClientsRunning)?;
     check_leap(facts, old)
 }
 

@@ -166,7 +166,7 @@ impl CopyFile {
         let mut turns = senders.iter().filter(|it| Some(stay(it)) == first).cycle();
         let sender = turns.nth(facts.memory.attempts).ok_or(Hindrance::NoQuorum)?;
         let overwrites = !facts.lacks_file(receiver);
-        if overwrites && !goal.remove_kept {
+        if overwrites && !goal.gives_up_kept(receiver) {
             // Each survivor may be the only one to name the file as kept.
             let is_free = |it: &&String| {
                 facts.content(it).is_some_and(|it| !facts.kept(it).contains(receiver))
@@ -192,7 +192,8 @@ impl RemoveFile {
             return Err(Hindrance::Behind { service: peer.clone() });
         }
         let is_kept = facts.kept(lead.content).contains(service);
-        require(!is_kept || goal.remove_kept, Hindrance::Kept { service: service.clone() })?;
+        let is_free = !is_kept || goal.gives_up_kept(service);
+        require(is_free, Hindrance::Kept { service: service.clone() })?;
         Ok(Self { service: service.clone() })
     }
 }

@@ -111,6 +111,7 @@ impl World<'_> {
 
     fn is_way_back(&self, new: Set) -> bool {
         self.kind == Kind::Return
+            && self.also.permissions.clients_stopped
             && Some(&new) == self.rows.last()
             && is_majority(self.up(), new)
             && self.holders() & new != 0
@@ -183,7 +184,7 @@ impl World<'_> {
             && self.up() & to != 0
             && self.lists().iter().all(|list| list & to == 0)
             && senders & from != 0
-            && (self.empty() & to != 0 || !is_kept || self.also.permissions.remove_kept)
+            && (self.empty() & to != 0 || !is_kept || self.is_given_up(to))
     }
 
     pub(super) fn may_remove(&self, service: Set) -> bool {
@@ -191,6 +192,11 @@ impl World<'_> {
             && self.row & service == 0
             && self.lists_of_master() == Some([self.row; 2])
             && self.row & !self.current() == 0
-            && (self.kept() & service == 0 || self.also.permissions.remove_kept)
+            && (self.kept() & service == 0 || self.is_given_up(service))
+    }
+
+    fn is_given_up(&self, service: Set) -> bool {
+        let wanted = if self.kind == Kind::Return { self.rows[self.rows.len() - 1] } else { 0 };
+        self.also.permissions.remove_kept && service & wanted == 0
     }
 }

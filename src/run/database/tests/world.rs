@@ -212,7 +212,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         late: Some(late),
         copied: all,
         is_raised: true,
-        ..usual
+        ..allowed(Permissions { clients_stopped: true, ..none })
     }));
     list
 }

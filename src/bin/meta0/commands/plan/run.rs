@@ -105,7 +105,8 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Safety")]
     allow_changed: bool,
 
-    /// Confirm that no client writes. OpenIO 4 needs this to move a base with a single replica
+    /// Confirm that all clients are stopped. The way back of a base that started empty needs this,
+    /// and so does a single replica on OpenIO 4
     #[arg(long, help_heading = "Safety")]
     clients_stopped: bool,
 
@@ -383,9 +384,13 @@ impl Reporter<'_> {
         let (one, several) = ("dead base starts empty", "dead bases start empty");
         add(LAST_COPIES, some_bases(&preview.starting_empty, one, several), "");
         let (one, several) = ("base returns to its old copies", "bases return to their old copies");
-        let risk = ". Clients will not see what was written since the empty start. Stop them first, or \
-                    save the old files: a request during the link can overwrite these";
-        add(LAST_COPIES, some_bases(&preview.returning, one, several), risk);
+        let unless =
+            if self.args.clients_stopped { "" } else { ", but only with --clients-stopped" };
+        let risk = format!(
+            "{unless}. A request of a client during the link can overwrite these copies. Clients \
+             will not see what was written since the empty start"
+        );
+        add(LAST_COPIES, some_bases(&preview.returning, one, several), &risk);
         let bases =
             some_bases(&preview.single, "base has a single replica", "bases have a single replica");
         let risk = if self.args.clients_stopped {
