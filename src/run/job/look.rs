@@ -107,10 +107,11 @@ pub(super) async fn inspect(
                 return Ok(());
             }
             // Slaves also name a candidate that has no majority. Only its answer would show that.
-            let is_asked = services.contains(&master);
+            // And a master stays one when its file is deleted. Both need another election.
+            let is_readable = services.contains(&master) && facts.has_file(&master);
             add_copies(replicas, facts, master)
                 .await
-                .or_else(|it| if is_asked { Err(it) } else { Ok(()) })
+                .or_else(|it| if is_readable { Err(it) } else { Ok(()) })
         }
     }
 }
