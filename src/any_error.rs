@@ -19,6 +19,7 @@ use crate::proof::CertificateError;
 use crate::proxy::AnswerError;
 use crate::questions::ScenarioError;
 use crate::run::RunError;
+use crate::run::containers::ContainerError;
 use crate::util::WordError;
 
 /// Any error of this library.
@@ -58,6 +59,8 @@ pub enum AnyError {
     Bootstrap(#[from] BootstrapError),
     /// A [`CertificateError`].
     Certificate(#[from] CertificateError),
+    /// A [`ContainerError`].
+    Container(#[from] ContainerError),
     /// A [`DecommissionError`].
     Decommission(#[from] DecommissionError),
     /// A [`DiffError`].

@@ -77,7 +77,7 @@ pub mod run;
 mod util;
 
 pub use any_error::AnyError;
-pub use check::{BreachKind, CheckOptions, CheckReport};
+pub use check::{CheckOptions, CheckReport};
 pub use cluster::{
     Base, Digits, Domain, Level, Location, MinDist, MissingLocation, Prefix, Rules, Service,
     Tolerance, Topology, generate_prefixes, read_services,
@@ -106,6 +106,19 @@ pub mod files {
     pub use crate::mapping::{JsonError, SyntaxError, with_digits};
     pub use crate::operations::{Degradation, Naming, RulesFile, RulesFileError, Setup};
     pub use crate::plan::PlanFileError;
+}
+
+pub mod meta2 {
+    //! Moves, rebuilds and indexes containers, without I/O. A container is a database of meta2 services.
+    //!
+    //! It is replicated as a base is, so a [`Maintenance`] uses the decisions and the guarded requests
+    //! of [`run`](crate::run). Only the directory differs: it is the base of the container, and not the
+    //! mapping.
+
+    pub use crate::run::containers::{
+        Container, ContainerError, ContainerOutcome, Event, Handled, Maintenance, Operation,
+        Workload,
+    };
 }
 
 pub mod parts {
@@ -138,7 +151,7 @@ pub mod reports {
     //! shares, and the reasons why rules can't be satisfied.
 
     pub use crate::check::{
-        Breach, BrokenRule, CheckSummary, DomainLoad, OverCap, ServiceLoad, Spread,
+        Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, OverCap, ServiceLoad, Spread,
     };
     pub use crate::guards::{Confined, ToleranceDrop};
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};

@@ -9,9 +9,13 @@ mod case;
 mod fixture;
 
 use std::thread;
+use std::time::Duration;
 
 use case::Case;
+use meta0::meta2::{Event, Maintenance, Operation};
+use meta0::run::{Call, RunOptions};
 use meta0::{Digits, Plan};
+use serde_json::{Value, json};
 
 /// Bytes: for each 16 replicas of the table, each service (those that join or
 /// are gone included), each change of the plan, and besides.
@@ -107,4 +111,49 @@ fn judge(case: Case, limit: Limit) {
         let beyond = usize::try_from(heap.bytes_max).map_or(usize::MAX, |peak| peak - left);
         assert!(beyond <= allowed, "{name}: {beyond} bytes beyond its output, {allowed} allowed");
     }
+}
+
+/// The answer of a namespace whose service `a` has this number of intact containers.
+fn answer_about_containers(call: &Call, containers: usize) -> String {
+    let (path, id) = (call.path(), |number: usize| format!("{number:064}"));
+    if call.rdir().is_some() {
+        let body: Value = serde_json::from_str(&call.body().unwrap()).unwrap();
+        let first = body["marker"].as_str().map_or(0, |it| it.parse::<usize>().unwrap() + 1);
+        let record = |number| json!({"container_url": id(number), "container_id": id(number)});
+        let records: Value = (first..containers).take(1000).map(record).collect();
+        return json!({"records": records}).to_string();
+    }
+    let cid = path.split_once("cid=").map_or(id(0), |(_, rest)| rest[..64].to_owned());
+    let links =
+        r#"[{"seq": 1, "type": "meta2", "host": "a"}, {"seq": 1, "type": "rdir", "host": "r"}]"#;
+    match path.split('?').next().unwrap().rsplit('/').next().unwrap() {
+        "config" => r#"{"ns.meta1_digits": "1"}"#.to_owned(),
+        "list" => r#"[{"addr": "a"}]"#.to_owned(),
+        "info" => r#"{"replication": "QUORUM", "version": "7.0.1"}"#.to_owned(),
+        "show" => format!(r#"{{"cid": "{cid}", "srv": {links}}}"#),
+        "get_properties" => r#"{"system": {"sys.m2.init": "1"}}"#.to_owned(),
+        _ => r#"{"a": {"status": {"status": 200}}}"#.to_owned(),
+    }
+}
+
+#[test]
+fn the_heap_of_a_run_on_containers_does_not_grow_with_their_number() {
+    let [few, many] = [3_000, 30_000].map(|containers| {
+        let heap = allocation_counter::measure(|| {
+            let operation = Operation::Rebuild { service: Some("a".to_owned()) };
+            let mut run = Maintenance::new(operation, &RunOptions::new("NS"), 0);
+            loop {
+                match run.next(Duration::ZERO) {
+                    Event::Send(call) => {
+                        let body = answer_about_containers(&call, containers);
+                        run.answer(&call, call.request().answer(200, body.as_bytes()));
+                    }
+                    Event::Done(report) => return assert_eq!(report.unwrap().done, containers),
+                    _ => {}
+                }
+            }
+        });
+        heap.bytes_max
+    });
+    assert!(many < few + few / 10 && many < 4 << 20, "{few} and {many} bytes");
 }

@@ -31,7 +31,7 @@ pub enum Answer {
     /// The answer of each service to which the proxy forwarded the request.
     Peers(BTreeMap<String, PeerAnswer>),
     /// The settings of a proxy or a service, or the system properties of a copy. A service without
-    /// the base has none.
+    /// the base has none. A [`Meta2Request`](crate::proxy::Meta2Request) gets its lists in this form.
     Properties(BTreeMap<String, String>),
     /// The mapping of meta0.
     Mapping(PrefixMapping),
@@ -258,6 +258,8 @@ fn read_success(form: Form, http_status: u16, body: &[u8]) -> Result<Answer, Box
         Form::Addresses => Answer::Addresses(
             from_slice::<Vec<Listed>>(body)?.into_iter().map(|it| it.addr).collect(),
         ),
+        Form::Names => Answer::Properties(names(body)?),
+        Form::Records => Answer::Properties(records(body)?),
         Form::Roles => roles(peers(body)?),
         Form::Info => {
             let Info { replication, version } = from_slice(body)?;
@@ -320,6 +322,20 @@ fn bodies(body: &[u8]) -> serde_json::Result<BTreeMap<String, Value>> {
     bodies.map(|(name, body)| Ok((name, serde_json::from_str(body)?))).collect()
 }
 
+fn names(body: &[u8]) -> serde_json::Result<BTreeMap<String, String>> {
+    let name = |it: Listed| {
+        let id = it.tags["tag.service_id"].as_str().filter(|id| !id.is_empty());
+        (it.addr.clone(), id.map_or(it.addr, str::to_owned))
+    };
+    Ok(from_slice::<Vec<_>>(body)?.into_iter().map(name).collect())
+}
+
+/// One name that isn't UTF-8 must not hide a whole page.
+fn records(body: &[u8]) -> serde_json::Result<BTreeMap<String, String>> {
+    let Records { records } = serde_json::from_str(&String::from_utf8_lossy(body))?;
+    Ok(records.into_iter().map(|it| (it.container_url, it.container_id)).collect())
+}
+
 fn roles(peers: BTreeMap<String, PeerAnswer>) -> Answer {
     let with = |status| {
         let peers = peers.iter().filter(|(_, peer)| peer.status == status);
@@ -338,6 +354,20 @@ struct Status {
 #[derive(Deserialize)]
 struct Listed {
     addr: String,
+    #[serde(default)]
+    tags: Value,
+}
+
+/// Its key `truncated` is false even if there are more pages.
+#[derive(Deserialize)]
+struct Records {
+    records: Vec<Record>,
+}
+
+#[derive(Deserialize)]
+struct Record {
+    container_url: String,
+    container_id: String,
 }
 
 #[derive(Deserialize)]

@@ -7,6 +7,7 @@ mod admin;
 mod answer;
 mod directory;
 mod meta0;
+mod meta2;
 mod request;
 mod route;
 mod step;
@@ -16,11 +17,13 @@ pub use admin::AdminRequest;
 pub use answer::{Answer, CacheStatus, PeerAnswer};
 pub use directory::{DirectoryRequest, LinkedService};
 pub use meta0::Meta0Request;
+pub use meta2::Meta2Request;
 pub use request::Request;
 pub use route::{Database, Reference};
 pub use step::{Otherwise, Step, StepKind};
 pub use success::AnswerError;
 
+pub(crate) use meta2::{ContainerId, DatabaseId, Index, IndexEntry};
 pub(crate) use route::percent_encode;
 
 /// The property in which each copy of a base stores the services of the base.
@@ -31,6 +34,9 @@ pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 
 /// The property of a base that names the receiver of its latest copy.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
+
+/// The start of the properties that runs store in the reference of a container.
+pub(crate) const MARK_PREFIX: &str = "meta0.";
 
 /// The services in the value of a property such as `sys.peers`.
 pub(crate) fn names_in(value: &str) -> impl Iterator<Item = String> {

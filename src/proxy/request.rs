@@ -6,8 +6,9 @@ use super::admin::AdminRequest;
 use super::answer::Answer;
 use super::directory::DirectoryRequest;
 use super::meta0::Meta0Request;
+use super::meta2::{DatabaseId, Meta2Request};
 use super::route::{Form, Route, path_of, percent_encode};
-use super::{KEPT_KEY, PEERS_KEY, RECEIVER_KEY};
+use super::{KEPT_KEY, MARK_PREFIX, PEERS_KEY, RECEIVER_KEY};
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 
@@ -150,6 +151,8 @@ pub enum Request {
         /// The service that has the copy.
         service: String,
     },
+    /// Ask about the replicas of a container, choose a service for it, or use an index.
+    Meta2(Meta2Request),
 }
 
 impl Request {
@@ -188,6 +191,7 @@ impl Request {
             Self::Admin(request) => request.body().map(|body| body.to_string()),
             Self::Directory(request) => request.body().map(|body| body.to_string()),
             Self::Meta0(request) => request.body(),
+            Self::Meta2(request) => request.body.clone(),
             _ => None,
         }
     }
@@ -203,24 +207,62 @@ impl Request {
         self.row().action
     }
 
-    /// Whether it can overwrite or delete a file, or give a base other services.
+    /// The address of the rdir service that gets the request, if no proxy does.
+    pub(crate) fn rdir(&self) -> Option<&str> {
+        if let Self::Meta2(request) = self { request.rdir.as_deref() } else { None }
+    }
+
+    /// Whether it can overwrite or delete a file, or give a database other services.
     pub(crate) fn can_destroy(&self) -> bool {
-        use AdminRequest::{ElectionLeave, ElectionStatus, GetProperties, SetProperties};
+        use AdminRequest::{ElectionLeave, ElectionStatus, GetProperties, ProxyFlushLowCache};
+        use DirectoryRequest as Directory;
         match self {
-            Self::Admin(SetProperties { system, .. }) => {
+            Self::Admin(AdminRequest::SetProperties { system, .. }) => {
                 system.keys().any(|it| PEERS_KEY.ends_with(it))
             }
-            Self::Admin(request) => {
-                !matches!(request, ElectionLeave(_) | ElectionStatus(_) | GetProperties(_))
+            Self::Admin(
+                ElectionLeave(_) | ElectionStatus(_) | GetProperties(_) | ProxyFlushLowCache,
+            )
+            | Self::Directory(Directory::List { .. } | Directory::GetProperties { .. }) => false,
+            Self::Directory(Directory::SetProperties { properties, flush, .. }) => {
+                *flush || !properties.keys().all(|key| key.starts_with(MARK_PREFIX))
             }
+            Self::Directory(Directory::DelProperties { keys, .. }) => {
+                keys.is_empty() || !keys.iter().all(|key| key.starts_with(MARK_PREFIX))
+            }
+            Self::Meta2(request) => request.can_destroy,
             Self::SetPeers { .. }
             | Self::Link { .. }
             | Self::Copy { .. }
             | Self::Remove { .. }
+            | Self::Admin(_)
             | Self::Directory(_)
             | Self::Meta0(_) => true,
             _ => false,
         }
+    }
+
+    /// Whether it changes a row. A proxy sends such a request to the next service if one is slow.
+    pub(crate) const fn is_link(&self) -> bool {
+        matches!(self, Self::Link { .. } | Self::Directory(DirectoryRequest::Force { .. }))
+    }
+
+    /// A request about the replicas of a database. `for_base` makes it for a base. That for a
+    /// container differs only in the type and the ID.
+    pub(crate) fn about(database: DatabaseId, for_base: impl FnOnce(Base) -> Self) -> Self {
+        let id = match database {
+            DatabaseId::Base(base) => return for_base(base),
+            DatabaseId::Container(id) => id,
+        };
+        let request = for_base(id.base(Digits::MAX));
+        Self::Meta2(Meta2Request {
+            route: request.row(),
+            query: request.query_of_run("meta2", Some(id.to_string())),
+            body: request.body(),
+            services: request.services().to_vec(),
+            can_destroy: request.can_destroy(),
+            rdir: None,
+        })
     }
 
     /// The table of the requests of a run. The other kinds have tables of their own.
@@ -248,6 +290,7 @@ impl Request {
             Self::Admin(request) => request.route(),
             Self::Directory(request) => request.route(),
             Self::Meta0(request) => request.route(),
+            Self::Meta2(request) => request.route,
         }
     }
 
@@ -262,25 +305,26 @@ impl Request {
             Self::Directory(request) => request.query().text(),
             Self::Meta0(request) => request.query().text(),
             Self::Meta0Services => Some("type=meta0".to_owned()),
-            _ => self.query_of_run(),
+            Self::Meta2(request) => request.query.clone(),
+            _ => self.query_of_run("meta1", self.base().map(Base::cid)),
         }
     }
 
-    fn query_of_run(&self) -> Option<String> {
+    fn query_of_run(&self, kind: &str, cid: Option<String>) -> Option<String> {
         let services: Vec<_> = self.services().iter().map(|name| percent_encode(name)).collect();
         let services = services.join(",");
-        let Some(cid) = self.base().map(Base::cid) else {
+        let Some(cid) = cid else {
             return (!services.is_empty()).then(|| format!("id={services}"));
         };
         Some(match self {
             Self::Load { .. } => format!("cid={cid}&service_id={services}"),
-            _ if services.is_empty() => format!("type=meta1&cid={cid}"),
+            _ if services.is_empty() => format!("type={kind}&cid={cid}"),
             // A proxy skips a service for some seconds after it is back, unless told otherwise.
             _ => {
                 let is_local = matches!(self, Self::Properties { .. } | Self::Vacuum { .. });
                 let local = if is_local { "&local=1" } else { "" };
                 format!(
-                    "type=meta1&cid={cid}&service_id={services}{local}&bypass_service_down=true"
+                    "type={kind}&cid={cid}&service_id={services}{local}&bypass_service_down=true"
                 )
             }
         })
@@ -317,6 +361,7 @@ impl Request {
             | Self::Properties { service, .. }
             | Self::Vacuum { service, .. }
             | Self::Remove { service, .. } => std::slice::from_ref(service),
+            Self::Meta2(request) => &request.services,
             _ => &[],
         }
     }

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use crate::cluster::{Base, Digits, MissingLocation};
 
 /// A row in a table of requests.
-#[derive(Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Route {
     pub(super) method: &'static str,
     /// The end of the path.
@@ -15,7 +15,7 @@ pub(super) struct Route {
 }
 
 /// The form of a successful answer. Most are named by their variant of [`Answer`](crate::Answer).
-#[derive(Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Form {
     Done,
     Peers,
@@ -25,6 +25,10 @@ pub(super) enum Form {
     /// Peers, each with the state of its election.
     Elections,
     Addresses,
+    /// Properties: the ID of each address, or else the address.
+    Names,
+    /// Properties: the container ID of each URL in an index.
+    Records,
     Roles,
     Info,
     Version,
@@ -58,6 +62,7 @@ impl Route {
 pub(super) fn path_of(action: &str, namespace: &str) -> String {
     match action.split('/').next() {
         Some("cache" | "config" | "forward") => format!("/v3.0/{action}"),
+        Some("rdir") => format!("/v1/{action}"),
         _ => format!("/v3.0/{namespace}/{action}"),
     }
 }

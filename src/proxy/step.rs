@@ -85,7 +85,8 @@ impl StepKind {
             | Request::Version { .. }
             | Request::Admin(_)
             | Request::Directory(_)
-            | Request::Meta0(_) => return None,
+            | Request::Meta0(_)
+            | Request::Meta2(_) => return None,
             Request::List { .. } => Self::List,
             Request::Link { .. } => Self::Link,
             Request::Meta0Services => Self::ListMeta0,

@@ -18,6 +18,7 @@ use super::state::{Handle, Outcome, confirm, pause};
 use super::{link, meta0};
 use crate::cluster::Base;
 use crate::plan::{Peers, has_quorum};
+use crate::proxy::DatabaseId;
 
 /// The maximum number of services in one request. A proxy asks them one after the other.
 const SERVICES: usize = 50;
@@ -81,9 +82,8 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
         // Each job asks a proxy to confirm its row.
         link::flush(handle).await;
     }
-    for_each(handle, strays.keys().copied().collect(), |replicas| {
-        let strays = strays[&replicas.base].clone();
-        Box::pin(Job::repair(replicas, strays))
+    for_each(handle, strays.keys().copied().collect(), |replicas, base| {
+        Box::pin(Job::repair(replicas, strays[&base].clone()))
     })
     .await;
     Ok(handle.with(|state| {
@@ -110,7 +110,7 @@ fn mapped_bases(handle: &Handle) -> Vec<Base> {
 async fn for_each(
     handle: &Handle,
     bases: Vec<Base>,
-    task: impl Fn(Replicas) -> Task<Outcome> + Send,
+    task: impl Fn(Replicas, Base) -> Task<Outcome> + Send,
 ) {
     handle.with(|state| {
         let progress = &mut state.progress;
@@ -128,7 +128,7 @@ async fn for_each(
             state.progress.begun += 1;
         });
         handle.start(0, |handle| {
-            let task = task(Replicas { handle: handle.copy(), base });
+            let task = task(Replicas { handle: handle.copy(), id: DatabaseId::Base(base) }, base);
             Box::pin(async move {
                 record(&handle, base, Some(task.await));
                 handle.with(|state| {
@@ -159,13 +159,13 @@ async fn wait_for_tasks(handle: &Handle, most: usize) {
 /// Asks all services for their files. This changes nothing, and starts no election.
 async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
     let bases = mapped_bases(handle);
-    for_each(handle, bases.clone(), |replicas| {
+    for_each(handle, bases.clone(), |replicas, base| {
         let services = replicas.handle.lock(|exchange, state| {
             let is_asked =
                 |it: &&String| !state.is_silent(it) || state.is_awaited(it, exchange.now);
             services.iter().filter(is_asked).cloned().collect()
         });
-        Box::pin(async move { look(&replicas, &services).await })
+        Box::pin(async move { look(&replicas, base, &services).await })
     })
     .await;
     handle.with(|state| {
@@ -182,9 +182,9 @@ async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
 }
 
 /// Adds one base to the audit.
-async fn look(replicas: &Replicas, services: &Peers) -> Outcome {
-    let Replicas { handle, base } = replicas;
-    let row = handle.with(|state| state.row(*base));
+async fn look(replicas: &Replicas, base: Base, services: &Peers) -> Outcome {
+    let handle = &replicas.handle;
+    let row = handle.with(|state| state.row(base));
     let mut files = all_files(replicas, services).await;
     for failures in 1..LOOKS {
         // A client may be creating the base, so that only some services have it yet.
@@ -195,11 +195,12 @@ async fn look(replicas: &Replicas, services: &Peers) -> Outcome {
             files = all_files(replicas, services).await;
         }
     }
-    handle.with(|state| state.audit.add(*base, &row, files.as_ref().unwrap_or(&Files::default())));
+    handle.with(|state| state.audit.add(base, &row, files.as_ref().unwrap_or(&Files::default())));
     Outcome { hindrance: files.err(), ..Outcome::default() }
 }
 
-async fn all_files(replicas: &Replicas, services: &Peers) -> Result<Files, Hindrance> {
+/// The files of any number of services.
+pub(super) async fn all_files(replicas: &Replicas, services: &Peers) -> Result<Files, Hindrance> {
     let (mut all, services) = (Files::default(), Vec::from_iter(services));
     for some in services.chunks(SERVICES) {
         let files = replicas.files(&some.iter().copied().cloned().collect()).await?;

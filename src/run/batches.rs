@@ -15,6 +15,7 @@ use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 use super::state::{Handle, Outcome, State};
 use super::{hanging, link, meta0, running};
 use crate::cluster::Base;
+use crate::proxy::DatabaseId;
 
 /// The number of batches that can be under way: adding, dropping, and removing.
 const OPEN_BATCHES: usize = 3;
@@ -27,9 +28,6 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 
 /// The number of times that a run returns to unfinished bases.
 const RETURNS: usize = 2;
-
-/// The number of bases in a row whose requests fail, after which a run gives up.
-const MAX_FAILURES: usize = 200;
 
 /// Carries out an agenda on a namespace that has passed the checks.
 pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
@@ -216,7 +214,7 @@ impl Queue {
             self.begun.extend(wave.map(|_| base));
             let kind = agenda.kind(base);
             handle.start(wave.unwrap_or(0), |handle| {
-                let replicas = Replicas { handle: handle.copy(), base };
+                let replicas = Replicas { handle: handle.copy(), id: DatabaseId::Base(base) };
                 let job = Job::new(replicas, course, kind, goal, parts(&item));
                 Box::pin(async move { record(&handle, base, job.carry_out().await) })
             });
@@ -231,19 +229,7 @@ pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
         state.active.remove(&base);
         state.last_event = exchange.now;
         let Some(outcome) = outcome else { return state.report.stopped = true };
-        match &outcome.hindrance {
-            None => state.failures = 0,
-            Some(reason @ (Hindrance::Failed { .. } | Hindrance::NoMaster)) => {
-                state.failures += 1;
-                if state.failures == MAX_FAILURES {
-                    state.give_up(
-                        format!("{MAX_FAILURES} bases in a row failed: {reason}"),
-                        exchange.now,
-                    );
-                }
-            }
-            Some(_) => {}
-        }
+        state.count_failure(outcome.hindrance.as_ref(), "bases", exchange.now);
         if outcome.hindrance.is_some() || !outcome.old_copies.is_empty() {
             state.outcomes.insert(base, outcome);
         } else {

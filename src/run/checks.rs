@@ -107,7 +107,7 @@ fn is_inconclusive(answer: &Answer) -> bool {
 }
 
 /// Sends a request to one proxy, and again if the answer is inconclusive.
-async fn ask(handle: &Handle, proxy: usize, request: &Request) -> Answer {
+pub(super) async fn ask(handle: &Handle, proxy: usize, request: &Request) -> Answer {
     let mut failures = 0;
     loop {
         let answer = handle.send_to(proxy, request.clone()).await;
@@ -209,7 +209,7 @@ async fn check_keys(handle: &Handle, mapping: &PrefixMapping) -> Result<(), RunE
 
 /// Checks the replication and the version of each service that answers. Records and returns the
 /// others, and those of them for which the proxy has waited.
-async fn check_services(
+pub(super) async fn check_services(
     handle: &Handle,
     services: &Peers,
 ) -> Result<(Peers, Vec<String>), RunError> {

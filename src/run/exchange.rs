@@ -1,7 +1,7 @@
 //! Runs procedures that wait for answers and for time, without I/O.
 //!
 //! Each procedure is an `async` function, so it reads as its requests in their order. Nothing else
-//! of asynchronous Rust is used: [`Run`](super::Run) polls a task when the exchange has woken it.
+//! of asynchronous Rust is used: the [machine](super::machine) polls a task when the exchange has woken it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
@@ -40,6 +40,13 @@ impl Call {
     #[must_use]
     pub const fn proxy(&self) -> usize {
         self.proxy
+    }
+
+    /// The address of the rdir service that has to get the request, in place of a proxy. Only a
+    /// [`Maintenance`](crate::meta2::Maintenance) has such calls.
+    #[must_use]
+    pub fn rdir(&self) -> Option<&str> {
+        self.request.rdir()
     }
 
     /// The request. [`Request::answer`] reads its answer.
@@ -101,6 +108,8 @@ struct Open {
     urgency: Urgency,
     task: usize,
     proxy: usize,
+    /// Whether the next proxy takes over if this one doesn't answer.
+    tests_proxy: bool,
     /// The token of its [`Call`].
     token: Weak<()>,
 }
@@ -176,7 +185,9 @@ impl Exchange {
         }
         let Unsent { request, wave, proxy } = first.remove();
         let (proxy, token) = (proxy.unwrap_or(self.proxy), Arc::new(()));
-        self.sent.insert(id, Open { urgency, task, proxy, token: Arc::downgrade(&token) });
+        let tests_proxy = urgency != Urgency::Aside && request.rdir().is_none();
+        let open = Open { urgency, task, proxy, tests_proxy, token: Arc::downgrade(&token) };
+        self.sent.insert(id, open);
         Some(Call { id, wave, proxy, namespace: Arc::clone(&self.namespace), request, token })
     }
 
@@ -200,8 +211,8 @@ impl Exchange {
     }
 
     fn close(&mut self, id: u64, answer: Answer) {
-        let Some(Open { urgency, task, proxy, .. }) = self.sent.remove(&id) else { return };
-        if proxy == self.proxy && urgency != Urgency::Aside && !answer.is_from_proxy() {
+        let Some(Open { task, proxy, tests_proxy, .. }) = self.sent.remove(&id) else { return };
+        if proxy == self.proxy && tests_proxy && !answer.is_from_proxy() {
             self.proxy = (self.proxy + 1) % self.proxies;
         }
         self.answers.insert(id, (proxy, answer));
@@ -300,9 +311,8 @@ impl<S: Send> Handle<S> {
         let (request, start) = (request.into_request(), self.now());
         let (proxy, answer) = self.receive(self.post(None, request.clone())).await;
         let now = self.now();
-        // Only a link is never queued, and only a link is sent again by its proxy.
-        let is_resent =
-            matches!(request, Request::Link { .. }) && now >= start.saturating_add(RESEND_TIME);
+        // The time in the queue counts too, which can only make a run wait longer.
+        let is_resent = request.is_link() && now >= start.saturating_add(RESEND_TIME);
         let proxy = matches!(answer, Answer::None { .. }).then_some(proxy);
         let wait = (!answer.is_final() || is_resent).then(|| Wait::after_failure(proxy, now));
         Sent { request, answer, wait }
@@ -317,7 +327,7 @@ impl<S: Send> Handle<S> {
         let urgency = match request {
             Request::Link { .. } => Urgency::Link,
             _ if self.task == MAIN => Urgency::Batch,
-            Request::Leave { .. } => Urgency::Leave,
+            _ if request.action() == "admin/leave" => Urgency::Leave,
             _ => Urgency::Other,
         };
         self.post_as(urgency, proxy, request)

@@ -6,10 +6,9 @@
 use std::time::Duration;
 
 use super::state::Handle;
-use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{OK, is_silence};
-use crate::proxy::{Answer, Request};
+use crate::proxy::{Answer, DatabaseId, Request};
 
 /// The pause between two requests to a service that hangs.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -17,13 +16,14 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// The time after which a request that failed has probably waited for a service.
 const LONG: Duration = Duration::from_secs(10);
 
-/// Returns the services that a job may ask about a base, and watches the others.
-pub(super) fn askable(handle: &Handle, base: Base, services: &Peers) -> Vec<String> {
+/// Returns the services that a job may ask about a database, and watches the others.
+pub(super) fn askable(handle: &Handle, id: DatabaseId, services: &Peers) -> Vec<String> {
     let hanging = handle.with(|state| &state.hanging & services);
     for service in hanging.iter().filter(|it| !handle.with(|state| state.watched.contains_key(*it)))
     {
         // A proxy gives the first up after 5 s. Only the second reaches a service that it takes for down.
-        let requests = [info(service), Request::Has { base, services: vec![service.clone()] }];
+        let has = Request::about(id, |base| Request::Has { base, services: vec![service.clone()] });
+        let requests = [info(service), has];
         let since = handle.now();
         handle.with(|state| state.watched.insert(service.clone(), since));
         for request in requests {

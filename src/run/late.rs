@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::database::{Effect, Late};
-use crate::cluster::Base;
+use crate::proxy::DatabaseId;
 
 /// The time after which a request has ended, unless its proxy or its service hangs. A proxy gives up
 /// after 60 s, and a link then takes a few more. No option changes this time.
@@ -15,7 +15,7 @@ pub(super) const RESEND_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub(super) struct LateRequests {
-    by_base: BTreeMap<Base, Vec<(Late, Wait)>>,
+    by_database: BTreeMap<DatabaseId, Vec<(Late, Wait)>>,
     /// The links of all bases, since each writes all rows back.
     links: Vec<Wait>,
     /// The proxies that may hold one of the requests.
@@ -27,6 +27,8 @@ pub(super) struct LateRequests {
     /// The time at which the mapping was last read, and the first end of a request after it.
     listed: Duration,
     due: Option<Duration>,
+    /// The time at which the row of each container was last read.
+    read: BTreeMap<DatabaseId, Duration>,
 }
 
 /// How long a request can take effect.
@@ -55,20 +57,26 @@ impl Wait {
 }
 
 impl LateRequests {
-    pub(super) fn add(&mut self, base: Base, late: Late, wait: Wait) {
+    pub(super) fn add(&mut self, id: DatabaseId, late: Late, wait: Wait) {
         let entry = (late, wait);
-        if self.is_open(&entry) && !self.entries(base).any(|other| *other == entry) {
+        let read = self.read.get(&id).copied().unwrap_or(self.listed);
+        if self.is_open(&entry, read) && !self.entries(id).any(|other| *other == entry) {
             self.silent_proxies.extend(wait.proxy);
             self.due = self.due.into_iter().chain(self.end(&entry)).min();
-            self.by_base.entry(base).or_default().push(entry);
+            self.by_database.entry(id).or_default().push(entry);
         }
     }
 
     /// Records a request that an earlier run may have sent.
-    pub(super) fn add_earlier(&mut self, base: Base, effect: Effect) {
+    pub(super) fn add_earlier(&mut self, id: DatabaseId, effect: Effect) {
         self.add_earlier_link();
+        self.add_foreign(id, effect, self.start);
+    }
+
+    /// Records a request that another run may have sent until this time.
+    pub(super) fn add_foreign(&mut self, id: DatabaseId, effect: Effect, until: Duration) {
         let late = Late { request: "a request of an earlier run", effect };
-        self.add(base, late, Wait::after_failure(None, self.start));
+        self.add(id, late, Wait::after_failure(None, until));
     }
 
     pub(super) fn add_earlier_link(&mut self) {
@@ -90,7 +98,7 @@ impl LateRequests {
     /// A proxy that hangs keeps requests in its socket, so their time begins when it answers.
     pub(super) fn heard_proxy(&mut self, proxy: usize, now: Duration) {
         if self.silent_proxies.remove(&proxy) {
-            let waits = self.by_base.values_mut().flatten().map(|(_, wait)| wait);
+            let waits = self.by_database.values_mut().flatten().map(|(_, wait)| wait);
             for wait in waits.chain(&mut self.links).filter(|wait| wait.proxy == Some(proxy)) {
                 (wait.proxy, wait.since) = (None, now);
             }
@@ -117,24 +125,37 @@ impl LateRequests {
         Wait { since: wait.since.max(returned.unwrap_or(Some(Duration::ZERO))?), ..*wait }.end()
     }
 
-    /// A request counts until the mapping has been read after its end.
-    fn is_open(&self, entry: &(Late, Wait)) -> bool {
-        self.end(entry).is_none_or(|end| end > self.listed)
+    /// A request counts until the row has been `read` after its end.
+    fn is_open(&self, entry: &(Late, Wait), read: Duration) -> bool {
+        self.end(entry).is_none_or(|end| end > read)
+    }
+
+    /// Records that the row of a container was read.
+    pub(super) fn note_row(&mut self, id: DatabaseId, asked: Duration) {
+        self.read.insert(id, asked);
+        let mut entries = self.by_database.remove(&id).unwrap_or_default();
+        entries.retain(|entry| self.is_open(entry, asked));
+        self.by_database.extend((!entries.is_empty()).then_some((id, entries)));
+    }
+
+    /// The run is done with a container. Its open requests stay, since a list can name it again.
+    pub(super) fn forget_row(&mut self, id: DatabaseId) {
+        self.read.remove(&id);
     }
 
     pub(super) fn note_list(&mut self, asked: Duration) {
         self.listed = asked;
-        let mut by_base = std::mem::take(&mut self.by_base);
-        by_base.retain(|_, entries| {
-            entries.retain(|entry| self.is_open(entry));
+        let mut by_database = std::mem::take(&mut self.by_database);
+        by_database.retain(|_, entries| {
+            entries.retain(|entry| self.is_open(entry, asked));
             !entries.is_empty()
         });
-        self.by_base = by_base;
+        self.by_database = by_database;
         self.find_due();
     }
 
     fn find_due(&mut self) {
-        self.due = self.by_base.values().flatten().filter_map(|entry| self.end(entry)).min();
+        self.due = self.by_database.values().flatten().filter_map(|entry| self.end(entry)).min();
     }
 
     /// Whether a request has ended since the mapping was read.
@@ -142,26 +163,30 @@ impl LateRequests {
         self.due.is_some_and(|due| due <= now)
     }
 
-    fn entries(&self, base: Base) -> impl Iterator<Item = &(Late, Wait)> {
-        self.by_base.get(&base).into_iter().flatten()
+    fn entries(&self, id: DatabaseId) -> impl Iterator<Item = &(Late, Wait)> {
+        self.by_database.get(&id).into_iter().flatten()
     }
 
-    /// The requests about a base that may still take effect.
-    pub(super) fn of(&self, base: Base) -> Vec<Late> {
-        self.entries(base).map(|(late, _)| late.clone()).collect()
+    /// The requests about a database that may still take effect.
+    pub(super) fn of(&self, id: DatabaseId) -> Vec<Late> {
+        self.entries(id).map(|(late, _)| late.clone()).collect()
     }
 
-    /// Whether one of these requests will end by itself.
-    pub(super) fn is_ending(&self, base: Base) -> bool {
-        self.entries(base).any(|entry| self.end(entry).is_some())
+    /// Whether one of these requests will end by itself. A base also waits for the main task to
+    /// read the mapping, whereas the job of a container reads its row itself.
+    pub(super) fn is_ending(&self, id: DatabaseId, now: Duration) -> bool {
+        let mut ends = self.entries(id).filter_map(|entry| self.end(entry));
+        ends.any(|end| matches!(id, DatabaseId::Base(_)) || now < end)
     }
 
     /// Whether no copy can be on its way to a service. `is_earlier` says whether an earlier run may
     /// have sent one.
     pub(super) fn is_quiet(&self, service: &str, is_earlier: bool) -> bool {
         let late = Late { request: "", effect: Effect::File(service.to_owned()) };
-        let is_own = self.by_base.values().flatten().any(|(other, _)| other.effect == late.effect);
-        !(is_own || is_earlier && self.is_open(&(late, Wait::after_failure(None, self.start))))
+        let is_own =
+            self.by_database.values().flatten().any(|(other, _)| other.effect == late.effect);
+        let earlier = (late, Wait::after_failure(None, self.start));
+        !(is_own || is_earlier && self.is_open(&earlier, self.listed))
     }
 
     /// A proxy that may still hold a request.

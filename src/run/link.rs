@@ -13,7 +13,7 @@ use super::running;
 use super::state::{Handle, pause};
 use crate::cluster::Base;
 use crate::plan::Peers;
-use crate::proxy::{Answer, Request};
+use crate::proxy::{Answer, DatabaseId, Request};
 
 /// The time after which a link without an answer has usually ended. Links that overlap lose
 /// updates, which the run then has to make again.
@@ -123,11 +123,12 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
         }
         // A missing base has only this one row.
         for (base, link) in links.iter().filter(|(_, link)| !link.old_row().is_empty()) {
+            let id = DatabaseId::Base(*base);
             if let Some(wait) = wait {
-                state.late.add(*base, late(link.new_row()), wait);
+                state.late.add(id, late(link.new_row()), wait);
             }
             if may_overlap {
-                state.late.add(*base, late(link.old_row()), Wait::after_overlap(exchange.now));
+                state.late.add(id, late(link.old_row()), Wait::after_overlap(exchange.now));
             }
         }
         if let Some(wait) = wait {
@@ -185,6 +186,11 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
 
 /// Flushes all proxies, and records those that fail. Their clients get errors, and lose nothing.
 pub(super) async fn flush(handle: &Handle) {
+    flush_with(handle, Request::Flush).await;
+}
+
+/// The same, with the request for one of their caches.
+pub(super) async fn flush_with(handle: &Handle, request: Request) {
     handle.with(|state| state.needs_flush = false);
     let mut proxies: Vec<_> = (0..handle.with(|state| state.options.proxies)).collect();
     // Each link would wait for a proxy that hangs, so one that failed before gets one attempt.
@@ -196,7 +202,7 @@ pub(super) async fn flush(handle: &Handle) {
             }
             handle.sleep(pause(failures)).await;
         }
-        let flushes = proxies.iter().map(|&proxy| (Some(proxy), Request::Flush));
+        let flushes = proxies.iter().map(|&proxy| (Some(proxy), request.clone()));
         let mut answers = handle.send_all(flushes.collect()).await.into_iter();
         proxies.retain(|_| answers.next() != Some(Answer::Done));
     }

@@ -10,20 +10,22 @@
 // | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
 // | `meta0.rs` | how the mapping is read, so that it is up to date |
 // | `database/` | the pure decision for one base, its conditions, and why it loses no write |
-// | `job/`, `replicas.rs` | the work on one base: look, decide, act |
+// | `job/`, `replicas.rs` | the work on one base or container: look, decide, act |
 // | `late.rs` | the requests that may still take effect |
 // | `hanging.rs` | the services that jobs don't ask, since a proxy would wait for them |
 // | `run_mark.rs`, `running.rs` | the mark that tells others of a run |
 // | `marks.rs` | what meta0 records for bases without a master |
-// | `exchange.rs`, `state.rs` | how tasks wait, and what they share |
+// | `machine.rs`, `exchange.rs`, `state.rs` | how tasks run and wait, and what they share |
 // | `options.rs`, `report.rs`, `text.rs` | the input and the results of a run, and how these print |
 // | `audit.rs`, `destroyed.rs` | a run without a plan: it finds and repairs missing and stray files |
+// | `containers/`, `reference.rs` | a run on containers, and their directory |
 // | `steps.rs` | the requests of a run when all goes well |
 
 mod agenda;
 mod audit;
 mod batches;
 mod checks;
+pub(crate) mod containers;
 mod database;
 mod destroyed;
 mod exchange;
@@ -31,9 +33,11 @@ mod hanging;
 mod job;
 mod late;
 mod link;
+mod machine;
 mod marks;
 mod meta0;
 mod options;
+mod reference;
 mod replicas;
 mod report;
 mod run_mark;
@@ -42,14 +46,13 @@ mod state;
 mod steps;
 mod text;
 
-use std::collections::BTreeMap;
 use std::fmt;
-use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use agenda::Agenda;
 pub use exchange::Call;
-use exchange::{Exchange, Task};
+use exchange::Task;
+use machine::{Ending, Machine};
 pub use options::RunOptions;
 pub use report::{
     Audit, Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
@@ -60,8 +63,6 @@ use state::{Handle, State};
 use crate::cluster::Digits;
 use crate::plan::Plan;
 use crate::proxy::{Answer, Step};
-
-type Ending = Result<RunReport, RunError>;
 
 /// The procedure that carries out a plan on a running namespace, as a state machine.
 ///
@@ -110,10 +111,7 @@ type Ending = Result<RunReport, RunError>;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub struct Run {
-    handle: Handle,
-    main: Task<Ending>,
-    jobs: BTreeMap<usize, Task<()>>,
-    ending: Option<Ending>,
+    machine: Machine,
     /// The plan, for [`Run::steps`].
     plan: Option<Plan>,
 }
@@ -219,50 +217,18 @@ impl Run {
         digits: Digits,
         main: impl FnOnce(Handle) -> Task<Ending>,
     ) -> Self {
-        let exchange = Exchange::new(&options.namespace, options.proxies, options.jobs);
-        let handle = Handle::new(exchange, State::new(options.clone(), digits));
-        Self { main: main(handle.copy()), handle, jobs: BTreeMap::new(), ending: None, plan: None }
+        Self { machine: Machine::new(options, digits, main), plan: None }
     }
 
     /// Returns what to do next. `now` is the time since the first call, from a monotonic clock.
     pub fn next(&mut self, now: Duration) -> Next {
-        self.handle.lock(|exchange, _| {
-            exchange.advance(now);
-            exchange.close_dropped();
-        });
-        self.poll();
-        if let Some(ending) = &self.ending {
+        self.machine.poll(now);
+        if let Some(ending) = &self.machine.ending {
             return Next::Done(ending.clone());
         }
-        self.handle.lock(|exchange, state| {
-            if let Some(preview) = state.preview.take() {
-                return Next::Confirm(preview);
-            }
-            let second = Duration::from_secs(1);
-            let wait = Next::Wait(exchange.next_alarm().map_or(second, |time| time.min(second)));
-            exchange.next_call().map_or(wait, Next::Send)
-        })
-    }
-
-    /// Lets every task work until it waits.
-    fn poll(&mut self) {
-        let context = &mut Context::from_waker(Waker::noop());
-        while self.ending.is_none() {
-            while let Some(task) = self.handle.lock(|exchange, _| {
-                self.jobs.extend(exchange.started.drain(..));
-                exchange.woken.pop_first()
-            }) {
-                if self.jobs.get_mut(&task).is_some_and(|job| job.as_mut().poll(context).is_ready())
-                {
-                    self.jobs.remove(&task);
-                }
-            }
-            if let Poll::Ready(ending) = self.main.as_mut().poll(context) {
-                self.ending = Some(ending);
-            }
-            if self.handle.lock(|exchange, _| exchange.woken.is_empty()) {
-                return;
-            }
+        match self.machine.handle.with(|state| state.preview.take()) {
+            Some(preview) => Next::Confirm(preview),
+            None => self.machine.next_call().map_or_else(Next::Wait, Next::Send),
         }
     }
 
@@ -270,33 +236,25 @@ impl Run {
     /// [`Answer::none`]. A second answer to the same request is ignored, and so is the answer to
     /// a call of another run.
     pub fn answer(&mut self, call: &Call, answer: Answer) {
-        self.handle.lock(|exchange, state| {
-            if !exchange.awaits(call) {
-                return;
-            }
-            if answer.is_from_proxy() {
-                state.late.heard_proxy(call.proxy(), exchange.now);
-            }
-            exchange.answer(call, answer);
-        });
+        self.machine.answer(call, answer);
     }
 
     /// Begins no further change. Those that have begun are finished or taken back, so go on with
     /// [`Run::next`] until the run ends.
     pub fn stop(&mut self) {
-        self.handle.lock(|exchange, state| _ = state.stop.get_or_insert(exchange.now));
+        self.machine.stop();
     }
 
     /// How far the run has come.
     #[must_use]
     pub fn progress(&self) -> RunProgress {
-        self.handle.with(|state| state.progress)
+        self.machine.handle.with(|state| state.progress)
     }
 
     /// The requests that the run sends when all goes well, as [`Plan::steps`] returns them. Call it
     /// after [`Next::Confirm`].
     pub fn steps(&self) -> impl Iterator<Item = Step> + use<> {
-        let steps = self.handle.with(|state| {
+        let steps = self.machine.handle.with(|state| {
             let agenda = Agenda::new(self.plan.clone()?, state).ok()?;
             let namespace = crate::proxy::percent_encode(&state.options.namespace);
             let (mapping, down) = (state.mapping.clone(), state.dead.clone());

@@ -1,4 +1,4 @@
-//! The questions about the replicas of one base, and the requests about its election.
+//! The questions about the replicas of one database, and the requests about its election.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,8 @@ use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{
-    Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, names_in, version_in,
+    Answer, DatabaseId, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, names_in,
+    version_in,
 };
 
 /// The services that answer, and those of them that have a file of the base.
@@ -56,12 +57,17 @@ impl Properties {
 
 pub(super) struct Replicas {
     pub(super) handle: Handle,
-    pub(super) base: Base,
+    pub(super) id: DatabaseId,
 }
 
 impl Replicas {
+    /// A request about the database.
+    pub(super) fn request(&self, for_base: impl FnOnce(Base) -> Request) -> Request {
+        Request::about(self.id, for_base)
+    }
+
     fn askable(&self, services: &Peers) -> Vec<String> {
-        hanging::askable(&self.handle, self.base, services)
+        hanging::askable(&self.handle, self.id, services)
     }
 
     /// The answers of the services that answer.
@@ -104,7 +110,7 @@ impl Replicas {
     }
 
     pub(super) async fn files(&self, services: &Peers) -> Result<Files, Hindrance> {
-        let request = Request::Has { base: self.base, services: self.askable(services) };
+        let request = self.request(|base| Request::Has { base, services: self.askable(services) });
         let peers = self.ask_for(request, &[status::OK, status::NO_BASE]).await?;
         let held = peers.iter().filter(|(_, peer)| peer.status == status::OK);
         Ok(Files {
@@ -115,7 +121,7 @@ impl Replicas {
 
     /// The services that the proxy asks if none is named.
     pub(super) async fn row(&self) -> Result<Peers, Hindrance> {
-        let request = Request::Has { base: self.base, services: Vec::new() };
+        let request = self.request(|base| Request::Has { base, services: Vec::new() });
         match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => Ok(peers.into_keys().collect()),
             answer => Err(Hindrance::failed(&request, answer)),
@@ -124,8 +130,9 @@ impl Replicas {
 
     /// Makes services join the election. Returns the masters that they name.
     pub(super) async fn masters(&self, services: &Peers) -> Result<Peers, Hindrance> {
-        let peers =
-            self.ask(Request::Status { base: self.base, services: self.askable(services) }).await?;
+        let peers = self
+            .ask(self.request(|base| Request::Status { base, services: self.askable(services) }))
+            .await?;
         let masters = peers.iter().filter_map(|(name, peer)| match peer.status {
             status::OK => Some(name),
             status::SLAVE => Some(&peer.message),
@@ -145,7 +152,8 @@ impl Replicas {
         &self,
         services: &Peers,
     ) -> Result<BTreeMap<String, Option<Peers>>, Hindrance> {
-        let request = Request::Election { base: self.base, services: self.askable(services) };
+        let request =
+            self.request(|base| Request::Election { base, services: self.askable(services) });
         let peers = self.ask_for(request, &[status::OK]).await?.into_iter().map(|(name, peer)| {
             let all =
                 peer.election.map(|others| others.into_iter().chain([name.clone()]).collect());
@@ -156,16 +164,27 @@ impl Replicas {
 
     /// The next look shows whether the services have left, so their answers don't matter.
     pub(super) async fn leave(&self, services: &Peers) {
-        _ = self.ask(Request::Leave { base: self.base, services: self.askable(services) }).await;
+        _ = self
+            .ask(self.request(|base| Request::Leave { base, services: self.askable(services) }))
+            .await;
+    }
+
+    /// The system properties of one copy. There are none if its service can't open it.
+    pub(super) async fn system(
+        &self,
+        service: &str,
+    ) -> Result<BTreeMap<String, String>, Hindrance> {
+        let request =
+            self.request(|base| Request::Properties { base, service: service.to_owned() });
+        match self.handle.send(request.clone()).await {
+            Answer::Properties(system) => Ok(system),
+            answer => Err(Hindrance::failed(&request, answer)),
+        }
     }
 
     pub(super) async fn properties(&self, service: &str) -> Result<Properties, Hindrance> {
-        let request = Request::Properties { base: self.base, service: service.to_owned() };
-        match self.handle.send(request.clone()).await {
-            Answer::Properties(system) => Properties::new(&system).ok_or_else(|| {
-                Hindrance::failed(&request, format!("{service} has no copy, or is down"))
-            }),
-            answer => Err(Hindrance::failed(&request, answer)),
-        }
+        Properties::new(&self.system(service).await?).ok_or_else(|| Hindrance::Failed {
+            message: format!("admin/get_properties failed: {service} has no copy, or is down"),
+        })
     }
 }

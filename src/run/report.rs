@@ -243,6 +243,8 @@ pub enum Hindrance {
     /// The base started empty. While it returns to its old copies, the request of a client can
     /// overwrite them: see [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
     ClientsRunning,
+    /// No service that is up has a file of the container.
+    NoFile,
 }
 
 impl Hindrance {
@@ -299,6 +301,7 @@ impl fmt::Display for Hindrance {
             Self::SingleReplica => f.write_str(
                 "this version of OpenIO can lose writes while it moves a single replica",
             ),
+            Self::NoFile => f.write_str("no service that is up has a file"),
             Self::ClientsRunning => {
                 f.write_str("a client can make the old services lose their data on the way back")
             }
@@ -410,6 +413,20 @@ pub enum RunError {
         plan: String,
         /// The namespace of the options.
         namespace: String,
+    },
+    /// The namespace doesn't know a service that an [`Operation`](crate::meta2::Operation) names.
+    #[error("the conscience lists no meta2 service {}", Shown(.service))]
+    NoSuchService {
+        /// The service.
+        service: String,
+    },
+    /// An [`Operation`](crate::meta2::Operation) needs the index of a service, and can't use it.
+    #[error("{} has no usable index: {}", Shown(.service), Shown(.reason))]
+    NoIndex {
+        /// The service.
+        service: String,
+        /// The reason.
+        reason: String,
     },
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::containers::Shared;
 use super::database::Fact;
 use super::database::permit::Link;
 use super::late::LateRequests;
@@ -19,6 +20,9 @@ pub(super) type Handle = super::exchange::Handle<State>;
 
 /// The maximum time for which a run that stops waits for a service, and one that gives up for anything.
 pub(super) const GRACE: Duration = Duration::from_secs(10);
+
+/// The number of databases in a row whose requests fail, after which a run gives up.
+const MAX_FAILURES: usize = 200;
 
 /// The pause before the next attempt, after this number of failures.
 pub(super) fn pause(failures: u32) -> Duration {
@@ -38,7 +42,8 @@ pub(super) struct State {
     /// The mapping that meta0 listed last, and the time at which it was asked.
     pub(super) mapping: PrefixMapping,
     pub(super) listed: Duration,
-    /// Whether the meta0 services were up to date then, and have not failed since.
+    /// Whether the meta0 services were up to date then, and have not failed since. It always holds
+    /// for containers, since each job reads its own row.
     pub(super) is_mapping_known: bool,
     /// The meta0 services that have named each other as peers.
     pub(super) meta0_peers: Peers,
@@ -86,14 +91,15 @@ pub(super) struct State {
     pub(super) linked: BTreeMap<usize, Result<(), Hindrance>>,
     /// The time at which a task last began, ended, or began to wait for a link.
     pub(super) last_event: Duration,
-    /// The number of bases since the last success whose requests failed each time.
-    pub(super) failures: usize,
+    /// The number of databases since the last success whose requests failed each time.
+    failures: usize,
     /// For each base that the run has linked, the number of changes that its replicas were seen with.
     pub(super) made: BTreeMap<Base, usize>,
     /// The bases that are not as planned, or have old copies.
     pub(super) outcomes: BTreeMap<Base, Outcome>,
     /// What an audit has found so far.
     pub(super) audit: Audit,
+    pub(super) containers: Shared,
     pub(super) progress: RunProgress,
     pub(super) report: RunReport,
 }
@@ -110,6 +116,8 @@ pub(super) struct WaitingLink {
 pub(super) struct Outcome {
     pub(super) hindrance: Option<Hindrance>,
     pub(super) is_half_changed: bool,
+    /// Whether the job saw at last that all lists of the master were the row.
+    pub(super) is_settled: bool,
     pub(super) old_copies: Vec<(String, Retention)>,
     /// The services of the base that did not answer.
     pub(super) lacked: Peers,
@@ -153,6 +161,7 @@ impl State {
             made: BTreeMap::new(),
             outcomes: BTreeMap::new(),
             audit: Audit::default(),
+            containers: Shared::default(),
             progress: RunProgress::default(),
             report: RunReport::default(),
         }
@@ -237,6 +246,25 @@ impl State {
 
     fn is_in_grace(&self, now: Duration) -> bool {
         self.stop.is_none_or(|stop| now < stop.saturating_add(GRACE))
+    }
+
+    /// Records how a job has ended, and gives up if too many have failed. `noun` names their databases.
+    pub(super) fn count_failure(
+        &mut self,
+        hindrance: Option<&Hindrance>,
+        noun: &str,
+        now: Duration,
+    ) {
+        match hindrance {
+            None => self.failures = 0,
+            Some(reason @ (Hindrance::Failed { .. } | Hindrance::NoMaster)) => {
+                self.failures += 1;
+                if self.failures == MAX_FAILURES {
+                    self.give_up(format!("{MAX_FAILURES} {noun} in a row failed: {reason}"), now);
+                }
+            }
+            Some(_) => {}
+        }
     }
 
     /// Stops the run because of a failure that concerns all bases.

@@ -12,9 +12,8 @@ fn root() -> &'static Path {
 /// Each Python name of the page with each of our items for it.
 fn pairs() -> Vec<(String, String)> {
     let page = fs::read_to_string(root().join("docs/openio-names.md")).unwrap();
-    let (tables, _) = page.split_once("## The meta2 tools").unwrap();
     let names = |cell: &str| cell.split('`').skip(1).step_by(2).map(str::to_owned).collect_vec();
-    let rows = tables.lines().filter_map(|line| line.strip_prefix('|')?.split('|').next_tuple());
+    let rows = page.lines().filter_map(|line| line.strip_prefix('|')?.split('|').next_tuple());
     let pairs =
         rows.flat_map(|(theirs, ours)| names(theirs).into_iter().cartesian_product(names(ours)));
     let pairs = pairs.collect_vec();

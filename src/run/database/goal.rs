@@ -20,6 +20,8 @@ pub(in crate::run) struct Goal<'a> {
     pub(in crate::run) is_advancing: bool,
     /// Whether the operator was told that the database continues without its dead services.
     pub(in crate::run) may_abandon: bool,
+    /// Whether the database gets its files only with its first use. If not, one without a file is lost.
+    pub(in crate::run) is_lazy: bool,
     pub(in crate::run) remove_kept: bool,
     pub(in crate::run) clients_stopped: bool,
 }

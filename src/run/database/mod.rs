@@ -30,7 +30,7 @@
 //!
 //! | situation | what is known | step |
 //! |---|---|---|
-//! | `Blocked` | the row is unknown or foreign, or the services that are up allow no change | none |
+//! | `Blocked` | the row is unknown or foreign, all files are lost, or the services that are up allow no change | none |
 //! | `Returning` | the database started empty, and is to get its old data back | store the old peers, link |
 //! | `Dead` | no replica is up | link the new services |
 //! | `WithoutQuorum` | too few replicas are up, and one more makes a quorum | copy, link |

@@ -82,7 +82,9 @@ fn by_services(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation>
 
 /// Whether a database without a file has to be created: only a file can name the kept copies.
 fn is_created(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> bool {
-    goal.target == *row && (goal.has_two_histories() || !facts.memory.kept.is_empty())
+    goal.is_lazy
+        && goal.target == *row
+        && (goal.has_two_histories() || !facts.memory.kept.is_empty())
 }
 
 /// The situations in which no service of the row has a file.
@@ -96,6 +98,9 @@ fn by_files(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
         return single.map(Situation::Uncreated);
     }
     holders.retain(|_| goal.kind != Kind::Readdress);
+    if holders.is_empty() && !goal.is_lazy {
+        return Some(Situation::Blocked(Hindrance::NoFile));
+    }
     if holders.is_empty() {
         // If a client created a single replica during its move, no version would show its writes.
         let single = single.filter(|_| goal.target != *row).map(Situation::Uncreated);

@@ -1,28 +1,27 @@
 //! Sends the requests of an action, and remembers what no look shows.
 
+use super::directory;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Request};
 use crate::run::database::permit::{CopyFile, Link, Permitted, RemoveFile, StorePeers};
 use crate::run::database::{Action, Copied, Effect, Fact, Late, Memory, only};
 use crate::run::exchange::Sent;
-use crate::run::meta0::mark;
 use crate::run::replicas::Replicas;
 use crate::run::report::Hindrance;
-use crate::run::state::WaitingLink;
 
 pub(super) async fn act(
     replicas: &Replicas,
     memory: &mut Memory,
     action: Action,
 ) -> Result<(), Hindrance> {
-    let Replicas { handle, base } = replicas;
+    let handle = &replicas.handle;
     match action {
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
         Action::Link(permit) => link(replicas, memory, permit).await?,
         Action::Copy(permit) => copy(replicas, memory, permit).await?,
         Action::Remove(permit) => remove(replicas, permit).await?,
         Action::Announce(receiver) => {
-            let request = Request::Announce { base: *base, receiver };
+            let request = replicas.request(|base| Request::Announce { base, receiver });
             expect_done(&request, handle.send(request.clone()).await)?;
         }
         Action::Raise(master) => {
@@ -31,14 +30,15 @@ pub(super) async fn act(
         }
         Action::Keep(services) if services.is_subset(&memory.kept) => {}
         Action::Keep(services) => {
-            mark(handle, [handle.with(|state| state.marks.add_kept(*base, &services))].into())
-                .await?;
+            directory::keep(replicas, &services).await?;
             memory.kept.extend(services);
         }
         Action::Leave(services) => replicas.leave(&services).await,
         Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
         // Any client that reads does this.
-        Action::Create(service) => _ = handle.send(Request::Load { base: *base, service }).await,
+        Action::Create(service) => {
+            handle.send(replicas.request(|base| Request::Load { base, service })).await;
+        }
     }
     Ok(())
 }
@@ -56,7 +56,7 @@ async fn send(
     let Sent { request, answer, wait } = replicas.handle.send_permitted(request).await;
     if let Some((effect, wait)) = effect.zip(wait) {
         let late = Late { request: request.action(), effect };
-        replicas.handle.with(|state| state.late.add(replicas.base, late, wait));
+        replicas.handle.with(|state| state.late.add(replicas.id, late, wait));
     }
     (request, answer)
 }
@@ -69,7 +69,7 @@ async fn store_peers(
     forget_raise(memory);
     memory.lists.values_mut().for_each(|lists| lists.extend(permit.new_peers()));
     let effect = permit.new_peers().map(Effect::Peers);
-    let (request, answer) = send(replicas, permit.request(replicas.base), effect).await;
+    let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
     expect_done(&request, answer).inspect(|()| memory.kept.clear())
 }
 
@@ -79,19 +79,10 @@ fn forget_raise(memory: &mut Memory) {
     }
 }
 
-/// Waits for the next link, which the main task sends for all bases that wait.
 async fn link(replicas: &Replicas, memory: &mut Memory, permit: Link) -> Result<(), Hindrance> {
-    let Replicas { handle, base } = replicas;
     let (row, kept) = (permit.new_row().clone(), permit.kept().clone());
-    handle.lock(|exchange, state| {
-        if state.links.is_empty() {
-            state.first_link = exchange.now;
-        }
-        state.links.push(WaitingLink { task: handle.task, base: *base, permit });
-        state.last_event = exchange.now;
-    });
-    handle.until(|_, state| state.linked.remove(&handle.task)).await?;
-    if handle.with(|state| state.row(*base)) != row {
+    directory::link(replicas, permit).await?;
+    if directory::row(replicas) != row {
         return Err(Hindrance::OtherPeers);
     }
     memory.confirmed = Some(row);
@@ -103,7 +94,7 @@ async fn copy(replicas: &Replicas, memory: &mut Memory, permit: CopyFile) -> Res
     let (receiver, overwrites) = (permit.receiver().clone(), permit.overwrites());
     forget_raise(memory);
     let effect = Some(Effect::File(receiver.clone()));
-    let (request, answer) = send(replicas, permit.request(replicas.base), effect).await;
+    let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
     match &answer {
         Answer::Done => _ = memory.copies.insert(receiver, Copied::Done),
         Answer::Error { status, message } if is_timeout(*status, message) => {
@@ -126,7 +117,7 @@ fn is_timeout(status: u16, message: &str) -> bool {
 async fn remove(replicas: &Replicas, permit: RemoveFile) -> Result<(), Hindrance> {
     let service = permit.service().clone();
     let effect = Some(Effect::File(service.clone()));
-    let (request, answer) = send(replicas, permit.request(replicas.base), effect).await;
+    let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
     let Answer::Peers(peers) = &answer else { return Err(Hindrance::failed(&request, answer)) };
     match peers.get(&service) {
         Some(peer) if [status::OK, status::NO_BASE].contains(&peer.status) => Ok(()),
@@ -141,7 +132,7 @@ async fn remove(replicas: &Replicas, permit: RemoveFile) -> Result<(), Hindrance
 /// Fails unless the version of the master rises.
 async fn raise(replicas: &Replicas, master: String) -> Result<(), Hindrance> {
     let before = replicas.properties(&master).await?;
-    let request = Request::Vacuum { base: replicas.base, service: master.clone() };
+    let request = replicas.request(|base| Request::Vacuum { base, service: master.clone() });
     match replicas.handle.send(request.clone()).await {
         Answer::Done | Answer::Peers(_) => {}
         answer => return Err(Hindrance::failed(&request, answer)),

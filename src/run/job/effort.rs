@@ -7,13 +7,13 @@ use crate::run::replicas::Replicas;
 use crate::run::report::Hindrance;
 use crate::run::state::{State, pause};
 
-/// The number of steps without a failure, after which a base that gets nowhere counts as failing.
+/// The number of steps without a failure, after which a job that gets nowhere counts as failing.
 const STEPS: u32 = 6;
 
 /// The number of failures that even a run without patience allows.
 const FAILURES: u32 = 5;
 
-/// The number of times that a job waits for the main task.
+/// The number of times that a job waits for late requests, or for the main task.
 const WAITS: u32 = 4;
 
 /// The number of times that a job waits for silent services. One can keep stopping and starting.
@@ -47,9 +47,10 @@ impl Effort {
         patience: Duration,
     ) -> bool {
         use Hindrance::{Behind, Down, Failed, NoMaster, NoQuorum, OtherPeers, Unanswered};
-        let Replicas { handle, base } = replicas;
+        let Replicas { handle, id } = replicas;
         self.steps = 0;
-        let is_ending = |state: &State| state.is_mapping_known && state.late.is_ending(*base);
+        let is_ending =
+            |state: &State, now| state.is_mapping_known && state.late.is_ending(*id, now);
         match hindrance {
             Down { .. } | NoQuorum if !awaited.is_empty() && self.absences < ABSENCES => {
                 self.absences += 1;
@@ -58,7 +59,7 @@ impl Effort {
             }
             // Neither a stop nor a short patience cuts this time.
             Unanswered { .. } if self.wait_while(replicas, is_ending).await => true,
-            Failed { .. } if self.wait_while(replicas, State::is_renewal_due).await => true,
+            Failed { .. } if self.wait_while(replicas, |it, _| it.is_renewal_due()).await => true,
             NoMaster | OtherPeers | Behind { .. } | Failed { .. } | Unanswered { .. } => {
                 let end = *self.end.get_or_insert(handle.now().saturating_add(patience));
                 let has_time = handle.lock(|exchange, state| state.is_before(end, exchange.now));
@@ -74,14 +75,19 @@ impl Effort {
         }
     }
 
-    /// Waits for the main task while a test holds. Returns whether it did wait.
-    async fn wait_while(&mut self, replicas: &Replicas, test: impl Fn(&State) -> bool) -> bool {
+    /// Waits while a test holds. Returns whether it did wait.
+    async fn wait_while(
+        &mut self,
+        replicas: &Replicas,
+        test: impl Fn(&State, Duration) -> bool,
+    ) -> bool {
         let handle = &replicas.handle;
-        if self.waits == WAITS || !handle.with(|state| test(state)) {
+        let holds = || handle.lock(|exchange, state| test(state, exchange.now));
+        if self.waits == WAITS || !holds() {
             return false;
         }
         handle.with(|state| state.progress.waiting += 1);
-        while handle.with(|state| test(state)) {
+        while holds() {
             handle.sleep(pause(2)).await;
         }
         handle.with(|state| state.progress.waiting -= 1);
@@ -91,7 +97,7 @@ impl Effort {
 }
 
 /// Waits until one of some services answers, or its time is up. This doesn't count as a failure.
-async fn wait_for_services(replicas: &Replicas, services: &Peers) {
+pub(in crate::run) async fn wait_for_services(replicas: &Replicas, services: &Peers) {
     let handle = &replicas.handle;
     let are_awaited = || {
         handle.lock(|exchange, state| services.iter().all(|it| state.is_awaited(it, exchange.now)))

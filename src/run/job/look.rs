@@ -1,7 +1,8 @@
-//! Gathers the facts about a base. A question that fails leaves its fact unknown.
+//! Gathers the facts about a database. A question that fails leaves its fact unknown.
 
 use std::collections::BTreeMap;
 
+use super::directory::{self, Entry};
 use crate::plan::Peers;
 use crate::run::database::{
     Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only,
@@ -15,44 +16,18 @@ pub(super) async fn look(
     services: &Peers,
     memory: &mut Memory,
 ) -> Result<Facts, Hindrance> {
-    let Replicas { handle, base } = replicas;
+    let Replicas { handle, id } = replicas;
     let present = presences(replicas, services).await?;
-    let row = handle.with(|state| state.known_row(*base));
-    if let Some(row) =
-        row.known().filter(|row| !row.is_empty() && memory.confirmed.as_ref() != Some(row))
-    {
-        confirm(replicas, row).await?;
-        memory.confirmed = Some(row.clone());
-    }
+    let Entry { row, silent } = directory::look(replicas, memory).await?;
     Ok(handle.with(|state| Facts {
         row,
-        silent_directory: state.silent_meta0.clone(),
+        silent_directory: silent,
         replicas: present,
         depth: Depth::Files,
         master: Fact::Unknown,
-        late: state.late.of(*base),
+        late: state.late.of(*id),
         memory: memory.clone(),
     }))
-}
-
-/// Fails unless the proxy has the same row. A meta0 caches its list apart from the single rows, and
-/// can serve an old one although its file is up to date.
-async fn confirm(replicas: &Replicas, row: &Peers) -> Result<(), Hindrance> {
-    // The proxy asks each service of the row, so only a link can stand in while one hangs.
-    let is_renewed = replicas.handle.with(|state| {
-        let is_renewed = state.is_list_renewed && !state.is_list_doubted;
-        (state.may_link && !state.hanging.is_disjoint(row)).then_some(is_renewed)
-    });
-    let is_confirmed = match is_renewed {
-        Some(is_renewed) => is_renewed,
-        None => replicas.row().await? == *row,
-    };
-    if is_confirmed {
-        return Ok(());
-    }
-    replicas.handle.with(|state| state.is_list_doubted = true);
-    let message = "the proxy doesn't confirm the services that meta0 lists for the base";
-    Err(Hindrance::Failed { message: message.to_owned() })
 }
 
 async fn presences(
@@ -135,7 +110,7 @@ async fn add_elections(
     Ok(())
 }
 
-/// Adds the services that the base names, and that the job did not expect.
+/// Adds the services that the database names, and that the job did not expect.
 async fn add_services(
     replicas: &Replicas,
     facts: &mut Facts,

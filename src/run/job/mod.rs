@@ -1,9 +1,10 @@
-//! The work on one base: look at it, decide, act, and look again.
+//! The work on one base or container: look at it, decide, act, and look again.
 //!
 //! [`decide`] makes all decisions about data. A job adds time: how long to wait, when to try again,
 //! and when to take a change back.
 
 mod act;
+mod directory;
 mod effort;
 mod look;
 
@@ -12,6 +13,7 @@ use std::time::Duration;
 
 use self::act::act;
 use self::effort::Effort;
+pub(super) use self::effort::wait_for_services;
 use self::look::{inspect, look};
 use super::database::{
     Action, Fact, Facts, Goal, Kind, Memory, Step, Then, decide, earlier_effects,
@@ -20,22 +22,23 @@ use super::replicas::Replicas;
 use super::report::Hindrance;
 use super::state::{GRACE, Handle, Outcome};
 use crate::plan::{Course, CoursePoint, Peers};
+use crate::proxy::DatabaseId;
 
 /// The parts of a change in the progress of a run: before each of its two links, and after them.
 pub(super) const PARTS: usize = 3;
 
-/// Where a job brings its base.
+/// Where a job brings its database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Aim {
     /// Past this number of changes, and past a change that has begun.
     Forward(usize),
     /// Back to the row before a change that has begun.
     Retreat,
-    /// To the row that meta0 has.
+    /// To the row that the directory has.
     Stay,
 }
 
-/// The work on one base, until it has reached its aim or is stuck.
+/// The work on one database, until it has reached its aim or is stuck.
 pub(super) struct Job {
     replicas: Replicas,
     /// The course in the direction of the run.
@@ -47,9 +50,9 @@ pub(super) struct Job {
     /// The parts of the progress that the job has yet to report.
     parts: usize,
     memory: Memory,
-    /// Whether the job has changed the base, so that the signs of a change may be its own.
+    /// Whether the job has changed the database, so that the signs of a change may be its own.
     has_acted: bool,
-    /// Whether it has looked at the base.
+    /// Whether it has looked at the database.
     has_looked: bool,
     /// The silent services for which the job may wait, by its latest look.
     awaited: Peers,
@@ -74,7 +77,7 @@ impl Job {
         parts: usize,
     ) -> Self {
         let can_raise = replicas.handle.with(|state| state.has_vacuum);
-        let kept = replicas.handle.with(|state| state.marks.kept(replicas.base));
+        let kept = directory::kept(&replicas);
         let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
         Self {
             replicas,
@@ -91,10 +94,10 @@ impl Job {
         }
     }
 
-    /// Gives the services of a base their missing files, and removes those of `strays`.
+    /// Gives the services of a database their missing files, and removes those of `strays`.
     pub(super) async fn repair(replicas: Replicas, strays: Peers) -> Outcome {
-        let (row, patience) =
-            replicas.handle.with(|it| (it.row(replicas.base), it.options.patience));
+        let row = directory::row(&replicas);
+        let patience = replicas.handle.with(|state| state.options.patience);
         let mut job = Self::new(replicas, Course::staying(row), Kind::Repair, 0, 0);
         (job.aim, job.strays) = (Aim::Stay, strays);
         let hindrance = job.reach(patience.min(GRACE)).await.err();
@@ -106,7 +109,7 @@ impl Job {
     }
 
     fn row(&self) -> Peers {
-        self.handle().with(|state| state.row(self.replicas.base))
+        directory::row(&self.replicas)
     }
 
     fn has_reached(&self, aim: Aim) -> bool {
@@ -114,7 +117,7 @@ impl Job {
         point.is_some_and(|point| matches!(aim, Aim::Forward(goal) if point.done >= goal))
     }
 
-    /// Brings the base to its aim. If that fails, takes back the change that has begun. Returns
+    /// Brings the database to its aim. If that fails, takes back the change that has begun. Returns
     /// `None` if the run stops before the job has begun.
     pub(super) async fn carry_out(mut self) -> Option<Outcome> {
         let (is_change, aim) = (self.parts == PARTS, self.aim);
@@ -136,7 +139,7 @@ impl Job {
             }
         }
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
-        let (row, base) = (self.row(), self.replicas.base);
+        let (row, id) = (self.row(), self.replicas.id);
         let done = self.course.point(&row).unwrap_or_default().done;
         if self.outcome.hindrance == Some(Hindrance::NoMaster) {
             let members: Peers =
@@ -146,7 +149,7 @@ impl Job {
             });
         }
         self.outcome.lacked = self.handle().with(|state| {
-            if self.outcome.hindrance.is_none() {
+            if let (None, DatabaseId::Base(base)) = (&self.outcome.hindrance, id) {
                 state.made.entry(base).and_modify(|made| *made = done);
             }
             state.progress.begun += usize::from(self.parts == PARTS);
@@ -177,7 +180,7 @@ impl Job {
         }
     }
 
-    /// Looks at the base, and takes the next step.
+    /// Looks at the database, and takes the next step.
     async fn step(&mut self) -> Result<AfterStep, Hindrance> {
         // A job waits for its turn in its first request.
         let services = &self.course.services() | &self.strays;
@@ -202,8 +205,11 @@ impl Job {
                 Then::LookAgain => return Ok(AfterStep::Again),
                 Then::Hindered(hindrance) => return Err(hindrance),
                 Then::End(old_copies) => {
-                    if facts.master != Fact::Unknown {
-                        self.handle().with(|state| state.marks.settle(self.replicas.base));
+                    self.outcome.is_settled = facts.master != Fact::Unknown;
+                    if let (true, DatabaseId::Base(base)) =
+                        (self.outcome.is_settled, self.replicas.id)
+                    {
+                        self.handle().with(|state| state.marks.settle(base));
                     }
                     (self.outcome.old_copies, self.outcome.is_half_changed) =
                         (old_copies, is_joined);
@@ -214,7 +220,7 @@ impl Job {
     }
 
     fn decide(&mut self, facts: &mut Facts, is_joined: bool) -> Step {
-        let Replicas { handle, base } = &self.replicas;
+        let Replicas { handle, id } = &self.replicas;
         if let Fact::Known(is_changing) = facts.is_changing() {
             self.outcome.is_half_changed = is_changing || is_joined;
         }
@@ -228,9 +234,9 @@ impl Job {
         if !self.has_acted {
             facts.late = handle.with(|state| {
                 for effect in earlier_effects(facts, &goal, &state.marks.earlier_receivers()) {
-                    state.late.add_earlier(*base, effect);
+                    state.late.add_earlier(*id, effect);
                 }
-                state.late.of(*base)
+                state.late.of(*id)
             });
         }
         if goal.has_two_histories() && facts.row.known() == Some(&goal.target) {
@@ -256,7 +262,7 @@ impl Job {
     }
 
     fn goal(&self, facts: &Facts) -> Goal<'_> {
-        let (course, base) = (&self.course, self.replicas.base);
+        let (course, id) = (&self.course, self.replicas.id);
         let row = facts.row.known().cloned().unwrap_or_default();
         let CoursePoint { done, is_joined } = course.point(&row).unwrap_or_default();
         self.handle().with(|state| {
@@ -279,7 +285,9 @@ impl Job {
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former: former.chain(&self.strays).cloned().collect(),
                 is_advancing: matches!(self.aim, Aim::Forward(_)),
-                may_abandon: state.may_abandon(base) && may_begin,
+                may_abandon: matches!(id, DatabaseId::Base(it) if state.may_abandon(it))
+                    && may_begin,
+                is_lazy: matches!(id, DatabaseId::Base(_)),
                 remove_kept: state.options.remove_kept,
                 clients_stopped: state.options.clients_stopped,
             }

@@ -22,6 +22,7 @@ impl Link {
         next: &Peers,
     ) -> Check<Self> {
         let row = row(facts)?;
+        require(goal.is_lazy, Hindrance::NoFile)?;
         check_late(facts, next)?;
         check_silent_directory(facts, goal, next)?;
         require(is_adjacent(row, next), Hindrance::OtherPeers)?;

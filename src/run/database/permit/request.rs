@@ -3,7 +3,7 @@
 use crate::cluster::{Base, Digits};
 use crate::mapping::{AssignError, PrefixMapping};
 use crate::plan::Peers;
-use crate::proxy::Request;
+use crate::proxy::{ContainerId, DatabaseId, DirectoryRequest, LinkedService, Request};
 
 /// Makes the master store its peers, and the services with kept copies.
 #[derive(Debug)]
@@ -57,9 +57,9 @@ impl StorePeers {
         self.changes_peers.then(|| self.peers.iter().cloned().collect())
     }
 
-    pub(in crate::run) fn request(self, base: Base) -> Permitted {
+    pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
         let kept = self.kept.map(Vec::from_iter);
-        Permitted(Request::SetPeers { base, peers: self.peers, kept })
+        Permitted(Request::about(id, |base| Request::SetPeers { base, peers: self.peers, kept }))
     }
 }
 
@@ -89,6 +89,17 @@ impl Link {
             PrefixMapping::from_rows(digits, links.iter().map(|(base, it)| (*base, &it.new)));
         Ok(Permitted(Request::Link { rows: rows? }))
     }
+
+    /// The request for a container. `old` is one of its present links, whose other fields stay.
+    pub(in crate::run) fn container_request(
+        self,
+        id: ContainerId,
+        old: LinkedService,
+    ) -> Permitted {
+        let services = LinkedService { host: Vec::from_iter(self.new).join(","), ..old };
+        let (reference, replace, autocreate) = (id.reference(), true, false);
+        Permitted(DirectoryRequest::Force { reference, services, replace, autocreate }.into())
+    }
 }
 
 impl CopyFile {
@@ -100,8 +111,9 @@ impl CopyFile {
         self.overwrites
     }
 
-    pub(in crate::run) fn request(self, base: Base) -> Permitted {
-        Permitted(Request::Copy { base, from: self.sender, to: self.receiver })
+    pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
+        let (from, to) = (self.sender, self.receiver);
+        Permitted(Request::about(id, |base| Request::Copy { base, from, to }))
     }
 }
 
@@ -110,7 +122,7 @@ impl RemoveFile {
         &self.service
     }
 
-    pub(in crate::run) fn request(self, base: Base) -> Permitted {
-        Permitted(Request::Remove { base, service: self.service })
+    pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
+        Permitted(Request::about(id, |base| Request::Remove { base, service: self.service }))
     }
 }

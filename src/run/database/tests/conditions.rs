@@ -139,7 +139,8 @@ impl World<'_> {
         let follows_master = self.lists_of_master().is_some_and(|[stored, cached]| {
             new == cached && is_near(stored, cached) && is_majority(self.current(), new)
         });
-        let is_unused = is_near(row, new)
+        let is_unused = !self.also.is_container
+            && is_near(row, new)
             && is_majority(empty, row)
             && self.holders() & row == 0
             && new & !row & !empty == 0
@@ -160,6 +161,7 @@ impl World<'_> {
         let is_lost = !is_majority(survivors, row)
             && row & self.all(&[Seen::Stopped]) == 0
             && !self.also.permissions.is_unannounced
+            && !self.also.is_container
             && row & !survivors & !kept == 0;
         if survivors == 0 {
             let is_repeated = row & !self.also.kept[1] == 0;

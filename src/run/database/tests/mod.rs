@@ -11,11 +11,11 @@ use super::permit::{CopyFile, Link, RemoveFile, StorePeers};
 use super::situation::situation;
 use super::{Action, decide};
 use crate::cluster::Digits;
-use crate::proxy::Request;
+use crate::proxy::{DatabaseId, Request};
 
 /// Panics unless the request of an action meets its condition. Returns its route, if it needs a permit.
 fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
-    let base = Digits::MAX.base(0)?;
+    let base = DatabaseId::Base(Digits::MAX.base(0)?);
     let request = match action {
         Action::StorePeers(permit) => permit.request(base),
         Action::Copy(permit) => permit.request(base),
@@ -26,6 +26,10 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
                 "{permit:?} in {world:?}"
             );
             return Some("admin/meta0_force");
+        }
+        Action::Create(_) => {
+            assert!(!world.also.is_container, "{world:?}");
+            return None;
         }
         _ => return None,
     };

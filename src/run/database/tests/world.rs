@@ -58,6 +58,7 @@ pub(super) enum Pending {
 }
 
 #[derive(Debug, Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each varies by itself")]
 pub(super) struct Circumstances {
     pub(super) is_row_unknown: bool,
     pub(super) is_directory_silent: bool,
@@ -68,6 +69,8 @@ pub(super) struct Circumstances {
     /// The list that all services had at an earlier look.
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
+    /// A container has files from the start, and never goes on without its dead services.
+    pub(super) is_container: bool,
     pub(super) permissions: Permissions,
 }
 
@@ -114,7 +117,8 @@ impl World<'_> {
             original: &course.rows[0],
             former: peers(0b11111),
             is_advancing: true,
-            may_abandon: !is_unannounced,
+            may_abandon: !is_unannounced && !self.also.is_container,
+            is_lazy: !self.also.is_container,
             remove_kept,
             clients_stopped,
         }
@@ -192,6 +196,8 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
     let none = Permissions::default();
     let mut list = vec![
         usual,
+        Circumstances { is_container: true, ..usual },
+        Circumstances { is_container: true, copied: all, kept: [0, all], ..usual },
         Circumstances { is_row_unknown: true, ..usual },
         Circumstances { is_directory_silent: true, is_raised: true, ..usual },
         Circumstances { kept: [all, 0], ..usual },

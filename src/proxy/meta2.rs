@@ -1,0 +1,136 @@
+//! The requests about containers and their indexes that no other type has.
+
+use std::fmt;
+
+use serde_json::{Value, json};
+
+use super::route::{Form, Query, Reference, Route};
+use crate::cluster::{Base, Digits, Prefix};
+
+/// The number of entries that a request asks of an index. An answer can have more.
+const PAGE: usize = 1000;
+
+/// The ID of a container. Prints as 64 hex digits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ContainerId([u8; 32]);
+
+impl ContainerId {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };
+        let digit = |letter: u8| u8::try_from(char::from(letter).to_digit(16)?).ok();
+        let bytes = pairs.iter().map(|&[high, low]| Some(digit(high)? << 4 | digit(low)?));
+        bytes.collect::<Option<Vec<_>>>()?.try_into().ok().map(Self)
+    }
+
+    /// The base that has its reference.
+    pub(crate) fn base(self, digits: Digits) -> Base {
+        Base::of(Prefix::new(u16::from_be_bytes([self.0[0], self.0[1]])), digits)
+    }
+
+    pub(crate) fn reference(self) -> Reference {
+        Reference::Cid(self.to_string())
+    }
+}
+
+impl fmt::Display for ContainerId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|byte| write!(f, "{byte:02X}"))
+    }
+}
+
+/// A replicated database that a run works on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum DatabaseId {
+    Base(Base),
+    Container(ContainerId),
+}
+
+/// A request of a [`Maintenance`](crate::meta2::Maintenance), which has an example. Only that makes
+/// such requests.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Meta2Request {
+    pub(super) route: Route,
+    pub(super) query: Option<String>,
+    pub(super) body: Option<String>,
+    /// The services that the query names.
+    pub(super) services: Vec<String>,
+    pub(super) can_destroy: bool,
+    /// The address of the rdir service that gets it, in place of a proxy.
+    pub(super) rdir: Option<String>,
+}
+
+/// The index of a meta2 service on one rdir service.
+#[derive(Debug, Clone)]
+pub(crate) struct Index {
+    pub(crate) service: String,
+    pub(crate) rdir: String,
+}
+
+/// A container in an index.
+#[derive(Debug, Clone)]
+pub(crate) struct IndexEntry {
+    /// `NAMESPACE/ACCOUNT/NAME`. An index is ordered by it.
+    pub(crate) url: String,
+    pub(crate) id: ContainerId,
+}
+
+impl Meta2Request {
+    fn new(route: Route, query: &Query, body: Option<&Value>) -> Self {
+        let (query, body) = (query.text(), body.map(Value::to_string));
+        Self { route, query, body, services: Vec::new(), can_destroy: false, rdir: None }
+    }
+
+    /// Lists the services of a type. The answer maps each address to the name that the directory uses.
+    pub(crate) fn services(service_type: &str) -> Self {
+        let query = Query::default().with("type", service_type);
+        Self::new(Route::get("conscience/list", Form::Names), &query, None)
+    }
+
+    /// Makes the load balancer choose a service beside those that are `known`.
+    pub(crate) fn poll<'a>(
+        namespace: &str,
+        known: impl IntoIterator<Item = &'a String>,
+        avoid: impl IntoIterator<Item = &'a String>,
+    ) -> Self {
+        let key = |service| format!("{namespace}|meta2|{service}");
+        let known: Vec<_> = known.into_iter().map(key).collect();
+        let body = json!({"known": known, "avoid": avoid.into_iter().map(key).collect::<Vec<_>>()});
+        let query = Query::default().with("pool", "meta2");
+        Self::new(Route::post("lb/poll", Form::Addresses), &query, Some(&body))
+    }
+}
+
+impl Index {
+    fn request(&self, route: Route, query: Query, body: &Value) -> Meta2Request {
+        let request = Meta2Request::new(route, &query.with("vol", &self.service), Some(body));
+        Meta2Request { rdir: Some(self.rdir.clone()), ..request }
+    }
+
+    /// Reads a page. The answer maps each URL to its ID. OpenIO 6 reads these arguments only from
+    /// a body.
+    pub(crate) fn fetch(&self, marker: Option<&str>) -> Meta2Request {
+        let mut body = json!({"limit": PAGE});
+        if let Some(marker) = marker {
+            body["marker"] = marker.into();
+        }
+        self.request(Route::post("rdir/meta2/fetch", Form::Records), Query::default(), &body)
+    }
+
+    /// Adds an entry, and creates the index if it is lost. `time` is in seconds since 1970.
+    pub(crate) fn push(&self, entry: &IndexEntry, time: u64) -> Meta2Request {
+        let (route, mut body) = (Route::post("rdir/meta2/push", Form::Done), entry.to_json());
+        body["mtime"] = time.into();
+        self.request(route, Query::default().flag("create", true), &body)
+    }
+
+    pub(crate) fn delete(&self, entry: &IndexEntry) -> Meta2Request {
+        let route = Route::post("rdir/meta2/delete", Form::Done);
+        self.request(route, Query::default(), &entry.to_json())
+    }
+}
+
+impl IndexEntry {
+    fn to_json(&self) -> Value {
+        json!({"container_url": self.url, "container_id": self.id.to_string()})
+    }
+}

@@ -1,0 +1,79 @@
+//! A container, as a user names it.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::proxy::{ContainerId, Reference};
+
+/// The name or the ID of a container: `ACCOUNT/NAME`, 64 hex digits, or these with a sequence number,
+/// as in `ID.1`. It parses from these texts, and prints as them.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::meta2::Container;
+///
+/// assert_eq!("shop/cats & dogs".parse::<Container>()?.to_string(), "shop/cats & dogs");
+/// let id = "97ca".repeat(16) + ".1";
+/// assert_eq!(id.parse::<Container>()?.to_string(), id.to_uppercase());
+/// assert!("photos".parse::<Container>().is_err());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[doc(alias("get_cid_and_seq", "string_from_item"))]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Container {
+    pub(super) reference: Reference,
+    pub(super) sequence: Option<u32>,
+    /// Its key in the index that has listed it.
+    pub(super) url: Option<String>,
+}
+
+/// A text that names no [`Container`], which has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("expected ACCOUNT/NAME, an ID of 64 hex digits, or ID.SEQ")]
+#[non_exhaustive]
+pub struct ContainerError;
+
+impl Container {
+    /// The container of an entry in an index.
+    pub(super) fn listed(url: String, id: &str) -> Self {
+        let reference = Reference::Cid(id.to_owned());
+        let container = id.parse().unwrap_or(Self { reference, sequence: None, url: None });
+        Self { url: Some(url), ..container }
+    }
+
+    pub(super) fn id(&self) -> Option<ContainerId> {
+        if let Reference::Cid(id) = &self.reference { ContainerId::parse(id) } else { None }
+    }
+}
+
+impl FromStr for Container {
+    type Err = ContainerError;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (reference, sequence) = match (text.split_once('/'), text.split_once('.')) {
+            // OpenIO would end a name at a zero byte, and so reach another container.
+            (Some((account, name)), _)
+                if !account.is_empty() && !name.is_empty() && !text.contains('\0') =>
+            {
+                (Some(Reference::named(account, name)), None)
+            }
+            (_, Some((id, sequence))) => {
+                let sequence = sequence.parse().map_err(|_| ContainerError)?;
+                (ContainerId::parse(id).map(ContainerId::reference), Some(sequence))
+            }
+            _ => (ContainerId::parse(text).map(ContainerId::reference), None),
+        };
+        Ok(Self { reference: reference.ok_or(ContainerError)?, sequence, url: None })
+    }
+}
+
+impl fmt::Display for Container {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (&self.reference, self.sequence) {
+            (Reference::Named { account, name }, _) => write!(f, "{account}/{name}"),
+            (Reference::Cid(id), Some(sequence)) => write!(f, "{id}.{sequence}"),
+            (Reference::Cid(id), None) => f.write_str(id),
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! The main task of a run on containers: it starts a task for each, a few at a time.
+
+use std::time::Duration;
+
+use super::container::Container;
+use super::event::{ContainerOutcome as Outcome, Event, Handled};
+use super::index::{self, Listing};
+use super::operation::Operation;
+use super::start::{Source, start};
+use super::visit::visit;
+use crate::proxy::{AdminRequest, IndexEntry};
+use crate::run::link::flush_with;
+use crate::run::machine::Ending;
+use crate::run::report::{Hindrance, RunReport};
+use crate::run::state::{Handle, State};
+
+/// The least time between two flushes. A flush costs a proxy the services of all containers.
+const FLUSH_PAUSE: Duration = Duration::from_secs(2);
+
+/// The delay that a run with a rate makes up for.
+const BURST: Duration = Duration::from_millis(100);
+
+/// The number of nameless containers from which their entries are removed before the end.
+const NAMELESS: usize = 100_000;
+
+pub(super) async fn crawl(handle: &Handle, mut operation: Operation) -> Ending {
+    let (source, workload) = start(handle, &mut operation).await?;
+    handle.with(|state| {
+        (state.progress.changes, state.progress.parts) = (workload.total, workload.total);
+        state.containers.events.push_back(Event::Confirm(workload));
+    });
+    handle.until(|_, state| state.containers.events.is_empty().then_some(())).await;
+    let is_dry = handle.with(|state| state.containers.is_dry);
+    let flushes = matches!(operation, Operation::Move { .. }) && !is_dry;
+    if flushes {
+        // An earlier run may have been killed before its flush.
+        flush(handle).await;
+        handle.start(0, |handle| Box::pin(keep_flushing(handle)));
+    }
+    let mut result = start_all(handle, &operation, source).await;
+    handle.until(|_, state| (state.containers.active == 0).then_some(())).await;
+    result = result.and(remove_nameless(handle, &operation).await);
+    if flushes {
+        flush(handle).await;
+    }
+    Ok(handle.with(|state| {
+        let report = std::mem::take(&mut state.report);
+        let unseen = state.progress.changes.saturating_sub(state.progress.done);
+        let failure = report.failure.or(result.err().map(|failure| failure.to_string()));
+        let left = report.left + if report.stopped || failure.is_some() { unseen } else { 0 };
+        RunReport { left, failure, ..report }
+    }))
+}
+
+async fn flush(handle: &Handle) {
+    flush_with(handle, AdminRequest::ProxyFlushLowCache.into()).await;
+}
+
+/// No job waits for a flush. Until then, a dropped service refuses the clients that reach it.
+async fn keep_flushing(handle: Handle) {
+    loop {
+        handle.sleep(FLUSH_PAUSE).await;
+        if handle.with(|state| state.needs_flush) {
+            flush(&handle).await;
+        }
+    }
+}
+
+/// Starts a task whenever no request waits for its turn, until the containers end or the run stops.
+async fn start_all(
+    handle: &Handle,
+    operation: &Operation,
+    mut source: Source,
+) -> Result<(), Hindrance> {
+    let rate = handle.with(|state| state.containers.rate);
+    let mut due = handle.now();
+    while let Some(container) = source.next(handle).await? {
+        if let Some(rate) = rate {
+            handle.sleep(due.saturating_sub(handle.now())).await;
+            due = due.max(handle.now().saturating_sub(BURST));
+            due = due.saturating_add(Duration::from_secs(1) / rate.get());
+        }
+        let is_stopped = handle.until(|exchange, State { stop, containers, options, .. }| {
+            let is_busy = exchange.has_unsent() || !exchange.started.is_empty();
+            let has_room = !is_busy && containers.active < options.batch.max(options.jobs);
+            (has_room || stop.is_some()).then_some(stop.is_some())
+        });
+        if is_stopped.await {
+            handle.with(|state| state.report.stopped = true);
+            break;
+        }
+        start_one(handle, operation.clone(), container);
+        if handle.with(|state| state.containers.nameless.len() >= NAMELESS) {
+            remove_nameless(handle, operation).await?;
+        }
+    }
+    Ok(())
+}
+
+fn start_one(handle: &Handle, operation: Operation, container: Container) {
+    handle.with(|state| {
+        state.containers.active += 1;
+        state.progress.begun += 1;
+    });
+    handle.start(0, |handle| {
+        Box::pin(async move {
+            let handled = visit(&handle, &operation, &container).await;
+            handle.lock(|exchange, state| record(state, handled, exchange.now));
+        })
+    });
+}
+
+fn record(state: &mut State, handled: Option<Handled>, now: Duration) {
+    state.containers.active -= 1;
+    let Some(handled) = handled else { return state.report.stopped = true };
+    match &handled.outcome {
+        Outcome::Stuck { reason, .. } => state.count_failure(Some(reason), "containers", now),
+        outcome if !outcome.is_problem() => state.count_failure(None, "containers", now),
+        _ => {}
+    }
+    *if handled.is_problem() { &mut state.report.left } else { &mut state.report.done } += 1;
+    state.progress.done += 1;
+    state.progress.parts_done += 1;
+    state.containers.events.push_back(Event::Handled(handled));
+}
+
+/// Finds the entries of deleted containers in the index, and removes them.
+async fn remove_nameless(handle: &Handle, operation: &Operation) -> Result<(), Hindrance> {
+    let nameless = handle.with(|state| std::mem::take(&mut state.containers.nameless));
+    let (Operation::Index { service, .. }, false) = (operation, nameless.is_empty()) else {
+        return Ok(());
+    };
+    let (mut listing, unread) = Listing::open(handle, &index::find(handle, service).await?).await;
+    while let Some(container) = listing.next(handle).await? {
+        if let Some((id, url)) =
+            container.id().filter(|id| nameless.contains(id)).zip(container.url)
+        {
+            index::update(handle, service, &IndexEntry { url, id }, false).await?;
+        }
+    }
+    unread.into_values().next().map_or(Ok(()), |message| Err(Hindrance::Failed { message }))
+}

@@ -1,0 +1,202 @@
+//! What a run on containers tells its caller.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use serde::Serialize;
+
+use crate::run::exchange::Call;
+use crate::run::report::{Hindrance, Retention, RunError, RunReport};
+use crate::util::{Shown, first_few};
+
+/// What the caller of a [`Maintenance`](crate::meta2::Maintenance), which has an example, has to do
+/// next.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[must_use]
+pub enum Event {
+    /// Send this request once, to its [rdir service](Call::rdir) or else to its proxy, and pass the
+    /// result to the run. You can ask for the next event before that.
+    Send(Call),
+    /// Wait for this time, or until an answer arrives. It is at most a second.
+    Wait(Duration),
+    /// The checks have passed, and nothing has been changed. To change nothing, drop the run.
+    Confirm(Workload),
+    /// The run is done with a container, and forgets it.
+    #[doc(alias = "warn")]
+    Handled(Handled),
+    /// The run has ended. In its report, each container is a change, and those with a
+    /// [problem](Handled::is_problem) are left. It lists no containers.
+    Done(Result<RunReport, RunError>),
+}
+
+/// What a [`Maintenance`](crate::meta2::Maintenance), which has an example, is about to do.
+/// Serializes as an object with its fields.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Workload {
+    /// The number of containers in the index, or the least that the iterator of the caller has.
+    pub total: usize,
+    /// The service of the operation, by the name that the directory uses.
+    pub service: Option<String>,
+    /// The same for the receiver.
+    pub receiver: Option<String>,
+    /// The meta2 services that don't answer.
+    pub down: Vec<String>,
+    /// The rdir services that have the index of the service.
+    pub rdirs: Vec<String>,
+    /// Those of them whose index can't be listed, each with the reason.
+    pub unread: BTreeMap<String, String>,
+}
+
+/// The result for one container. Serializes as an object with its fields, and those of its outcome.
+/// [`Maintenance`](crate::meta2::Maintenance) has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Handled {
+    /// Its ID. If the directory has not shown that, the text that has named it.
+    pub container: String,
+    /// `ACCOUNT/NAME`, if the directory has shown it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// What has become of it. In a dry run, what would become of it if all went well.
+    #[serde(flatten)]
+    pub outcome: ContainerOutcome,
+    /// The services outside the directory that may still have a file of it.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub old_copies: BTreeMap<String, Retention>,
+    /// The reason why an index was not corrected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub index_failure: Option<String>,
+}
+
+impl Handled {
+    /// Whether the operation has not reached its aim for this container. Old copies are no problem.
+    #[must_use]
+    pub const fn is_problem(&self) -> bool {
+        self.outcome.is_problem() || self.index_failure.is_some()
+    }
+}
+
+/// What has become of a container. Prints as a phrase about it.
+/// [`Maintenance`](crate::meta2::Maintenance) has an example.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(tag = "outcome", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ContainerOutcome {
+    /// It has left the service.
+    Moved {
+        /// The receiver. There is none if another move had left it with a replica too many.
+        to: Option<String>,
+    },
+    /// The directory didn't name the service, and the old file there was removed.
+    Cleared,
+    /// Services have fetched its file.
+    Rebuilt {
+        /// These services.
+        services: Vec<String>,
+    },
+    /// Each of its services has a file.
+    Intact,
+    /// The service holds it.
+    Indexed,
+    /// The directory doesn't name the service, so there is nothing to do.
+    Elsewhere,
+    /// An index has listed it, but it doesn't exist any more.
+    Deleted,
+    /// The directory doesn't have it. This and all further outcomes are problems.
+    Unknown,
+    /// The service has a file of it, but the directory doesn't name the service.
+    Stray,
+    /// The service has a file of it, but the directory doesn't have it. No operation removes that file.
+    Orphan,
+    /// No service has a file of it.
+    Lost,
+    /// It is sharded, is being sharded, or is a shard. It is left alone.
+    Sharded,
+    /// It has a sequence number other than 1, which no proxy can address. It is left alone.
+    OtherSequence,
+    /// Its creation has not ended. It is left alone.
+    Uninitialized,
+    /// The receiver holds it already. It is left alone.
+    OnReceiver,
+    /// The load balancer finds no receiver. It is left alone.
+    NoReceiver {
+        /// The answer of the load balancer.
+        message: String,
+    },
+    /// Its move from another service is under way, or was killed. It is left alone.
+    Busy {
+        /// That service.
+        from: String,
+    },
+    /// The operation could not be finished.
+    Stuck {
+        /// The reason.
+        reason: Hindrance,
+        /// Whether it is left in the middle of a move.
+        half_changed: bool,
+    },
+}
+
+impl ContainerOutcome {
+    /// Whether the operation has not reached its aim.
+    #[must_use]
+    pub const fn is_problem(&self) -> bool {
+        !matches!(
+            self,
+            Self::Moved { .. }
+                | Self::Cleared
+                | Self::Rebuilt { .. }
+                | Self::Intact
+                | Self::Indexed
+                | Self::Elsewhere
+                | Self::Deleted
+        )
+    }
+}
+
+impl From<Hindrance> for ContainerOutcome {
+    fn from(reason: Hindrance) -> Self {
+        Self::Stuck { reason, half_changed: false }
+    }
+}
+
+impl fmt::Display for ContainerOutcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Moved { to: Some(to) } => return write!(f, "moved to {}", Shown(to)),
+            Self::Moved { to: None } => "had a replica too many, which was dropped",
+            Self::Cleared => "old file removed",
+            Self::Rebuilt { services } => {
+                return write!(
+                    f,
+                    "rebuilt on {}",
+                    first_few(services.iter().map(|it| Shown(it)), 4)
+                );
+            }
+            Self::Intact => "intact",
+            Self::Indexed => "indexed",
+            Self::Elsewhere => "not on the service",
+            Self::Deleted => "deleted",
+            Self::Unknown => "not found in the directory",
+            Self::Stray => "the volume has a file, but the directory doesn't name its service",
+            Self::Orphan => "the service has a file, but the directory has no such container",
+            Self::Lost => "no service has a file",
+            Self::Sharded => "sharded containers are not supported",
+            Self::OtherSequence => "sequence numbers other than 1 are not supported",
+            Self::Uninitialized => "the creation has not ended",
+            Self::OnReceiver => "the receiver has a replica already",
+            Self::NoReceiver { message } => return write!(f, "no receiver: {}", Shown(message)),
+            Self::Busy { from } => return write!(f, "a move from {} has not ended", Shown(from)),
+            // These speak of bases and the mapping.
+            Self::Stuck { reason, .. } => match reason {
+                Hindrance::Foreign => "somebody else changed the services",
+                Hindrance::OtherPeers => "the replicas have other peers than the directory",
+                Hindrance::Stranded => "only services outside the directory have a file",
+                Hindrance::Kept { .. } => "the receiver has an old copy that is kept",
+                reason => return reason.fmt(f),
+            },
+        })
+    }
+}

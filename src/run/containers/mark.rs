@@ -1,0 +1,210 @@
+//! The marks of moves, in the properties of the reference of their container.
+//!
+//! No plan says where a container goes. So a move stores its receiver before it begins, and a later
+//! run continues from that. Marks also keep runs from different services off one container: each
+//! stores its own mark, and then reads all.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::event::ContainerOutcome as Outcome;
+use super::persist::persist;
+use super::subject::{Attempt, Subject};
+use crate::plan::{Course, Peers};
+use crate::proxy::{DatabaseId, names_in};
+use crate::run::database::{Effect, only};
+use crate::run::reference::{self, KEPT_KEY};
+use crate::run::report::Hindrance;
+use crate::run::state::pause;
+
+/// The start of the key of a mark. The service that the container leaves follows.
+const KEY: &str = "meta0.move.";
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Mark {
+    /// The row before the move. It lacks the service if only an old file is to be removed.
+    pub(super) peers: Peers,
+    pub(super) to: Option<String>,
+    /// Whether its run has left the container. Another run may then take it over.
+    has_ended: bool,
+}
+
+impl Mark {
+    pub(super) const fn new(peers: Peers, to: Option<String>) -> Self {
+        Self { peers, to, has_ended: false }
+    }
+
+    pub(super) fn course(&self, from: &str) -> Course {
+        let mut last = &self.peers - &only(from);
+        last.extend(self.to.clone());
+        let rows = vec![self.peers.clone(), last];
+        Course { rows, waves: vec![0], senders: vec![None], has_copies: true }
+    }
+
+    fn continues(&self, from: &str, row: &Peers) -> bool {
+        self.peers.contains(from) && self.course(from).point(row).is_some()
+    }
+}
+
+/// The marks of a container, as a move from one service sees them.
+pub(super) struct Marks<'a> {
+    from: &'a str,
+    pub(super) own: Option<Mark>,
+    /// By the service that the container leaves.
+    others: BTreeMap<String, Mark>,
+}
+
+impl<'a> Marks<'a> {
+    /// Reads the marks, and records the requests that their runs may have left on the way.
+    pub(super) async fn read(subject: &Subject<'_>, from: &'a str) -> Attempt<Self> {
+        let marks = persist(subject.handle, || Self::read_once(subject, from)).await?;
+        let id = DatabaseId::Container(subject.id);
+        subject.handle.lock(|exchange, state| {
+            // A run from another service may have worked beside this one.
+            let own = marks.own.as_ref().map(|_| state.late.start);
+            let other = marks.others.values().next().map(|_| exchange.now);
+            own.max(other)
+                .into_iter()
+                .for_each(|until| state.late.add_foreign(id, Effect::Unknown, until));
+        });
+        Ok(marks)
+    }
+
+    /// Also records the kept copies.
+    async fn read_once(subject: &Subject<'_>, from: &'a str) -> Result<Self, Hindrance> {
+        let properties = reference::properties(subject.handle, subject.id).await?;
+        let kept = properties.get(KEPT_KEY).into_iter().flat_map(|names| names_in(names));
+        subject.handle.with(|state| state.containers.reference(subject.id).kept.extend(kept));
+        let mark = |(key, text): (&String, &String)| {
+            Some((
+                key.strip_prefix(KEY)?.to_owned(),
+                serde_json::from_str(text).unwrap_or_default(),
+            ))
+        };
+        let mut others: BTreeMap<_, _> = properties.iter().filter_map(mark).collect();
+        Ok(Self { from, own: others.remove(from), others })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.own.is_none() && self.others.is_empty()
+    }
+
+    /// The own mark, if its move can continue from this row.
+    pub(super) fn begun(&self, row: &Peers) -> Option<Mark> {
+        self.own.clone().filter(|mark| mark.continues(self.from, row))
+    }
+
+    /// The service of another move that can continue from this row.
+    pub(super) fn other_on(&self, row: &Peers) -> Option<String> {
+        self.others
+            .iter()
+            .find(|(from, mark)| mark.continues(from, row))
+            .map(|(from, _)| from.clone())
+    }
+
+    /// Whether another move has left this row with a replica too many.
+    pub(super) fn has_surplus(&self, row: &Peers) -> bool {
+        self.others.iter().any(|(from, mark)| {
+            let drops = mark.to.is_none() && mark.peers == *row && row.contains(from);
+            drops || mark.course(from).point(row).is_some_and(|point| point.is_joined)
+        })
+    }
+
+    /// Fails if a move from another service may be under way.
+    pub(super) async fn refuse_others(&self, subject: &Subject<'_>) -> Attempt<()> {
+        for from in self.others.iter().filter(|(_, it)| !it.has_ended).map(|(from, _)| from) {
+            // The removal of the file is the last request of a move. It also takes the entry out of
+            // the index, so that no repeat finds a mark which a kill has left then.
+            let files = subject.files(&only(from)).await?;
+            if subject.known().row().contains(from) || files.up.is_empty() || !files.held.is_empty()
+            {
+                return Err(Outcome::Busy { from: from.clone() });
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores a mark, and goes on only if no other run has stored one since the marks were read.
+    pub(super) async fn claim(&mut self, subject: &Subject<'_>, mark: &Mark) -> Attempt<()> {
+        let (is_new, mark) = (self.own.is_none(), Mark { has_ended: false, ..mark.clone() });
+        self.store(subject, mark.clone()).await?;
+        let newcomer = persist(subject.handle, || async {
+            let Self { own, mut others, .. } = Self::read_once(subject, self.from).await?;
+            others.retain(|from, mark| self.others.get(from) != Some(mark));
+            // A replica of the base that has this mark also has all earlier ones.
+            if others.is_empty() && own.as_ref() != Some(&mark) {
+                let message = "the reference of the container doesn't show its mark".to_owned();
+                return Err(Hindrance::Failed { message });
+            }
+            Ok(others.into_keys().next())
+        });
+        let free = match newcomer.await {
+            Ok(None) => self.refuse_others(subject).await,
+            Ok(Some(from)) => Err(Outcome::Busy { from }),
+            Err(failure) => Err(failure.into()),
+        };
+        match free {
+            // This move takes over what the others have left.
+            Ok(()) => {
+                delete(subject, std::mem::take(&mut self.others).keys().map(|it| key(it)).collect())
+                    .await?
+            }
+            Err(_) if is_new => self.delete(subject).await?,
+            Err(_) => self.end(subject).await?,
+        }
+        free
+    }
+
+    /// Leaves the own mark to a later run, and lets others take it over.
+    pub(super) async fn end(&mut self, subject: &Subject<'_>) -> Attempt<()> {
+        match self.own.clone().filter(|mark| !mark.has_ended) {
+            Some(mark) => self.store(subject, Mark { has_ended: true, ..mark }).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Deletes the own mark, unless it has to tell other runs of a request that may still arrive.
+    pub(super) async fn release(&mut self, subject: &Subject<'_>) -> Attempt<()> {
+        let (handle, id) = (subject.handle, DatabaseId::Container(subject.id));
+        let Some(Mark { to, .. }) = self.own.clone().filter(|_| !subject.is_dry()) else {
+            return Ok(());
+        };
+        while handle.lock(|exchange, state| state.late.is_ending(id, exchange.now)) {
+            handle.sleep(pause(2)).await;
+        }
+        // The container itself names an earlier receiver that hangs.
+        let counts = |effect: &Effect| !matches!(effect, Effect::File(it) if it != self.from && Some(it) != to.as_ref());
+        let has_late =
+            || handle.with(|state| state.late.of(id).iter().any(|it| counts(&it.effect)));
+        if has_late() {
+            subject.refresh().await?;
+        }
+        if has_late() { self.end(subject).await } else { self.delete(subject).await }
+    }
+
+    async fn store(&mut self, subject: &Subject<'_>, mark: Mark) -> Attempt<()> {
+        let (key, text) = (key(self.from), serde_json::to_string(&mark).unwrap_or_default());
+        if !subject.is_dry() {
+            persist(subject.handle, || reference::store(subject.handle, subject.id, &key, &text))
+                .await?;
+        }
+        self.own = Some(mark);
+        Ok(())
+    }
+
+    async fn delete(&mut self, subject: &Subject<'_>) -> Attempt<()> {
+        self.own = None;
+        delete(subject, vec![key(self.from)]).await
+    }
+}
+
+fn key(from: &str) -> String {
+    format!("{KEY}{from}")
+}
+
+/// Deletes properties of the reference.
+pub(super) async fn delete(subject: &Subject<'_>, keys: Vec<String>) -> Attempt<()> {
+    let Subject { handle, id, .. } = *subject;
+    Ok(persist(handle, || reference::delete(handle, id, keys.clone())).await?)
+}

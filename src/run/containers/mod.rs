@@ -1,0 +1,157 @@
+//! Moves, rebuilds and indexes containers, with the jobs that move and repair bases.
+//!
+//! | file | content |
+//! |---|---|
+//! | `container.rs`, `operation.rs`, `event.rs` | the input and the results |
+//! | `start.rs`, `crawl.rs` | the main task: its checks, and the start of the other tasks |
+//! | `visit.rs`, `subject.rs` | the task for one container; how it is rebuilt and indexed |
+//! | `moving.rs`, `mark.rs` | how it is moved, and how a later run finds that move |
+//! | `index.rs` | the indexes on rdir services |
+//! | `shared.rs`, `persist.rs` | what the tasks share, and how they repeat a request |
+
+mod container;
+mod crawl;
+mod event;
+mod index;
+mod mark;
+mod moving;
+mod operation;
+mod persist;
+mod shared;
+mod start;
+mod subject;
+mod visit;
+
+use std::fmt;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use super::exchange::Call;
+use super::machine::Machine;
+use super::options::RunOptions;
+use super::report::RunProgress;
+use crate::cluster::Digits;
+use crate::proxy::Answer;
+pub use container::{Container, ContainerError};
+pub use event::{ContainerOutcome, Event, Handled, Workload};
+pub use operation::Operation;
+pub(super) use shared::{Known, Shared};
+
+/// A run that applies an [`Operation`] to containers, as a state machine.
+///
+/// It has no socket, clock or thread, and is driven as a [`Run`](crate::run::Run) is. It has the same
+/// guarantees, without their exceptions: a container without a quorum stays as it is. After a crash,
+/// start a new run with the same operation. Never let two runs move containers off the same service.
+///
+/// Of its [`RunOptions`], the proxies, `jobs`, `patience`, `remove_kept` and `clients_stopped` count.
+/// It works on at most `batch` or `jobs` containers at a time, and holds no others, except a page
+/// of each index.
+///
+/// # Examples
+///
+/// ```
+/// use std::time::Duration;
+///
+/// use meta0::meta2::{ContainerOutcome, Event, Maintenance, Operation};
+/// use meta0::run::RunOptions;
+///
+/// let operation = Operation::Rebuild { service: None };
+/// let mut run = Maintenance::new(operation, &RunOptions::new("OPENIO"), 1_800_000_000)
+///     .of(["shop/photos".parse()?]);
+/// let (mut now, mut outcomes) = (Duration::ZERO, Vec::new());
+/// let report = loop {
+///     match run.next(now) {
+///         Event::Send(call) => {
+///             // This namespace has no services and no containers.
+///             let (status, body) = match call.path() {
+///                 path if path.ends_with("/config") => (200, r#"{"ns.meta1_digits": "3"}"#),
+///                 path if path.contains("/conscience/") => (200, "[]"),
+///                 _ => (404, r#"{"status": 406, "message": "no such user"}"#),
+///             };
+///             run.answer(&call, call.request().answer(status, body.as_bytes()));
+///         }
+///         Event::Wait(time) => now += time,
+///         Event::Confirm(workload) => assert_eq!(workload.total, 1),
+///         Event::Handled(handled) => outcomes.push(handled.outcome),
+///         Event::Done(result) => break result?,
+///     }
+/// };
+/// assert_eq!((outcomes, report.left), (vec![ContainerOutcome::Unknown], 1));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[doc(alias = "Meta2Database")]
+pub struct Maintenance(Machine);
+
+impl Maintenance {
+    /// Prepares a run on the containers that the index of the service of `operation` lists. It begins
+    /// with the first call of [`Maintenance::next`].
+    ///
+    /// `time` is that of this call, in seconds since 1970. New entries of indexes store it.
+    #[must_use]
+    pub fn new(operation: Operation, options: &RunOptions, time: u64) -> Self {
+        let machine = Machine::new(options, Digits::MAX, |handle| {
+            Box::pin(async move { crawl::crawl(&handle, operation).await })
+        });
+        Self(machine).with(|shared| shared.time = time)
+    }
+
+    fn with(self, change: impl FnOnce(&mut Shared)) -> Self {
+        self.0.handle.with(|state| change(&mut state.containers));
+        self
+    }
+
+    /// Works on these containers instead. They are taken one by one, as the run needs them.
+    #[must_use]
+    #[doc(alias = "crawl_volume")]
+    pub fn of(
+        self,
+        containers: impl IntoIterator<Item = Container, IntoIter: Send + 'static>,
+    ) -> Self {
+        self.with(|shared| shared.list = Some(Box::new(containers.into_iter())))
+    }
+
+    /// Only reads, and reports what would become of each container.
+    #[must_use]
+    pub fn dry_run(self, is_dry: bool) -> Self {
+        self.with(|shared| shared.is_dry = is_dry)
+    }
+
+    /// The maximum number of containers that begin in a second. By default, there is none.
+    #[must_use]
+    pub fn rate(self, rate: NonZeroU32) -> Self {
+        self.with(|shared| shared.rate = Some(rate))
+    }
+
+    /// Returns what to do next. `now` is the time since the first call, from a monotonic clock.
+    #[doc(alias = "run")]
+    pub fn next(&mut self, now: Duration) -> Event {
+        self.0.poll(now);
+        let event = self.0.handle.with(|state| state.containers.events.pop_front());
+        let event = event.or_else(|| self.0.ending.clone().map(Event::Done));
+        event.unwrap_or_else(|| self.0.next_call().map_or_else(Event::Wait, Event::Send))
+    }
+
+    /// Takes the answer to a request, as [`Run::answer`](crate::run::Run::answer) does.
+    pub fn answer(&mut self, call: &Call, answer: Answer) {
+        self.0.answer(call, answer);
+    }
+
+    /// Begins no further container. Those that have begun are finished or taken back, so go on with
+    /// [`Maintenance::next`] until the run ends.
+    pub fn stop(&mut self) {
+        self.0.stop();
+    }
+
+    /// How far the run has come. Each container is a change.
+    #[must_use]
+    #[doc(alias = "report")]
+    pub fn progress(&self) -> RunProgress {
+        self.0.handle.with(|state| state.progress)
+    }
+}
+
+impl fmt::Debug for Maintenance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Maintenance").field("progress", &self.progress()).finish_non_exhaustive()
+    }
+}

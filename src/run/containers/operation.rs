@@ -1,0 +1,41 @@
+//! What a run does with each container.
+
+/// What a [`Maintenance`](crate::meta2::Maintenance), which has an example, does with each container.
+/// A service is named by its address or its ID.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Operation {
+    /// Move its replica off a service, and correct the indexes. A move that has begun keeps its
+    /// receiver. If the service only has an old file of the container, remove that.
+    Move {
+        /// The service to leave.
+        from: String,
+        /// The receiver. Without one, the load balancer of the namespace chooses for each container.
+        to: Option<String>,
+    },
+    /// Make each of its services that lacks the file fetch it.
+    #[doc(alias = "Meta2Rebuilder")]
+    Rebuild {
+        /// Leaves out the containers that this service doesn't hold.
+        service: Option<String>,
+    },
+    /// Add it to the index of a service that has a file of it, if the directory names that service.
+    #[doc(alias("Meta2Indexer", "Meta2IndexingWorker", "index_meta2_database"))]
+    Index {
+        /// The service.
+        service: String,
+        /// Whether to remove the entry of a container that the directory doesn't give to the service.
+        remove_stray: bool,
+    },
+}
+
+impl Operation {
+    /// The service that the operation is about, and the receiver.
+    pub(super) const fn services(&mut self) -> [Option<&mut String>; 2] {
+        match self {
+            Self::Move { from, to } => [Some(from), to.as_mut()],
+            Self::Rebuild { service } => [service.as_mut(), None],
+            Self::Index { service, .. } => [Some(service), None],
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! What the tasks of a run on containers share.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use super::container::Container;
+use super::event::Event;
+use crate::plan::Peers;
+use crate::proxy::{ContainerId, Index, LinkedService};
+use crate::run::report::Hindrance;
+
+pub(super) type List = Box<dyn Iterator<Item = Container> + Send>;
+
+#[derive(Default)]
+pub(in crate::run) struct Shared {
+    /// The containers that the caller has named, until the main task takes them.
+    pub(super) list: Option<List>,
+    pub(super) is_dry: bool,
+    pub(super) rate: Option<NonZeroU32>,
+    /// The start of the run, in seconds since 1970.
+    pub(super) time: u64,
+    /// The events that the caller has yet to take.
+    pub(super) events: VecDeque<Event>,
+    /// The number of containers that tasks work on, and the references of those with a known ID.
+    pub(super) active: usize,
+    pub(super) references: BTreeMap<ContainerId, Known>,
+    /// The meta2 services of the conscience.
+    pub(super) services: Peers,
+    /// The name of each rdir service of the conscience, by its address.
+    pub(super) rdir_names: BTreeMap<String, String>,
+    /// The replicas of the index of each meta2 service that was looked up.
+    pub(super) indexes: BTreeMap<String, Vec<Index>>,
+    /// The rdir services that have failed, each with the time until which it isn't asked.
+    pub(super) failed_rdirs: BTreeMap<String, (Duration, Hindrance)>,
+    /// Deleted containers whose entries are to be removed. Only the index still has their names.
+    pub(super) nameless: BTreeSet<ContainerId>,
+}
+
+/// What a run knows of the reference of a container.
+#[derive(Debug, Clone, Default)]
+pub(in crate::run) struct Known {
+    /// `ACCOUNT/NAME`.
+    pub(in crate::run) name: Option<String>,
+    pub(in crate::run) links: Vec<LinkedService>,
+    /// The services of its base, and one of them that doesn't answer.
+    pub(in crate::run) meta1: Peers,
+    pub(in crate::run) silent_meta1: Option<String>,
+    /// The time at which the links were read from a base that was up to date.
+    pub(in crate::run) read: Option<Duration>,
+    pub(in crate::run) kept: Peers,
+}
+
+impl Shared {
+    pub(in crate::run) fn reference(&mut self, id: ContainerId) -> &mut Known {
+        self.references.entry(id).or_default()
+    }
+}
+
+impl Known {
+    pub(in crate::run) fn row(&self) -> Peers {
+        self.links.iter().map(|link| link.host.clone()).collect()
+    }
+}

@@ -1,0 +1,163 @@
+//! The container that a task works on, and the questions that several operations ask about it.
+
+use std::collections::BTreeMap;
+
+use super::container::Container;
+use super::event::ContainerOutcome as Outcome;
+use super::index;
+use super::persist::persist;
+use super::shared::Known;
+use crate::plan::Peers;
+use crate::proxy::{ContainerId, DatabaseId, IndexEntry};
+use crate::run::audit::all_files;
+use crate::run::job::wait_for_services;
+use crate::run::reference;
+use crate::run::replicas::{Files, Replicas};
+use crate::run::report::{Hindrance, Retention};
+use crate::run::state::{Handle, pause};
+
+/// The outcome of an operation that ends early is its error.
+pub(super) type Attempt<T> = Result<T, Outcome>;
+
+pub(super) struct Subject<'a> {
+    pub(super) handle: &'a Handle,
+    pub(super) container: &'a Container,
+    pub(super) id: ContainerId,
+    pub(super) old_copies: BTreeMap<String, Retention>,
+    pub(super) index_failure: Option<Hindrance>,
+}
+
+impl Subject<'_> {
+    pub(super) fn replicas(&self) -> Replicas {
+        Replicas { handle: self.handle.copy(), id: DatabaseId::Container(self.id) }
+    }
+
+    pub(super) fn known(&self) -> Known {
+        self.handle.with(|state| state.containers.reference(self.id).clone())
+    }
+
+    pub(super) fn is_dry(&self) -> bool {
+        self.handle.with(|state| state.containers.is_dry)
+    }
+
+    /// The outcome if the directory has no services for the container.
+    pub(super) const fn gone(&self) -> Outcome {
+        if self.container.url.is_some() { Outcome::Deleted } else { Outcome::Unknown }
+    }
+
+    /// Reads the links from a base that is up to date. This can start an election there, so a dry run
+    /// does without.
+    pub(super) async fn refresh(&self) -> Attempt<()> {
+        if !self.is_dry() {
+            persist(self.handle, || reference::refresh(self.handle, self.id)).await?;
+        }
+        Ok(())
+    }
+
+    /// The same, even if they were read a moment ago.
+    pub(super) async fn read_again(&self) -> Attempt<()> {
+        self.handle.with(|state| state.containers.reference(self.id).read = None);
+        self.refresh().await
+    }
+
+    /// The row. The routes of a proxy reach only the database with the sequence number 1.
+    pub(super) fn row(&self) -> Attempt<Peers> {
+        let known = self.known();
+        let is_other = known.links.iter().any(|link| link.seq != 1);
+        if is_other || self.container.sequence.is_some_and(|sequence| sequence != 1) {
+            return Err(Outcome::OtherSequence);
+        }
+        Ok(known.row())
+    }
+
+    /// Asks services for their files. Waits for those that may be restarting.
+    pub(super) async fn files(&self, services: &Peers) -> Attempt<Files> {
+        let replicas = self.replicas();
+        loop {
+            let files = persist(self.handle, || replicas.files(services)).await?;
+            let mut awaited = services - &files.up;
+            self.handle
+                .lock(|exchange, state| awaited.retain(|it| state.is_awaited(it, exchange.now)));
+            if awaited.is_empty() {
+                return Ok(files);
+            }
+            wait_for_services(&replicas, &awaited).await;
+        }
+    }
+
+    /// The system properties of the file of a service, unless that is empty. An election gives a peer
+    /// that lacks its file an empty one.
+    pub(super) async fn content(&self, service: &str) -> Attempt<Option<BTreeMap<String, String>>> {
+        let replicas = self.replicas();
+        let system = persist(self.handle, || replicas.system(service)).await?;
+        Ok(Some(system).filter(|it| it.get("sys.m2.init").is_some_and(|value| value != "0")))
+    }
+
+    /// Fails unless a service of the row has a file that is initialized and not sharded.
+    pub(super) async fn admit(&mut self, row: &Peers, files: &Files) -> Attempt<()> {
+        let holders = row & &files.held;
+        // Up to OpenIO 7, reading a copy starts the election, which creates the missing files.
+        if self.is_dry() && !holders.is_empty() && holders != row & &files.up {
+            return Ok(());
+        }
+        for service in &holders {
+            if let Some(system) = self.content(service).await? {
+                return if is_sharded(&system) { Err(Outcome::Sharded) } else { Ok(()) };
+            }
+        }
+        Err(match row.difference(&files.up).next() {
+            Some(service) => Hindrance::Down { service: service.clone() }.into(),
+            None if holders.is_empty() => self.search(row).await?,
+            None => Outcome::Uninitialized,
+        })
+    }
+
+    /// Looks on all services for a container of which those of the row have shown no file.
+    async fn search(&mut self, row: &Peers) -> Attempt<Outcome> {
+        // A client may be creating or deleting it.
+        self.handle.sleep(pause(3)).await;
+        self.read_again().await?;
+        let (replicas, all) =
+            (self.replicas(), self.handle.with(|it| &it.containers.services | row));
+        let holders = persist(self.handle, || all_files(&replicas, &all)).await?.held;
+        Ok(match self.row()? {
+            now if now.is_empty() => self.gone(),
+            now if now != *row => Hindrance::Foreign.into(),
+            _ if holders.is_empty() => Outcome::Lost,
+            _ if holders.is_disjoint(row) => {
+                self.old_copies.extend(holders.into_iter().map(|it| (it, Retention::Kept)));
+                Hindrance::Stranded.into()
+            }
+            _ => Outcome::Uninitialized,
+        })
+    }
+
+    /// The entry of the container in an index. `None` if its name is unknown.
+    pub(super) fn entry(&self) -> Option<IndexEntry> {
+        let namespace = self.handle.with(|state| state.options.namespace.clone());
+        let url = self.known().name.map(|name| format!("{namespace}/{name}"));
+        Some(IndexEntry { url: self.container.url.clone().or(url)?, id: self.id })
+    }
+
+    /// Adds the container to the index of a service, or deletes it there. Records a failure.
+    pub(super) async fn index(&mut self, service: &str, is_held: bool) {
+        let result = match self.entry() {
+            _ if self.is_dry() => Ok(()),
+            Some(entry) => index::update(self.handle, service, &entry, is_held).await,
+            None if is_held => {
+                Err(Hindrance::Failed { message: "the proxy doesn't show its name".to_owned() })
+            }
+            None => Ok(()),
+        };
+        self.index_failure = self.index_failure.take().or(result.err());
+    }
+}
+
+fn is_sharded(system: &BTreeMap<String, String>) -> bool {
+    let is_other =
+        |key: &str, plain: &[&str]| system.get(key).is_some_and(|it| !plain.contains(&&**it));
+    // The states 3 and 4 say that a sharding has ended, or was aborted.
+    is_other("sys.m2.shards", &["0"])
+        || is_other("sys.m2.sharding.root", &[""])
+        || is_other("sys.m2.sharding.state", &["0", "3", "4"])
+}

@@ -1,0 +1,126 @@
+//! The task for one container: it reads the directory, and applies the operation.
+
+use std::collections::BTreeMap;
+
+use super::container::Container;
+use super::event::{ContainerOutcome as Outcome, Handled};
+use super::moving::move_away;
+use super::operation::Operation;
+use super::persist::persist;
+use super::shared::Known;
+use super::subject::{Attempt, Subject};
+use crate::plan::Peers;
+use crate::proxy::{ContainerId, DatabaseId};
+use crate::run::job::Job;
+use crate::run::reference;
+use crate::run::report::Hindrance;
+use crate::run::state::{Handle, pause};
+
+/// Returns `None` if the run stops before the operation has begun.
+pub(super) async fn visit(
+    handle: &Handle,
+    operation: &Operation,
+    container: &Container,
+) -> Option<Handled> {
+    let unseen = |outcome| Handled {
+        container: container.to_string(),
+        name: None,
+        outcome,
+        old_copies: BTreeMap::new(),
+        index_failure: None,
+    };
+    let id = match occupy(handle, container).await {
+        Ok(id) => id,
+        Err(outcome) => return Some(unseen(outcome)),
+    };
+    let mut subject =
+        Subject { handle, container, id, old_copies: BTreeMap::new(), index_failure: None };
+    let outcome = match operation {
+        Operation::Move { from, to } => move_away(&mut subject, from, to.as_ref()).await,
+        Operation::Rebuild { service } => rebuild(&mut subject, service.as_ref()).await.map(Some),
+        Operation::Index { service, remove_stray } => {
+            index(&mut subject, service, *remove_stray).await.map(Some)
+        }
+    };
+    let known = handle.with(|state| {
+        state.late.forget_row(DatabaseId::Container(id));
+        state.containers.references.remove(&id)
+    });
+    Some(Handled {
+        container: id.to_string(),
+        name: known.and_then(|known| known.name),
+        outcome: outcome.unwrap_or_else(Some)?,
+        old_copies: subject.old_copies,
+        index_failure: subject.index_failure.map(|failure| failure.to_string()),
+    })
+}
+
+/// Reads the reference of a container. A list can name it twice, and then one task waits for the other.
+async fn occupy(handle: &Handle, container: &Container) -> Attempt<ContainerId> {
+    loop {
+        let show = || reference::show(handle, container.reference.clone(), "meta2");
+        let deleted = container.id().map(|id| (id, Known::default()));
+        let (id, known) = persist(handle, show).await?.or(deleted).ok_or(Outcome::Unknown)?;
+        if !handle.with(|state| state.containers.references.contains_key(&id)) {
+            handle.with(|state| state.containers.references.insert(id, known));
+            return Ok(id);
+        }
+        handle.sleep(pause(2)).await;
+    }
+}
+
+/// Makes the services that lack the file fetch it, as the repair of an audit does.
+async fn rebuild(subject: &mut Subject<'_>, service: Option<&String>) -> Attempt<Outcome> {
+    let is_left_out = |row: &Peers| row.is_empty() || service.is_some_and(|it| !row.contains(it));
+    if is_left_out(&subject.row()?) {
+        subject.refresh().await?;
+    }
+    let row = subject.row()?;
+    if is_left_out(&row) {
+        return Ok(if row.is_empty() { subject.gone() } else { Outcome::Elsewhere });
+    }
+    let files = subject.files(&row).await?;
+    let mut lacking = &row - &files.held;
+    if lacking.is_empty() {
+        for service in &row {
+            lacking.extend(subject.content(service).await?.is_none().then(|| service.clone()));
+        }
+    }
+    if lacking.is_empty() {
+        return Ok(Outcome::Intact);
+    }
+    if let Some(service) = row.difference(&files.up).next() {
+        return Err(Hindrance::Down { service: service.clone() }.into());
+    }
+    subject.admit(&row, &files).await?;
+    if !subject.is_dry() {
+        let result = Job::repair(subject.replicas(), Peers::new()).await;
+        subject.old_copies.extend(result.old_copies);
+        result.hindrance.map_or(Ok(()), Err)?;
+    }
+    Ok(Outcome::Rebuilt { services: Vec::from_iter(lacking) })
+}
+
+/// Adds a container to the index of a service that has a file of it, if it belongs there.
+async fn index(subject: &mut Subject<'_>, service: &str, remove_stray: bool) -> Attempt<Outcome> {
+    let sequence = subject.container.sequence.map(i64::from);
+    let is_held = |subject: &Subject<'_>| {
+        let mut links = subject.known().links.into_iter();
+        links.any(|link| link.host == service && sequence.is_none_or(|it| it == link.seq))
+    };
+    if !is_held(subject) {
+        subject.refresh().await?;
+    }
+    if is_held(subject) {
+        subject.index(service, true).await;
+        return Ok(Outcome::Indexed);
+    }
+    // The files of all sequence numbers share one entry.
+    if remove_stray && !subject.is_dry() && !subject.known().row().contains(service) {
+        if subject.entry().is_none() {
+            subject.handle.with(|state| state.containers.nameless.insert(subject.id));
+        }
+        subject.index(service, false).await;
+    }
+    Ok(if subject.known().links.is_empty() { Outcome::Orphan } else { Outcome::Stray })
+}

@@ -1,0 +1,227 @@
+//! The directory of a container: its reference in a meta1 base. It has the row, and the marks of runs.
+//!
+//! Any replica of the base may answer a read, also one that is behind. So a row counts only if it
+//! was read after all replicas that answer had the same writes, as the [mapping](super::meta0) does.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::containers::Known;
+use super::database::permit::Link;
+use super::database::{Effect, Late, only};
+use super::exchange::Sent;
+use super::replicas::Replicas;
+use super::report::Hindrance;
+use super::state::{Handle, pause};
+use crate::plan::{Peers, has_quorum};
+use crate::proxy::status::NO_CONTAINER;
+use crate::proxy::{
+    Answer, ContainerId, DatabaseId, DirectoryRequest, LinkedService, Reference, Request,
+};
+
+/// The property that names kept copies, until the container does.
+pub(super) const KEPT_KEY: &str = "meta0.kept";
+
+/// The age from which a row is read again before it is used.
+const MAX_AGE: Duration = Duration::from_secs(5);
+
+/// The number of times that a replica of the base is read again, before it counts as behind.
+const ATTEMPTS: u32 = 3;
+
+/// Sends a request about a reference. Returns `None` if the reference doesn't exist.
+async fn ask<T>(
+    handle: &Handle,
+    request: DirectoryRequest,
+    read: impl FnOnce(&Answer) -> Option<T>,
+) -> Result<Option<T>, Hindrance> {
+    let request = Request::from(request);
+    match handle.send(request.clone()).await {
+        answer if answer.error() == Some(NO_CONTAINER) && answer.is_from_proxy() => Ok(None),
+        answer => read(&answer).map(Some).ok_or_else(|| Hindrance::failed(&request, answer)),
+    }
+}
+
+/// Reads the ID of a reference, and its links to services of a type, from any replica of its base.
+pub(super) async fn show(
+    handle: &Handle,
+    reference: Reference,
+    service_type: &str,
+) -> Result<Option<(ContainerId, Known)>, Hindrance> {
+    // With a type in the request, a proxy would answer from its cache, and without the name.
+    ask(handle, DirectoryRequest::List { reference, service_type: None }, |answer| {
+        let Answer::Reference { cid, account, name, directory, linked } = answer else {
+            return None;
+        };
+        let meta1 = directory.iter().filter(|it| it.service_type == "meta1");
+        let known = Known {
+            name: account
+                .as_ref()
+                .zip(name.as_ref())
+                .map(|(account, it)| format!("{account}/{it}")),
+            links: linked.iter().filter(|it| it.service_type == service_type).cloned().collect(),
+            meta1: meta1.map(|it| it.host.clone()).collect(),
+            ..Known::default()
+        };
+        Some((ContainerId::parse(cid.as_ref()?)?, known))
+    })
+    .await
+}
+
+/// Reads the links of a container. A deleted one has none.
+async fn show_links(handle: &Handle, id: ContainerId) -> Result<Known, Hindrance> {
+    Ok(show(handle, id.reference(), "meta2").await?.map(|(_, it)| it).unwrap_or_default())
+}
+
+/// Reads the row from a base that is up to date, unless it is known and nothing can have changed it.
+pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hindrance> {
+    let (database, before) = (DatabaseId::Container(id), handle.now());
+    let (mut known, has_late) = handle.with(|state| {
+        (state.containers.reference(id).clone(), !state.late.of(database).is_empty())
+    });
+    if !has_late && known.read.is_some_and(|read| before < read.saturating_add(MAX_AGE)) {
+        return Ok(());
+    }
+    if let Some(proxy) = handle.with(|state| state.late.silent_proxy()).filter(|_| has_late) {
+        handle.send_to(proxy, Request::Config).await;
+    }
+    let base = DatabaseId::Base(id.base(handle.with(|state| state.mapping.digits())));
+    let (base, asked) = (Replicas { handle: handle.copy(), id: base }, handle.now());
+    if known.meta1.is_empty() {
+        // The answer for a missing reference doesn't name them, and may be out of date too.
+        known.meta1 = base.row().await?;
+    }
+    let compared = compare(&base, &known.meta1).await;
+    let Known { links, meta1, .. } = show_links(handle, id).await?;
+    if !meta1.is_empty() && meta1 != known.meta1 {
+        handle.with(|state| state.containers.reference(id).meta1 = meta1);
+        return Err(failure("the base of the container has got other services"));
+    }
+    let compared = compared?;
+    // One that has returned meanwhile may have answered.
+    if compared != known.meta1 && !base.files(&known.meta1).await?.held.is_subset(&compared) {
+        return Err(failure("the meta1 services of the container keep stopping and starting"));
+    }
+    handle.with(|state| {
+        state.late.note_row(database, asked);
+        let silent_meta1 = known.meta1.difference(&compared).next().cloned();
+        *state.containers.reference(id) = Known { links, silent_meta1, read: Some(asked), ..known };
+    });
+    Ok(())
+}
+
+fn failure(message: impl Into<String>) -> Hindrance {
+    Hindrance::Failed { message: message.into() }
+}
+
+/// Returns a majority of the services of a base. Each has all writes that were acknowledged before.
+async fn compare(base: &Replicas, services: &Peers) -> Result<Peers, Hindrance> {
+    if services.len() == 1 {
+        return Ok(services.clone());
+    }
+    let holders = base.files(services).await?.held;
+    if !has_quorum(services, |service| holders.contains(service)) {
+        return Err(failure("too few meta1 services of the container answer"));
+    }
+    let mut copies = Vec::new();
+    for service in &holders {
+        copies.push(base.properties(service).await?);
+    }
+    for (service, mut own) in holders.iter().zip(copies.clone()) {
+        // Clients write meanwhile, so a copy that was read earlier is read again.
+        let mut failures = 0;
+        while !copies.iter().all(|other| own.has_all_of(other)) {
+            if failures == ATTEMPTS {
+                // It fetches the base when it joins the election again.
+                base.leave(&only(service)).await;
+                base.masters(&only(service)).await?;
+                return Err(failure(format!("the meta1 service {service} stays out of date")));
+            }
+            base.handle.sleep(pause(0) * failures).await;
+            (own, failures) = (base.properties(service).await?, failures + 1);
+        }
+    }
+    Ok(holders)
+}
+
+/// Changes the row of a container, and sends that once. Without a clear answer, it may still arrive.
+pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Result<(), Hindrance> {
+    let read = handle.with(|state| state.containers.reference(id).read.take());
+    // A permit holds only for the row that it was made for. A client may have deleted the container.
+    let shown = show_links(handle, id).await?;
+    let Some(old) = shown.links.first().filter(|_| shown.row() == *permit.old_row()).cloned()
+    else {
+        return Err(failure("the services of the container have changed before a link"));
+    };
+    let (new, drops) = (permit.new_row().clone(), !permit.old_row().is_subset(permit.new_row()));
+    let Sent { request, answer, wait } =
+        handle.send_permitted(permit.container_request(id, old.clone())).await;
+    handle.with(|state| {
+        // The services that a proxy remembers still serve its clients after one was added.
+        state.needs_flush |= drops;
+        if let Some(wait) = wait {
+            let late = Late { request: request.action(), effect: Effect::Peers(new.clone()) };
+            state.late.add(DatabaseId::Container(id), late, wait);
+        }
+        if answer != Answer::Done {
+            return Err(Hindrance::failed(&request, answer));
+        }
+        let known = state.containers.reference(id);
+        known.links = new.into_iter().map(|host| LinkedService { host, ..old.clone() }).collect();
+        // A dropped service must not read an old row, so the next look compares the replicas again.
+        known.read = read.filter(|_| !drops);
+        Ok(())
+    })
+}
+
+/// Reads the properties of a reference that have a value. A deleted one has none.
+pub(super) async fn properties(
+    handle: &Handle,
+    id: ContainerId,
+) -> Result<BTreeMap<String, String>, Hindrance> {
+    let request = DirectoryRequest::GetProperties { reference: id.reference(), keys: Vec::new() };
+    let mut all = ask(handle, request, |it| it.properties().cloned()).await?.unwrap_or_default();
+    all.retain(|_, value| !value.is_empty());
+    Ok(all)
+}
+
+/// Stores a property of a reference.
+pub(super) async fn store(
+    handle: &Handle,
+    id: ContainerId,
+    key: &str,
+    value: &str,
+) -> Result<(), Hindrance> {
+    let (reference, properties) = (id.reference(), [(key.to_owned(), value.to_owned())].into());
+    change(handle, DirectoryRequest::SetProperties { reference, properties, flush: false }).await
+}
+
+/// Deletes properties of a reference.
+pub(super) async fn delete(
+    handle: &Handle,
+    id: ContainerId,
+    keys: Vec<String>,
+) -> Result<(), Hindrance> {
+    // Without keys, the request would delete all properties.
+    if keys.is_empty() {
+        return Ok(());
+    }
+    change(handle, DirectoryRequest::DelProperties { reference: id.reference(), keys }).await
+}
+
+async fn change(handle: &Handle, request: DirectoryRequest) -> Result<(), Hindrance> {
+    ask(handle, request, |answer| (*answer == Answer::Done).then_some(())).await.map(drop)
+}
+
+/// Names the copies of more services as kept.
+pub(super) async fn keep(
+    handle: &Handle,
+    id: ContainerId,
+    services: &Peers,
+) -> Result<(), Hindrance> {
+    let all = handle.with(|state| {
+        let kept = &mut state.containers.reference(id).kept;
+        kept.extend(services.iter().cloned());
+        Vec::from_iter(kept.clone())
+    });
+    store(handle, id, KEPT_KEY, &all.join(",")).await
+}
