@@ -5,6 +5,8 @@
 //! million and the enumerations print each failure, and use `META0_THREADS` threads or all cores.
 
 mod audit;
+mod containers;
+mod draining;
 mod every_fault;
 mod examples;
 mod finishing;
@@ -30,7 +32,7 @@ use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
 use self::judge::Breach;
 use self::operator::Operator;
-use self::schedule::{Schedule, State, dead, schedules};
+use self::schedule::{Schedule, State, dead, drains, schedules};
 use self::tally::Tally;
 use self::watch::Excuse;
 use crate::namespace::{Flaw, ForkKind};
@@ -164,27 +166,64 @@ fn moves_that_began_in_one_step_are_finished_or_taken_back() {
     holds(400, with_restarts, halfway());
 }
 
+fn healthy_containers() -> impl Strategy<Value = Schedule> {
+    drains(&[3, 3, 3, 5, 2, 1], Just(State::Healthy))
+}
+
+fn containers_with_dead_services() -> impl Strategy<Value = Schedule> {
+    drains(&[3, 3, 5, 2], dead(2))
+}
+
+/// No container continues without a majority of its peers.
+fn without_forks(excuse: Excuse) -> u32 {
+    if excuse.is_flaw() { 3 } else { 0 }
+}
+
 #[test]
-#[ignore = "takes many minutes"]
-fn a_million_schedules_lose_nothing() {
+fn containers_lose_nothing() {
+    holds(1000, without_forks, healthy_containers());
+}
+
+#[test]
+fn containers_with_dead_services_lose_nothing() {
+    holds(400, without_forks, containers_with_dead_services());
+}
+
+/// Plays schedules on all cores, and doesn't end at a failure.
+fn play_many<S: Strategy<Value = Schedule>>(count: u32, schedules: impl Fn() -> S + Sync) -> Tally {
     const PART: usize = 500;
-    let count = number_in("META0_SCHEDULES").unwrap_or(1_000_000) as usize;
+    let count = number_in("META0_SCHEDULES").unwrap_or(count) as usize;
     let tally = Tally::of_parts(count.div_ceil(PART), |part, play| {
-        let all = prop_oneof![
-            12 => healthy(&[3, 3, 3, 5, 2, 1]),
-            4 => with_dead_services(),
-            2 => renumbered(),
-            1 => with_missing_bases(),
-            1 => halfway(),
-        ];
-        let mut runner = runner(0, part);
+        let (all, mut runner) = (schedules(), runner(0, part));
         for _ in 0..PART.min(count - part * PART) {
             play(&all.new_tree(&mut runner).unwrap().current());
         }
     });
     tally.print();
+    tally
+}
+
+#[test]
+#[ignore = "takes many minutes"]
+fn a_million_schedules_lose_nothing() {
+    let tally = play_many(1_000_000, || {
+        prop_oneof![
+            12 => healthy(&[3, 3, 3, 5, 2, 1]),
+            4 => with_dead_services(),
+            2 => renumbered(),
+            1 => with_missing_bases(),
+            1 => halfway(),
+        ]
+    });
     // A fifth of the schedules has dead services.
     tally.assert_within(|excuse| with_restarts(excuse).max(with_deaths(excuse) / 5));
+}
+
+#[test]
+#[ignore = "takes many minutes"]
+fn many_schedules_of_containers_lose_nothing() {
+    let all = || prop_oneof![3 => healthy_containers(), 1 => containers_with_dead_services()];
+    play_many(100_000, all).assert_within(without_forks);
 }
 
 #[test]

@@ -11,6 +11,7 @@
 //! | `replication` | writes and copies |
 //! | `meta0s` | the three meta0 services, of which one can be stale |
 //! | `directory` | links, and what services and proxies remember of the mapping |
+//! | `containers` | the routes of a namespace whose databases are containers, and their indexes |
 //! | `freeze` | services and proxies that hang, and the requests that wait for them |
 //! | `history` | what is recorded for a judge |
 //! | `clients` | reads and writes of clients |
@@ -30,6 +31,7 @@ macro_rules! note {
 }
 
 mod clients;
+mod containers;
 mod database;
 mod directory;
 mod election;
@@ -52,6 +54,7 @@ use std::time::Duration;
 use itertools::Itertools;
 use meta0::{Base, Digits, PrefixMapping};
 
+pub(crate) use self::containers::{RDIRS, Rdir, container_name, container_url};
 pub(crate) use self::database::File;
 pub(crate) use self::freeze::CALLER_TIMEOUT;
 pub(crate) use self::history::{Destruction, Event, Fact, Flaw, Fork, ForkKind, Means};
@@ -114,6 +117,7 @@ pub(crate) struct Namespace {
     pub(crate) has_stopped_clients: bool,
     /// Whether the next copy arrives after the time-out of the proxy.
     pub(crate) delays_a_copy: bool,
+    pub(crate) rdirs: Vec<Rdir>,
     digits: Digits,
     hosts: Vec<Host>,
     /// The services that are neither stopped nor frozen.
@@ -154,6 +158,7 @@ impl Namespace {
             settings,
             events: Vec::new(),
             trace: None,
+            rdirs: Vec::new(),
             digits: mapping.digits(),
             hosts: Vec::new(),
             delays_a_link: false,
@@ -246,6 +251,11 @@ impl Namespace {
         self.databases[base.index()].take_file(service);
         self.databases[base.index()].forget(service);
         self.settle(base.index());
+    }
+
+    /// The file of a base is deleted from a disk. Its service stays in the election, even as the master.
+    pub(crate) fn delete_file_unnoticed(&mut self, base: Base, service: Id) {
+        self.databases[base.index()].take_file(service);
     }
 
     /// The time since the namespace was made.

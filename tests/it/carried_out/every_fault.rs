@@ -1,18 +1,26 @@
-//! For one base of each kind: every fault at every request, then every further fault at every later
+//! For one base or container of each kind: every fault at every request, then every further fault at every later
 //! request. A client writes before each request.
 //!
 //! A run can't be cloned, so each combination is a schedule that is played from its start.
 
 use itertools::Itertools;
 
-use super::schedule::{Incident, Leg, Past, Schedule, Shape, State};
+use super::schedule::{Drain, Incident, Leg, Past, Schedule, Scope, Shape, State};
 use super::tally::{Played, Tally};
 use super::watch::Excuse;
 use crate::namespace::{Flaw, Release};
 
-/// The routes that change a base or the mapping.
-const CHANGES: [&str; 5] =
-    ["admin/set_properties", "admin/copy", "admin/vacuum", "admin/meta0_force", "admin/remove"];
+/// The routes that change a database or its directory.
+const CHANGES: [&str; 8] = [
+    "admin/set_properties",
+    "admin/copy",
+    "admin/vacuum",
+    "admin/meta0_force",
+    "admin/remove",
+    "reference/force",
+    "reference/set_properties",
+    "reference/del_properties",
+];
 
 /// Of a series of requests with one route, such as those of a wait, only the first ones get faults.
 const SERIES: usize = 4;
@@ -42,7 +50,7 @@ fn all_faults(route: &str) -> Vec<Incident> {
 fn delays(route: &str) -> Vec<Incident> {
     match route {
         "admin/copy" => vec![Incident::LateCopy, Incident::LateCopyAndRestarts(3)],
-        "admin/meta0_force" => vec![Incident::LateLink, Incident::PushLost(1)],
+        "admin/meta0_force" | "reference/force" => vec![Incident::LateLink, Incident::PushLost(1)],
         _ => Vec::new(),
     }
 }
@@ -57,8 +65,8 @@ fn main_faults(route: &str) -> Vec<Incident> {
     faults.into_iter().chain(services).chain(delays(route)).collect()
 }
 
-/// One base of each kind, without faults.
-fn kinds(release: Release) -> [Schedule; 9] {
+/// One base or container of each kind, without faults.
+fn kinds(release: Release) -> [Schedule; 13] {
     let moved = Schedule {
         release,
         digits: 1,
@@ -74,7 +82,16 @@ fn kinds(release: Release) -> [Schedule; 9] {
     let shaped = |shape| Schedule { bases: vec![shape], ..moved.clone() };
     let dead = |count| State::Dead { services: (0..count).collect(), legs: usize::MAX };
     let back = Leg { is_back: true, ..Leg::default() };
+    let container = Schedule { drain: Some(Drain::default()), ..moved.clone() };
     [
+        Schedule { replicas: 1, ..container.clone() },
+        Schedule { state: dead(1), ..container.clone() },
+        Schedule {
+            bases: vec![Shape { past: Past::FileLost, ..Shape::default() }],
+            legs: vec![Leg { scope: Scope::Audit, ..Leg::default() }],
+            ..container.clone()
+        },
+        container,
         shaped(Shape { past: Past::Unused, ..Shape::default() }),
         Schedule { replicas: 1, ..moved.clone() },
         shaped(Shape { surplus: 1, is_only_resized: true, ..Shape::default() }),
@@ -110,7 +127,7 @@ fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Pl
             next.legs.last_mut().unwrap().incidents.push((gap, fault));
             // Further faults hit the run that continues.
             if matches!(fault, Incident::Kill) {
-                next.legs.push(Leg { is_back: last.is_back, ..Leg::default() });
+                next.legs.push(Leg { is_back: last.is_back, scope: last.scope, ..Leg::default() });
             }
             extend(&next, deeper, play);
         }

@@ -108,7 +108,7 @@ fn a_change_is_counted_only_when_the_replicas_have_it() {
 
 /// The mark that the namespace shows.
 fn seen_mark(player: &mut Player) -> Option<RunMark> {
-    player.drive(Run::compare_meta0(&options()), &[]).unwrap();
+    player.drive(&mut Run::compare_meta0(&options()), &[]).unwrap();
     player.preview.take().unwrap().mark
 }
 

@@ -162,7 +162,8 @@ pub(super) fn finished(
 
 /// A base has one master, and takes writes through each proxy.
 fn works(namespace: &mut Namespace, base: Base, peers: Set) -> Verdict<()> {
-    let path = format!("/v3.0/NS/admin/status?type=meta1&cid={}", base.cid());
+    let kind = if namespace.settings.has_containers { "meta2" } else { "meta1" };
+    let path = format!("/v3.0/NS/admin/status?type={kind}&cid={}", base.cid());
     let reply = namespace.request(Request { proxy: 0, method: "POST", path: &path, body: "" });
     let answer: Value = serde_json::from_str(&reply.body).unwrap();
     let count = |status: u16| {

@@ -13,16 +13,16 @@ use super::stage::{ADDRESSES, Stage};
 use crate::namespace::{Faults, PROXIES, Set};
 
 /// Long enough for copies and links to end, and for all services to load their prefixes.
-const CALM: Duration = Duration::from_secs(62);
+pub(super) const CALM: Duration = Duration::from_secs(62);
 
 /// The number of times that the operator repeats a command.
-const REPEATS: usize = 5;
+pub(super) const REPEATS: usize = 5;
 
 pub(super) struct Operator<'a> {
     pub(super) player: Player,
-    schedule: &'a Schedule,
+    pub(super) schedule: &'a Schedule,
     /// The dead services that have not returned.
-    dead: Set,
+    pub(super) dead: Set,
     /// The requests of the last leg that was played.
     pub(super) routes: Vec<String>,
 }
@@ -37,7 +37,11 @@ impl<'a> Operator<'a> {
 
     /// Plays the schedule. A loss is reported before a request that only broke its condition.
     pub(super) fn play(&mut self) -> Verdict<()> {
-        match (self.play_plans(), self.player.watch.risk.take()) {
+        let verdict = match self.schedule.drain {
+            Some(drain) => self.play_drain(drain),
+            None => self.play_plans(),
+        };
+        match (verdict, self.player.watch.risk.take()) {
             (Err(Breach { rule, details }), Some(risk)) => {
                 fail(rule, format!("{details}\nbefore that, {}: {}", risk.rule, risk.details))
             }
@@ -117,16 +121,16 @@ impl<'a> Operator<'a> {
         if let Some(seconds) = self.schedule.patience {
             options = options.patience(Duration::from_secs(seconds.into()));
         }
-        let run = match leg.scope {
+        let mut run = match leg.scope {
             Scope::Whole => Run::new(plan, &options),
             Scope::Wave(wave) => Run::new(plan, &options.wave(wave % plan.waves().len().max(1))),
             Scope::Settle => Run::new(plan, &options.settle(true)),
             Scope::Audit => Run::audit(plan.digits(), namespace.listed(), &options.back(false)),
         };
-        self.player.drive(run, &leg.incidents)
+        self.player.drive(&mut run, &leg.incidents)
     }
 
-    fn options(&self, is_back: bool) -> RunOptions {
+    pub(super) fn options(&self, is_back: bool) -> RunOptions {
         let Schedule { jobs, batch, allows_changed, .. } = *self.schedule;
         let options = RunOptions::new("NS").proxies(PROXIES).jobs(jobs).batch(batch);
         let mark = RunMark::new("plan", "here", self.player.stage.namespace.now().as_secs());
@@ -145,7 +149,7 @@ impl<'a> Operator<'a> {
         }
     }
 
-    fn stop_clients(&mut self, are_stopped: bool) {
+    pub(super) fn stop_clients(&mut self, are_stopped: bool) {
         self.player.stage.namespace.has_stopped_clients = are_stopped;
         self.player.writes = if are_stopped { 0 } else { self.schedule.writes };
     }
@@ -167,7 +171,7 @@ impl<'a> Operator<'a> {
     }
 
     /// The number of services that may be down at once, beside the dead ones.
-    fn most_down(&self) -> usize {
+    pub(super) fn most_down(&self) -> usize {
         let Stage { subjects, dead, .. } = &self.player.stage;
         let sizes = subjects.iter().flat_map(|subject| [subject.old.len(), subject.new.len()]);
         let spare = (sizes.filter(|size| *size > 0).min().unwrap_or(1) - 1) / 2;
@@ -180,13 +184,13 @@ impl<'a> Operator<'a> {
         }
     }
 
-    fn start(&mut self, services: Set) {
+    pub(super) fn start(&mut self, services: Set) {
         self.dead = self.dead - services;
         services.iter().for_each(|service| self.player.stage.namespace.start(ADDRESSES[service]));
     }
 
     /// Restarts the services that jam an election. Returns whether there were some.
-    fn restart_jamming(&mut self) -> bool {
+    pub(super) fn restart_jamming(&mut self) -> bool {
         let Stage { namespace, subjects, .. } = &mut self.player.stage;
         let jamming = subjects.iter().fold(Set::EMPTY, |all, it| all | namespace.jamming(it.base));
         (jamming & namespace.up()).iter().for_each(|service| namespace.restart(service));

@@ -69,9 +69,30 @@ struct Fate {
     instead: Option<Phase>,
 }
 
+/// A run on bases, or on containers.
+pub(super) trait Procedure {
+    fn next(&mut self, now: Duration) -> Next;
+    fn answer(&mut self, call: &Call, answer: Answer);
+    fn stop(&mut self);
+}
+
+impl Procedure for Run {
+    fn next(&mut self, now: Duration) -> Next {
+        self.next(now)
+    }
+
+    fn answer(&mut self, call: &Call, answer: Answer) {
+        self.answer(call, answer);
+    }
+
+    fn stop(&mut self) {
+        self.stop();
+    }
+}
+
 /// A run, and what is to happen to it.
-struct Attempt {
-    run: Run,
+struct Attempt<'a> {
+    run: &'a mut dyn Procedure,
     flights: Vec<Flight>,
     /// With the number of requests that precede each, counted from the one before.
     incidents: VecDeque<(usize, Incident)>,
@@ -103,13 +124,13 @@ impl Player {
         options: &RunOptions,
         incidents: &[(usize, Incident)],
     ) -> Verdict<Option<Outcome>> {
-        self.drive(Run::new(&self.stage.plan, options), incidents)
+        self.drive(&mut Run::new(&self.stage.plan, options), incidents)
     }
 
     /// Plays one run. Returns nothing if it is killed.
     pub(super) fn drive(
         &mut self,
-        run: Run,
+        run: &mut dyn Procedure,
         incidents: &[(usize, Incident)],
     ) -> Verdict<Option<Outcome>> {
         let outcome = self.attempt(run, incidents);
@@ -118,7 +139,11 @@ impl Player {
         outcome
     }
 
-    fn attempt(&mut self, run: Run, incidents: &[(usize, Incident)]) -> Verdict<Option<Outcome>> {
+    fn attempt(
+        &mut self,
+        run: &mut dyn Procedure,
+        incidents: &[(usize, Incident)],
+    ) -> Verdict<Option<Outcome>> {
         let (start, number) = (self.stage.namespace.now(), self.stage.namespace.begin_run());
         let mut attempt = Attempt {
             run,
@@ -157,7 +182,7 @@ impl Player {
     }
 
     /// Lets time pass until the run gets an answer, or until `end`.
-    fn wait(&mut self, attempt: &mut Attempt, end: Duration) -> Verdict<()> {
+    fn wait(&mut self, attempt: &mut Attempt<'_>, end: Duration) -> Verdict<()> {
         while !attempt.is_killed {
             let flights = attempt.flights.iter().enumerate();
             let next = flights.map(|(place, flight)| (flight.until, place)).min();
@@ -211,7 +236,7 @@ impl Player {
     }
 
     /// A request arrives at its proxy, after the incidents that are due.
-    fn deliver(&mut self, attempt: &mut Attempt, call: Call) -> Verdict<()> {
+    fn deliver(&mut self, attempt: &mut Attempt<'_>, call: Call) -> Verdict<()> {
         let is_silent = self.silent_proxy == Some(call.proxy());
         let mut fate = Fate { arrives: !is_silent, instead: None };
         while let Some(&(0, incident)) = attempt.incidents.front() {
@@ -290,7 +315,10 @@ impl Player {
             _ => call.body(),
         };
         let body = body.as_deref().unwrap_or_default();
-        let request = Request { proxy: call.proxy(), method: call.method(), path, body };
+        let rdir =
+            self.stage.namespace.rdirs.iter().position(|it| Some(&*it.address) == call.rdir());
+        let proxy = rdir.map_or(call.proxy(), |rdir| PROXIES + rdir);
+        let request = Request { proxy, method: call.method(), path, body };
         if let Some(sent) = &mut self.sent {
             sent.push([request.method, request.path, body].map(str::to_owned));
         }

@@ -42,6 +42,23 @@ pub(super) struct Schedule {
     /// Whether the dead services return one at a time, and the operator repeats the command.
     pub(super) returns_singly: bool,
     pub(super) sequel: Option<Sequel>,
+    /// If it is set, the databases are containers, and this takes the place of the plan.
+    pub(super) drain: Option<Drain>,
+}
+
+/// A move of all containers off a service. Services are given by their number.
+///
+/// A leg that goes back drains the `other` service instead, and one that settles drains both at
+/// once. An audit is a rebuild.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Drain {
+    pub(super) from: usize,
+    pub(super) other: usize,
+    /// Whether the last service is the receiver. If not, the namespace chooses.
+    pub(super) has_receiver: bool,
+    /// Whether the operator names the containers. If not, the index lists them.
+    pub(super) is_named: bool,
 }
 
 /// A second plan. The dead services of the first one return, and others die.
@@ -222,6 +239,25 @@ pub(super) fn schedules(
             ..habits
         }
     })
+}
+
+/// The same for containers. A container has a file from its start.
+pub(super) fn drains(
+    replicas: &'static [usize],
+    states: impl Strategy<Value = State>,
+) -> impl Strategy<Value = Schedule> {
+    let drain = (0..3_usize, 1..4_usize, any::<bool>(), any::<bool>());
+    (schedules(replicas, states), drain).prop_map(
+        |(mut schedule, (from, gap, has_receiver, is_named))| {
+            for shape in schedule.bases.iter_mut().filter(|shape| shape.past == Past::Unused) {
+                shape.past = Past::Written;
+            }
+            // Otherwise few containers would be on the service.
+            schedule.bases.iter_mut().for_each(|shape| shape.first = shape.first.min(from));
+            let drain = Some(Drain { from, other: from + gap, has_receiver, is_named });
+            Schedule { digits: 1, has_whole_links: false, sequel: None, drain, ..schedule }
+        },
+    )
 }
 
 /// Schedules that have only the options of the runs, and what the operator does.

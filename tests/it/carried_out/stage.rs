@@ -1,5 +1,7 @@
 //! The namespace and the plan of a schedule, as they are when the first run begins.
 
+use std::time::Duration;
+
 use itertools::Itertools;
 use meta0::{Base, Digits, Plan, PrefixMapping, Service, Topology};
 use serde_json::json;
@@ -64,13 +66,19 @@ impl Stage {
                 before.assign_services(base, names(row)).unwrap();
             }
         }
-        let settings = Settings {
+        let mut settings = Settings {
             seed: schedule.seed.into(),
             release: schedule.release,
             has_short_links: !schedule.has_whole_links,
             ..Settings::default()
         };
+        if schedule.drain.is_some() {
+            (settings.has_containers, settings.link_time) = (true, Duration::from_millis(35));
+        }
         let mut namespace = Namespace::new(&ADDRESSES[..schedule.services()], &before, settings);
+        if schedule.drain.is_some() {
+            namespace.fill_indexes(&subjects.iter().map(|subject| subject.base).collect_vec());
+        }
         namespace.trace = has_trace.then(String::new);
         let plan = plan(schedule, &before, &subjects, dead);
         let mut stage = Self { namespace, plan, subjects, dead };

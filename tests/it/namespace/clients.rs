@@ -51,7 +51,7 @@ impl Namespace {
         let service = peers.into_iter().find(|peer| self.up.has(*peer) && self.seems_up(*peer));
         let result = service.map_or(Err(503), |service| request(self, service));
         let is_stale = service.is_none() || matches!(result, Err(431 | 450));
-        if is_stale && self.settings.release == Release::Master {
+        if is_stale && (self.settings.release == Release::Master || self.settings.has_containers) {
             self.decache(proxy, base, prefix);
         }
         result

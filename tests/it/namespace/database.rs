@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::PROXIES;
+use super::containers::Reference;
 use super::set::{Id, Set};
 use super::writes::Writes;
 
@@ -69,6 +70,8 @@ pub(super) struct Member {
     pub(super) awaited_until: Duration,
     /// A former master that it follows until it leaves.
     pub(super) follows: Option<Id>,
+    /// The row of a container, as the service has read it last.
+    pub(super) resolved: Set,
 }
 
 /// A node of an expired session. Only its service deletes it, when it joins again or restarts.
@@ -117,6 +120,7 @@ pub(super) struct Database {
     /// The writes that a slave has kept, although their master rolled them back.
     pub(super) rolled_back: Writes,
     pub(super) orphan: Option<Orphan>,
+    pub(super) reference: Reference,
 }
 
 impl Database {
@@ -132,6 +136,7 @@ impl Database {
             attempts: 0,
             rolled_back: Writes::NONE,
             orphan: None,
+            reference: Reference::default(),
             linked_by: 0,
             agreed: Set::EMPTY,
             before_empty: Set::EMPTY,

@@ -82,6 +82,11 @@ impl Namespace {
         let Some(rows) = self.read_rows(body) else {
             return Reply::error(400, 400, "Invalid JSON");
         };
+        self.start_link_of(rows)
+    }
+
+    /// Begins a link of some rows, by the index of their base.
+    pub(super) fn start_link_of(&mut self, rows: Vec<(usize, Set)>) -> Reply {
         let late = self.serving.late;
         if late.is_none() {
             for &(base, new) in &rows {
@@ -180,12 +185,16 @@ impl Namespace {
             if let Work::Link(Link { rows, undone, begins_at, .. }) = &mut job.work
                 && *begins_at <= self.now
                 && !old.is_empty()
+                && !self.settings.has_containers
                 && rows.iter().chain(&*undone).all(|(other, _)| *other != base)
             {
                 undone.push((base, old));
             }
         }
-        if let Err(place) = self.linked.binary_search(&base) {
+        // A meta2 service has no list of its containers to load.
+        if self.settings.has_containers {
+            self.databases[base].loaded = (0..Set::CAPACITY).collect();
+        } else if let Err(place) = self.linked.binary_search(&base) {
             self.linked.insert(place, base);
         }
         let database = &self.databases[base];
@@ -229,7 +238,8 @@ impl Namespace {
     }
 
     fn remembered(&mut self, proxy: usize, base: usize, prefix: Prefix) -> &mut Remembered {
-        let place = if self.digits.siblings() == 1 { 0 } else { prefix as usize };
+        let is_one = self.digits.siblings() == 1 || self.settings.has_containers;
+        let place = if is_one { 0 } else { prefix as usize };
         &mut self.databases[base].remembered[proxy][place]
     }
 

@@ -94,8 +94,13 @@ impl Namespace {
     fn look_up_peers(&mut self, base: usize, service: Id) -> Option<Set> {
         let stored = self.databases[base].file(service).map(|file| file.peers);
         let row = self.told_row(base);
+        let member = self.databases[base].member(service);
         match stored {
             Some(stored) if stored.has(service) => return Some(stored),
+            None | Some(Set::EMPTY) if member.resolved.has(service) => {
+                return Some(member.resolved);
+            }
+            _ if self.settings.has_containers => member.resolved = row,
             None | Some(Set::EMPTY) if row.has(service) => {}
             _ => self.reload_soon(service),
         }

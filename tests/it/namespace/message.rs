@@ -32,12 +32,12 @@ impl<'a> Request<'a> {
         let mut pairs = self.path.split_once('?')?.1.split('&');
         let value = pairs.find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))?;
         let mut parts = value.split('%');
-        let mut decoded = parts.next()?.replace('+', " ");
+        let mut decoded = parts.next()?.replace('+', " ").into_bytes();
         for part in parts {
-            decoded.push(char::from(u8::from_str_radix(part.get(..2)?, 16).ok()?));
-            decoded.push_str(&part[2..].replace('+', " "));
+            decoded.push(u8::from_str_radix(part.get(..2)?, 16).ok()?);
+            decoded.extend(part[2..].replace('+', " ").bytes());
         }
-        Some(decoded)
+        String::from_utf8(decoded).ok()
     }
 }
 

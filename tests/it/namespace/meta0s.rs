@@ -14,7 +14,7 @@ use super::message::{Reply, Request};
 use super::set::Set;
 use super::settings::Release;
 
-const META0S: [&str; 3] = ["m0:1", "m1:1", "m2:1"];
+pub(super) const META0S: [&str; 3] = ["m0:1", "m1:1", "m2:1"];
 
 /// The time that a proxy waits for a meta0 that hangs.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -181,7 +181,9 @@ impl Namespace {
     pub(super) fn about_meta0(&mut self, request: Request<'_>) -> Reply {
         let named = match request.parameter("service_id") {
             Some(named) => named,
-            None if self.settings.release == Release::Master => META0S.join(","),
+            None if self.settings.release == Release::Master || self.settings.has_containers => {
+                META0S.join(",")
+            }
             // Older proxies ask no service.
             None if request.route() == "admin/get_properties" => {
                 return Reply::new(200, r#"{"properties":{},"system":{}}"#.to_owned());

@@ -45,6 +45,9 @@ impl Namespace {
                 file.spelling.as_deref().map_or_else(|| self.addresses(file.peers), str::to_owned);
             write!(system, r#""sys.peers":"{peers}","#).unwrap();
         }
+        if self.settings.has_containers && !file.writes.is_empty() {
+            system.push_str(r#""sys.m2.init":"1","#);
+        }
         let (user, admin, users) = (user.join(","), file.admin, file.users);
         Said::done(format!(
             "{{\"properties\":{{{user}}},\"system\":{{{system}\"sys.type\":\"meta1\",\

@@ -86,6 +86,11 @@ impl Namespace {
     }
 
     fn route(&mut self, request: Request<'_>) -> Reply {
+        if self.settings.has_containers
+            && let Some(reply) = self.container_route(request)
+        {
+            return reply;
+        }
         let route = request.route();
         let needs_name = ["admin/", "conscience/", "reference/"].map(|it| route.starts_with(it));
         if needs_name.contains(&true) != request.path.starts_with("/v3.0/NS/") {
@@ -196,7 +201,8 @@ impl Namespace {
         let Some(base) = self.base_of(request) else {
             return Reply::error(400, 400, "Invalid oio url");
         };
-        if route != "reference/show" && !request.path.contains("type=meta1") {
+        let kind = if self.settings.has_containers { "type=meta2" } else { "type=meta1" };
+        if route != "reference/show" && !request.path.contains(kind) {
             return Reply::error(400, 400, "No service type");
         }
         let parameter = request.parameter("service_id").filter(|_| match route {

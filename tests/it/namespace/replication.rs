@@ -232,6 +232,7 @@ impl Namespace {
             return false;
         }
         self.destroy(base, service, None, Means::Removal);
+        self.databases[base].member(service).resolved = Set::EMPTY;
         self.leave(base, service);
         true
     }

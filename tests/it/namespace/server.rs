@@ -1,4 +1,4 @@
-//! The namespace behind HTTP: one loopback port for each proxy.
+//! The namespace behind HTTP: one loopback port for each proxy and each rdir service.
 //!
 //! A thread serves each connection, since a client keeps some open while it waits on others. The
 //! time of the namespace follows the clock.
@@ -51,6 +51,7 @@ impl Server {
         settings.lists_all_prefixes = true;
         (settings.link_time, settings.election_timeout) = (link_time, link_time);
         settings.copy_time = link_time / 10;
+        let ports = PROXIES + namespace.rdirs.len();
         let shared = Arc::new(Shared {
             namespace: Mutex::new(namespace),
             clock: Mutex::new(Instant::now()),
@@ -61,10 +62,13 @@ impl Server {
         let proxy = |proxy| {
             let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
             let address = listener.local_addr().expect("a port");
+            if let Some(rdir) = usize::checked_sub(proxy, PROXIES) {
+                shared.namespace().rdirs[rdir].address = address.to_string();
+            }
             let shared = Arc::clone(&shared);
             (address, thread::spawn(move || Shared::accept(&shared, &listener, proxy)))
         };
-        Self { proxies: (0..PROXIES).map(proxy).collect(), shared: Arc::clone(&shared) }
+        Self { proxies: (0..ports).map(proxy).collect(), shared: Arc::clone(&shared) }
     }
 
     /// Where a proxy listens: `127.0.0.1:PORT`.

@@ -47,12 +47,15 @@ impl Release {
 }
 
 #[derive(Debug, Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "each varies by itself")]
 pub(crate) struct Settings {
     pub(crate) seed: u64,
     pub(crate) release: Release,
     /// The release that the services report, if it is not `release`.
     pub(crate) reported_release: Option<Release>,
     pub(crate) has_replication: bool,
+    /// Whether the databases are containers.
+    pub(crate) has_containers: bool,
     /// Whether `meta0_list` has all prefixes, or only the first one of each base.
     pub(crate) lists_all_prefixes: bool,
     /// Whether a link has only the first prefix of each base, which saves time.
@@ -75,6 +78,7 @@ impl Default for Settings {
             release: Release::Master,
             reported_release: None,
             has_replication: true,
+            has_containers: false,
             lists_all_prefixes: false,
             has_short_links: false,
             link_time: Duration::from_millis(3500),

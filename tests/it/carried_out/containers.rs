@@ -1,0 +1,341 @@
+//! Single runs on containers: what is left alone, indexes, and half-changed containers.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use itertools::Itertools;
+use meta0::meta2::{ContainerOutcome as Outcome, Handled, Maintenance, Operation};
+use meta0::{Base, Hindrance, RunError, RunReport};
+
+use super::draining::Runs;
+use super::examples::options;
+use super::player::Player;
+use super::schedule::{Drain, Incident, Schedule, Shape};
+use super::stage::{Stage, Subject};
+use crate::namespace::{Namespace, RDIRS, Request, Set, container_url};
+use crate::notation::digits;
+
+/// All 16 containers are on `a`, `b` and `c`, and the first `used` have a write and are indexed.
+fn player(used: usize) -> Player {
+    let (bases, drain) = (vec![Shape::default()], Some(Drain::default()));
+    let schedule = Schedule { digits: 1, replicas: 3, bases, drain, ..Schedule::default() };
+    let mut stage = Stage::new(&schedule, false);
+    let bases = (0..used).map(base).collect_vec();
+    stage.subjects = (0..16).map(|it| Subject { base: base(it), ..stage.subjects[0] }).collect();
+    for base in &bases {
+        stage.namespace.write(0, *base).unwrap();
+    }
+    stage.namespace.fill_indexes(&bases);
+    Player::new(stage, 0)
+}
+
+fn base(index: usize) -> Base {
+    digits(1).base(index).unwrap()
+}
+
+fn send(namespace: &mut Namespace, route: &str, base: Base, body: &str) {
+    let path = &format!("/v3.0/NS/admin/{route}?type=meta2&cid={}", base.cid());
+    assert!(namespace.request(Request { proxy: 0, method: "POST", path, body }).http < 300);
+}
+
+fn maintenance(operation: Operation) -> Maintenance {
+    Maintenance::new(operation, &options(), 0)
+}
+
+fn moving(from: &str, to: Option<&str>) -> Maintenance {
+    maintenance(Operation::Move { from: from.to_owned(), to: to.map(str::to_owned) })
+}
+
+fn of(run: Maintenance, indexes: impl IntoIterator<Item = usize>) -> Maintenance {
+    run.of(indexes.into_iter().map(|it| base(it).cid().parse().unwrap()).collect_vec())
+}
+
+/// The result of a run, and the containers in the order of their IDs.
+fn play(player: &mut Player, run: Maintenance) -> (Result<RunReport, RunError>, Vec<Handled>) {
+    let mut runs = Runs::of([run]);
+    let result = player.drive(&mut runs, &[]).unwrap().unwrap();
+    assert!(player.watch.risk.is_none(), "{:?}", player.watch.risk);
+    (result, runs.handled.into_iter().sorted_by_key(|it| it.container.clone()).collect())
+}
+
+fn outcomes(player: &mut Player, run: Maintenance) -> Vec<Outcome> {
+    play(player, run).1.into_iter().map(|handled| handled.outcome).collect()
+}
+
+fn moved(to: &str) -> Outcome {
+    Outcome::Moved { to: Some(to.to_owned()) }
+}
+
+/// The number of requests of an undisturbed move of one container, before its first one to a route.
+fn requests_before(route: &str) -> usize {
+    let mut player = player(1);
+    outcomes(&mut player, moving("a:1", Some("d:1")));
+    player.routes.iter().position(|it| it == route).unwrap()
+}
+
+#[test]
+fn all_pages_of_all_replicas_of_an_index_are_moved_while_their_entries_go() {
+    for jobs in [1, 8] {
+        let mut player = player(16);
+        for (rdir, base) in [(0, base(0)), (0, base(7)), (1, base(8)), (1, base(15))] {
+            let index = player.stage.namespace.rdirs[rdir].indexes.get_mut("a:1").unwrap();
+            index.remove(&container_url(base));
+        }
+        let operation = Operation::Move { from: "a:1".to_owned(), to: None };
+        let run = Maintenance::new(operation, &options().jobs(jobs).batch(1), 0);
+        let report = play(&mut player, run).0.unwrap();
+        assert!(report.is_complete() && report.done == 16, "{report:?}");
+        let namespace = &mut player.stage.namespace;
+        for base in digits(1).bases() {
+            let row = namespace.row(base);
+            assert!(!row.has(0) && row.len() == 3 && namespace.holders(base) == row);
+            assert!((0..RDIRS).all(|rdir| namespace.indexed(rdir, base) == row));
+            assert!(namespace.reference(base).properties.is_empty());
+        }
+    }
+}
+
+#[test]
+fn what_is_not_supported_is_left_alone_and_named() {
+    let mut player = player(6);
+    let namespace = &mut player.stage.namespace;
+    let sharded = ["shards\":\"2", "sharding.root\":\"AB", "sharding.state\":\"1"];
+    for (index, property) in sharded.into_iter().enumerate() {
+        let body = format!(r#"{{"system":{{"sys.m2.{property}"}}}}"#);
+        send(namespace, "set_properties", base(index), &body);
+    }
+    namespace.reference(base(3)).has_second_sequence = true;
+    namespace.reference(base(4)).is_deleted = true;
+    // The election creates empty files.
+    send(namespace, "status", base(6), "");
+    let state = |namespace: &Namespace| (0..8).map(|it| namespace.describe(base(it))).collect_vec();
+    let before = state(namespace);
+    assert_eq!(
+        outcomes(&mut player, of(moving("a:1", Some("d:1")), [0, 1, 2, 3, 4, 6, 7])),
+        [
+            Outcome::Sharded,
+            Outcome::Sharded,
+            Outcome::Sharded,
+            Outcome::OtherSequence,
+            Outcome::Orphan,
+            Outcome::Uninitialized,
+            Outcome::Lost,
+        ]
+    );
+    assert_eq!(outcomes(&mut player, of(moving("a:1", Some("b:1")), [5])), [Outcome::OnReceiver]);
+    assert_eq!(state(&player.stage.namespace), before);
+}
+
+#[test]
+fn a_container_without_a_quorum_or_a_receiver_stays_as_it_is() {
+    for (down, outcome) in
+        [(&["a:1", "b:1"][..], "stuck"), (&["d:1", "e:1", "f:1", "g:1"], "no_receiver")]
+    {
+        let mut player = player(1);
+        for address in down {
+            player.stage.namespace.stop(address);
+        }
+        let before = player.stage.namespace.describe(base(0));
+        let (_, handled) = play(&mut player, moving("a:1", None));
+        assert_eq!(serde_json::to_value(&handled[0]).unwrap()["outcome"], outcome);
+        assert_eq!(player.stage.namespace.describe(base(0)), before);
+        assert!(player.stage.namespace.indexed(0, base(0)).has(0));
+    }
+}
+
+#[test]
+fn a_killed_move_keeps_its_receiver_and_keeps_other_moves_away() {
+    let mut player = player(1);
+    let kill = [(requests_before("reference/force") + 1, Incident::Kill)];
+    assert_eq!(player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &kill).unwrap(), None);
+    assert_eq!(
+        outcomes(&mut player, moving("b:1", None)),
+        [Outcome::Busy { from: "a:1".to_owned() }]
+    );
+    let start = player.stage.namespace.now();
+    assert_eq!(outcomes(&mut player, moving("a:1", Some("e:1"))), [moved("d:1")]);
+    assert!(player.stage.namespace.now() >= start + Duration::from_secs(65));
+    assert_eq!(outcomes(&mut player, moving("b:1", Some("e:1"))), [moved("e:1")]);
+}
+
+#[test]
+fn a_peer_that_dies_during_a_move_can_be_replaced() {
+    let mut player = player(1);
+    let kill = [(requests_before("reference/force") + 1, Incident::Kill)];
+    player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &kill).unwrap();
+    player.stage.namespace.stop("b:1");
+    let stuck = outcomes(&mut player, moving("a:1", None));
+    assert!(matches!(stuck[..], [Outcome::Stuck { half_changed: true, .. }]), "{stuck:?}");
+    // This run is stopped after it has taken over the mark of the other.
+    player.drive(&mut Runs::of([moving("b:1", None)]), &[(45, Incident::Stop)]).unwrap();
+    assert!(player.stage.namespace.reference(base(0)).properties.keys().eq(["meta0.move.b:1"]));
+    assert_eq!(outcomes(&mut player, moving("b:1", None)), [Outcome::Moved { to: None }]);
+    assert_eq!(outcomes(&mut player, moving("a:1", Some("e:1"))), [moved("e:1")]);
+    let namespace = &player.stage.namespace;
+    assert_eq!(namespace.addresses(namespace.row(base(0))), "c:1,d:1,e:1");
+    assert_eq!(namespace.indexed(0, base(0)), namespace.row(base(0)));
+}
+
+#[test]
+fn a_container_that_is_deleted_during_its_move_gets_no_link() {
+    let mut player = player(1);
+    let incidents = [(requests_before("admin/copy"), Incident::Kill)];
+    player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &incidents).unwrap();
+    let namespace = &mut player.stage.namespace;
+    namespace.reference(base(0)).is_deleted = true;
+    send(namespace, "leave", base(0), "");
+    (0..3).for_each(|service| namespace.delete_file_unnoticed(base(0), service));
+    assert_eq!(outcomes(&mut player, moving("a:1", None)), [Outcome::Deleted]);
+    assert!(!player.routes.iter().any(|route| route == "reference/force"));
+    assert!(!player.stage.namespace.indexed(0, base(0)).has(0));
+}
+
+#[test]
+fn a_rebuild_fetches_missing_files_and_creates_none_for_a_lost_container() {
+    let mut player = player(5);
+    let namespace = &mut player.stage.namespace;
+    send(namespace, "copy", base(4), r#"{"from":"a:1","to":"g:1"}"#);
+    for (index, lost) in [1, 2, 3, 3].into_iter().enumerate() {
+        send(namespace, "leave", base(index + 1), "");
+        ["a:1", "b:1", "c:1"][..lost]
+            .iter()
+            .for_each(|it| namespace.delete_file(base(index + 1), it));
+    }
+    let rebuilt = |services: &[&str]| Outcome::Rebuilt {
+        services: services.iter().map(|&it| it.into()).collect(),
+    };
+    let expected = [
+        Outcome::Intact,
+        rebuilt(&["a:1"]),
+        rebuilt(&["a:1", "b:1"]),
+        Outcome::Lost,
+        Hindrance::Stranded.into(),
+    ];
+    for (is_dry, holders) in [(true, [3, 2, 1, 0, 1]), (false, [3, 3, 3, 0, 1])] {
+        let run = maintenance(Operation::Rebuild { service: Some("a:1".to_owned()) });
+        assert_eq!(outcomes(&mut player, run.dry_run(is_dry)), expected);
+        assert_eq!(
+            [0, 1, 2, 3, 4].map(|it| player.stage.namespace.holders(base(it)).len()),
+            holders
+        );
+    }
+    assert!((0..3).all(|it| player.stage.namespace.lost(base(it)) == 0));
+}
+
+#[test]
+fn an_index_gets_what_belongs_there_and_loses_entries_only_on_request() {
+    let mut player = player(3);
+    outcomes(&mut player, of(moving("a:1", Some("d:1")), [1]));
+    let namespace = &mut player.stage.namespace;
+    namespace.reference(base(2)).is_deleted = true;
+    namespace.rdirs[0].indexes.remove("a:1");
+    namespace.rdirs[1]
+        .indexes
+        .get_mut("a:1")
+        .unwrap()
+        .insert(container_url(base(1)), base(1).cid());
+    for remove_stray in [false, true] {
+        let run =
+            of(maintenance(Operation::Index { service: "a:1".to_owned(), remove_stray }), 0..3);
+        assert_eq!(outcomes(&mut player, run), [Outcome::Indexed, Outcome::Stray, Outcome::Orphan]);
+        let has = |rdir, index| player.stage.namespace.indexed(rdir, base(index)).has(0);
+        assert_eq!([has(0, 0), has(1, 1), has(1, 2)], [true, !remove_stray, !remove_stray]);
+    }
+}
+
+#[test]
+fn a_rate_spreads_the_containers_over_time() {
+    let mut player = player(16);
+    let run = maintenance(Operation::Index { service: "a:1".to_owned(), remove_stray: false });
+    assert_eq!(outcomes(&mut player, run.rate(NonZeroU32::new(2).unwrap())).len(), 16);
+    assert_eq!(player.stage.namespace.now().as_secs(), 7);
+}
+
+#[test]
+fn a_dry_run_only_reads() {
+    let mut player = player(3);
+    assert_eq!(
+        outcomes(&mut player, moving("a:1", Some("d:1")).dry_run(true)),
+        vec![moved("d:1"); 3]
+    );
+    let reads = ["config", "list", "show", "info", "fetch", "has", "get_properties"];
+    assert!(
+        player.routes.iter().all(|it| reads.iter().any(|end| it.ends_with(end))),
+        "{:?}",
+        player.routes
+    );
+}
+
+#[test]
+fn an_unknown_service_and_a_missing_index_are_refused() {
+    let mut player = player(1);
+    for run in [moving("x:1", None), moving("a:1", Some("x:1"))] {
+        assert!(matches!(play(&mut player, run).0, Err(RunError::NoSuchService { .. })));
+    }
+    player.stage.namespace.rdirs.iter_mut().for_each(|rdir| rdir.indexes.clear());
+    assert!(matches!(play(&mut player, moving("a:1", None)).0, Err(RunError::NoIndex { .. })));
+    assert_eq!(player.stage.namespace.holders(base(0)), (0..3).collect::<Set>());
+}
+
+#[test]
+fn a_master_whose_file_is_deleted_gives_way_and_fetches_it() {
+    let mut player = player(1);
+    let namespace = &mut player.stage.namespace;
+    namespace.delete_file_unnoticed(base(0), namespace.master(base(0)).unwrap());
+    let run = maintenance(Operation::Rebuild { service: Some("a:1".to_owned()) });
+    assert!(matches!(outcomes(&mut player, run)[..], [Outcome::Rebuilt { .. }]));
+    let namespace = &player.stage.namespace;
+    assert!(
+        (0..3).all(
+            |it| namespace.file(base(0), it).unwrap().writes == namespace.acknowledged(base(0))
+        )
+    );
+}
+
+#[test]
+fn an_empty_file_that_a_failed_fetch_has_left_is_not_intact() {
+    let mut player = player(1);
+    let namespace = &mut player.stage.namespace;
+    namespace.settings.faults.failed_fetches = 100;
+    namespace.delete_file(base(0), "c:1");
+    send(namespace, "status", base(0), "");
+    namespace.settings.faults.failed_fetches = 0;
+    assert!(namespace.file(base(0), 2).unwrap().writes.is_empty());
+    let run = maintenance(Operation::Rebuild { service: Some("a:1".to_owned()) });
+    assert_eq!(outcomes(&mut player, run), [Outcome::Rebuilt { services: vec!["c:1".to_owned()] }]);
+    assert_eq!(player.stage.namespace.on_disks(base(0), Set::of(2)).len(), 1);
+}
+
+#[test]
+fn a_service_whose_old_file_is_being_removed_receives_no_copy() {
+    let mut player = player(1);
+    send(&mut player.stage.namespace, "copy", base(0), r#"{"from":"a:1","to":"d:1"}"#);
+    // The removal waits for late requests, so the move begins meanwhile.
+    let runs = [
+        of(moving("d:1", None), [0]),
+        of(moving("a:1", Some("d:1")), [1, 1, 0]).rate(NonZeroU32::MIN),
+    ];
+    let mut runs = Runs::of(runs);
+    player.drive(&mut runs, &[]).unwrap();
+    let own = runs.handled.into_iter().filter(|it| it.container == base(0).cid());
+    let busy = Outcome::Busy { from: "d:1".to_owned() };
+    assert_eq!(own.map(|it| it.outcome).collect_vec(), [busy, Outcome::Cleared]);
+}
+
+#[test]
+fn a_stale_replica_of_the_base_hides_no_service_of_a_container() {
+    for seed in 0..20 {
+        let mut player = player(1);
+        player.stage.namespace.drop_a_push(1);
+        let path = &format!("/v3.0/NS/reference/force?cid={}&type=meta2&replace=1", base(0).cid());
+        let namespace = &mut player.stage.namespace;
+        send(namespace, "set_properties", base(0), r#"{"system":{"sys.peers":"a:1,b:1,c:1,d:1"}}"#);
+        let body = r#"{"seq":1,"host":"a:1,b:1,c:1,d:1"}"#;
+        namespace.request(Request { proxy: 0, method: "POST", path, body });
+        assert!(namespace.is_stale(base(0)));
+        // Each read draws another replica.
+        (0..seed).for_each(|_| _ = namespace.read(0, base(0)));
+        let operation = Operation::Index { service: "d:1".to_owned(), remove_stray: true };
+        assert_eq!(outcomes(&mut player, of(maintenance(operation), [0])), [Outcome::Indexed]);
+    }
+}

@@ -1,0 +1,220 @@
+//! The operator of a schedule with containers. It drains a service, and follows the hints of the
+//! program. The requests are judged as those for bases.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+use meta0::meta2::{
+    Container, ContainerOutcome as Outcome, Event, Handled, Maintenance, Operation,
+};
+use meta0::{Answer, Call, Hindrance, Next, Preview, RunReport};
+
+use super::judge::{self, Verdict, Way, fail};
+use super::operator::{CALM, Operator, REPEATS};
+use super::player::Procedure;
+use super::schedule::{Drain, Incident, Leg, Scope, State};
+use super::stage::{ADDRESSES, Stage, Subject};
+use crate::namespace::{Faults, Id, RDIRS, Set, container_name};
+
+/// Runs on containers that work at the same time, and what they have told.
+pub(super) struct Runs {
+    runs: Vec<Maintenance>,
+    pub(super) handled: Vec<Handled>,
+    /// The services that were down at the start.
+    down: Vec<String>,
+}
+
+impl Runs {
+    pub(super) fn of(runs: impl IntoIterator<Item = Maintenance>) -> Self {
+        Self { runs: Vec::from_iter(runs), handled: Vec::new(), down: Vec::new() }
+    }
+}
+
+impl Procedure for Runs {
+    /// The result is that of the first run.
+    fn next(&mut self, now: Duration) -> Next {
+        let (mut waits, mut results) = (Vec::new(), Vec::new());
+        for run in &mut self.runs {
+            loop {
+                match run.next(now) {
+                    Event::Send(call) => return Next::Send(call),
+                    Event::Confirm(workload) => {
+                        self.down.extend(workload.down);
+                        return Next::Confirm(Preview::default());
+                    }
+                    Event::Handled(handled) => self.handled.push(handled),
+                    Event::Wait(time) => break waits.push(time),
+                    Event::Done(result) => break results.push(result),
+                }
+            }
+        }
+        waits.into_iter().min().map_or_else(|| Next::Done(results.remove(0)), Next::Wait)
+    }
+
+    fn answer(&mut self, call: &Call, answer: Answer) {
+        self.runs.iter_mut().for_each(|run| run.answer(call, answer.clone()));
+    }
+
+    fn stop(&mut self) {
+        self.runs.iter_mut().for_each(Maintenance::stop);
+    }
+}
+
+impl Operator<'_> {
+    pub(super) fn play_drain(&mut self, mut drain: Drain) -> Verdict<()> {
+        self.player.most_down = self.most_down();
+        // Each service can be a receiver, so each can fail.
+        let all: Set = (0..self.schedule.services()).collect();
+        self.player.stage.subjects.iter_mut().for_each(|subject| subject.new = all);
+        self.player.stage.namespace.settings.faults = self.schedule.faults;
+        let dead_legs = if let State::Dead { legs, .. } = self.schedule.state { legs } else { 0 };
+        let (mut has_other, mut was_dead) = (false, false);
+        for (number, leg) in self.schedule.legs.iter().enumerate() {
+            if number == dead_legs {
+                self.start(self.dead);
+            }
+            has_other |= leg.is_back || matches!(leg.scope, Scope::Settle);
+            was_dead |= self.disturb_drain(drain, leg)?.contains(&ADDRESSES[drain.from].to_owned());
+        }
+        self.player.calm_down(Faults { races: self.schedule.faults.races, ..Faults::default() })?;
+        if self.dead == Set::of(drain.from) && !has_other {
+            self.drain_dead(drain)?;
+            was_dead = true;
+        }
+        // The index of a dead service has forgotten its old files, so the hint names the containers.
+        drain.is_named |= was_dead;
+        self.start(self.dead);
+        let services = [drain.other, drain.from];
+        self.finish_drains(drain, &services[usize::from(!has_other)..])?;
+        self.judge_drain(drain)
+    }
+
+    fn maintenance(&self, operation: Operation, is_named: bool, removes_kept: bool) -> Maintenance {
+        let mut options = self.options(false).remove_kept(removes_kept);
+        if let Some(seconds) = self.schedule.patience {
+            options = options.patience(Duration::from_secs(seconds.into()));
+        }
+        let run = Maintenance::new(operation, &options, 0);
+        if !is_named {
+            return run;
+        }
+        // Each container is named twice.
+        let bases = self.player.stage.subjects.iter().map(|subject| subject.base);
+        let names = bases.flat_map(|base| [base.cid(), format!("shop/{}", container_name(base))]);
+        run.of(names.map(|name| name.parse::<Container>().unwrap()).collect_vec())
+    }
+
+    fn mover(&self, drain: Drain, from: Id, removes_kept: bool) -> Maintenance {
+        let to = drain.has_receiver.then(|| ADDRESSES[self.schedule.services() - 1].to_owned());
+        let from = ADDRESSES[from % (self.schedule.services() - 1)].to_owned();
+        self.maintenance(Operation::Move { from, to }, drain.is_named, removes_kept)
+    }
+
+    /// Returns the services that were down at the start.
+    fn disturb_drain(&mut self, drain: Drain, leg: &Leg) -> Verdict<Vec<String>> {
+        self.player.note(|| format!("=== disturbed run, other: {}, {:?}", leg.is_back, leg.scope));
+        self.player.watch.may_remove_kept |= leg.removes_kept;
+        let mover = |from| self.mover(drain, from, leg.removes_kept);
+        let is_other = drain.other % (self.schedule.services() - 1) != drain.from;
+        let mut runs = Runs::of(match leg.scope {
+            Scope::Audit => {
+                vec![self.maintenance(Operation::Rebuild { service: None }, true, false)]
+            }
+            Scope::Settle if is_other => vec![mover(drain.from), mover(drain.other)],
+            _ => vec![mover(if leg.is_back { drain.other } else { drain.from })],
+        });
+        self.player.drive(&mut runs, &leg.incidents)?;
+        self.player.note(|| format!("{:?}", runs.handled));
+        self.routes = std::mem::take(&mut self.player.routes);
+        self.player.pass(Duration::from_secs(leg.pause.into()))?;
+        // The manual asks for this. A later run doesn't visit the containers that have left.
+        if leg.incidents.iter().any(|(_, incident)| matches!(incident, Incident::FreezeMeta0(_))) {
+            self.player.stage.namespace.restart_meta0();
+        }
+        Ok(runs.down)
+    }
+
+    /// An undisturbed move. Returns its report and its problems, and does what their hints ask for.
+    fn calm_move(&mut self, drain: Drain, from: Id) -> Verdict<(RunReport, Vec<Handled>)> {
+        self.player.pass(CALM)?;
+        self.player.note(|| format!("=== undisturbed move from {from}"));
+        let mut runs = Runs::of([self.mover(drain, from, false)]);
+        let report = match self.player.drive(&mut runs, &[])?.unwrap() {
+            Ok(report) => report,
+            Err(error) => return fail("an undisturbed run fails", error),
+        };
+        self.player.note(|| format!("{:?}", runs.handled));
+        runs.handled.retain(Handled::is_problem);
+        let is_single = |it: &Handled| {
+            matches!(it.outcome, Outcome::Stuck { reason: Hindrance::SingleReplica, .. })
+        };
+        if runs.handled.iter().any(is_single) {
+            self.stop_clients(true);
+        }
+        self.restart_jamming();
+        Ok((report, runs.handled))
+    }
+
+    /// The containers with a quorum leave a service that stays dead.
+    fn drain_dead(&mut self, drain: Drain) -> Verdict<()> {
+        for _ in 0..REPEATS {
+            if self.calm_move(Drain { has_receiver: false, ..drain }, drain.from)?.0.is_complete() {
+                break;
+            }
+        }
+        let Stage { namespace, subjects, .. } = &self.player.stage;
+        let is_left = |it: &&Subject| it.old.len() > 2 && namespace.row(it.base).has(drain.from);
+        subjects.iter().find(is_left).map_or(Ok(()), |subject| {
+            fail("a container stays on a dead service", namespace.describe(subject.base))
+        })
+    }
+
+    /// Repeats the moves from some services until all are complete.
+    fn finish_drains(&mut self, mut drain: Drain, services: &[Id]) -> Verdict<()> {
+        let mut problems = Vec::new();
+        for _ in 0..REPEATS {
+            let mut is_complete = true;
+            for &from in services {
+                let (report, left) = self.calm_move(drain, from)?;
+                is_complete &= report.is_complete();
+                drain.has_receiver &= left.iter().all(|it| it.outcome != Outcome::OnReceiver);
+                problems.extend(left);
+            }
+            if is_complete {
+                return Ok(());
+            }
+        }
+        fail("a container is stuck in an undisturbed run", format!("{:?}", problems.last()))
+    }
+
+    fn judge_drain(&mut self, drain: Drain) -> Verdict<()> {
+        let Stage { namespace, subjects, .. } = &mut self.player.stage;
+        let watch = &mut self.player.watch;
+        for subject in subjects.iter().filter(|subject| subject.old.has(drain.from)) {
+            let (base, row) = (subject.base, namespace.row(subject.base));
+            if row.has(drain.from) || row.len() != subject.old.len() {
+                return fail(
+                    "a container doesn't have the right services",
+                    namespace.describe(base),
+                );
+            }
+            if (0..RDIRS).any(|rdir| namespace.indexed(rdir, base) != row) {
+                return fail("an index is wrong", namespace.describe(base));
+            }
+            if namespace.is_stale(base) {
+                return fail("a meta1 is stale after a complete run", namespace.describe(base));
+            }
+            let moved = Subject { old: Set::of(drain.from), new: row, ..*subject };
+            judge::finished(
+                namespace,
+                watch,
+                &moved,
+                Way { ends_back: false, removes_kept: true },
+            )?;
+        }
+        subjects
+            .iter()
+            .try_for_each(|subject| judge::keeps_writes(namespace, watch, subject.base))?;
+        self.player.pass(Duration::ZERO)
+    }
+}
