@@ -19,6 +19,8 @@ mod ids;
 mod input;
 mod json_errors;
 mod lose;
+#[cfg(unix)]
+mod meta2;
 mod names;
 mod nights;
 mod options;

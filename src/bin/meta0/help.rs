@@ -11,7 +11,7 @@ struct Group {
     commands: &'static [&'static str],
 }
 
-const PROGRAM: [Group; 4] = [
+const PROGRAM: [Group; 5] = [
     Group {
         heading: "Daily work",
         commands: &[
@@ -39,6 +39,7 @@ const PROGRAM: [Group; 4] = [
             "plan runner",
         ],
     },
+    Group { heading: "Containers", commands: &["meta2 move", "meta2 rebuild", "meta2 index"] },
     Group {
         heading: "Other commands",
         commands: &["explain", "audit", "dump", "completions", "man"],

@@ -115,7 +115,7 @@ fn values<'a>(arguments: &'a [OsString], names: &[&str]) -> impl Iterator<Item =
 fn arguments() -> Vec<OsString> {
     let mut arguments: Vec<_> = env::args_os().collect();
     let words: Vec<_> = arguments.iter().skip(1).take(2).filter_map(|word| word.to_str()).collect();
-    if matches!(words[..], ["help", ..] | ["plan", "help"]) {
+    if matches!(words[..], ["help", ..] | ["plan" | "meta2", "help"]) {
         arguments.retain(|word| word != "--help" && word != "-h");
     }
     arguments

@@ -12,7 +12,7 @@ use crate::fixtures::fixture;
 use crate::namespace::{Namespace, Server, Settings};
 use crate::notation::filled;
 
-const COMMANDS: [&str; 29] = [
+const COMMANDS: [&str; 33] = [
     "",
     "bootstrap",
     "check",
@@ -41,6 +41,10 @@ const COMMANDS: [&str; 29] = [
     "plan waves",
     "audit",
     "dump",
+    "meta2",
+    "meta2 move",
+    "meta2 rebuild",
+    "meta2 index",
     "help",
 ];
 
@@ -87,7 +91,7 @@ fn the_long_help_lists_every_command_once() {
     answer(meta0("man .").current_dir(&folder), 0);
     let pages = names_in(folder.path());
     let pages = pages.iter().filter_map(|page| page.strip_prefix("meta0-")?.strip_suffix(".1"));
-    let all = pages.map(|page| page.replace('-', " ")).filter(|it| it != "plan");
+    let all = pages.map(|page| page.replace('-', " ")).filter(|it| it != "plan" && it != "meta2");
     let all = all.sorted().collect_vec();
     let [program, plan] = ["--help", "plan --help"].map(|help| answer(&mut meta0(help), 0));
     assert_eq!(commands(&program).into_iter().sorted().collect_vec(), all);
@@ -121,7 +125,7 @@ fn the_short_help_has_the_options_of_all_recipes() {
     let text = pages.collect::<String>().replace("\\\n", " ");
     let recipes = text.lines().map(|line| line.trim_start_matches([' ', '$']));
     let mut missing = Vec::new();
-    for command in &COMMANDS[1..28] {
+    for command in &COMMANDS[1..32] {
         let [short, long] =
             ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
         let start = format!("meta0 {command} ");

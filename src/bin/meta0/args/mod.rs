@@ -9,6 +9,7 @@ mod confirm;
 mod input;
 mod output;
 mod rules;
+mod target;
 
 use std::num::NonZeroU32;
 use std::str::FromStr;
@@ -30,6 +31,7 @@ pub(crate) use self::output::{
     DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
 pub(crate) use self::rules::{RuleArgs, RulesSource, reject_held_and_drained};
+pub(crate) use self::target::TargetArgs;
 use crate::input::Input;
 
 /// The everyday options for a cluster with a mapping.

@@ -12,6 +12,7 @@ mod explain;
 mod grow;
 mod lose;
 mod man;
+mod meta2;
 mod outlive;
 mod plan;
 mod rebalance;
@@ -118,6 +119,7 @@ fn commands() -> impl Iterator<Item = Definition> {
         command("scenario", |args| scenario::run(&args)),
         command("plan", plan::run),
         command("audit", audit::run),
+        command("meta2", meta2::run),
         command("dump", dump::run),
         command("rules", rules::run),
         command("completions", |args| completions::run(&args, program(None))),

@@ -2,8 +2,10 @@
 //! a maximum size, and is JSON. If it isn't JSON of the right kind, the error says what it is
 //! instead.
 
+pub(crate) mod containers;
 mod not_json;
 mod text;
+pub(crate) mod volume;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;

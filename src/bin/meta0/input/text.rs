@@ -194,15 +194,15 @@ fn is_start_of_json(start: &[u8]) -> bool {
         && matches!(JsonState::new(text), JsonState::Complete | JsonState::Truncated)
 }
 
-const BYTE_ORDER_MARK: &str = "\u{FEFF}";
+pub(super) const BYTE_ORDER_MARK: &str = "\u{FEFF}";
 
 /// Converts two bytes to a unit of UTF-16, by their byte order.
-type Unit = fn([u8; 2]) -> u16;
+pub(super) type Unit = fn([u8; 2]) -> u16;
 
 /// The byte order of a text in UTF-16. `None` for any other text.
 ///
 /// JSON begins with an ASCII character, so this works without a byte order mark too.
-fn utf16(start: &[u8]) -> Option<Unit> {
+pub(super) fn utf16(start: &[u8]) -> Option<Unit> {
     match start {
         [0xFF, 0xFE, ..] | [b'\t'..=b'~', 0, ..] => Some(u16::from_le_bytes),
         [0xFE, 0xFF, ..] | [0, b'\t'..=b'~', ..] => Some(u16::from_be_bytes),
@@ -211,7 +211,7 @@ fn utf16(start: &[u8]) -> Option<Unit> {
 }
 
 /// Recognizes files that are not text in UTF-8 or UTF-16.
-fn detect_non_text(start: &[u8]) -> Option<WrongContent> {
+pub(super) fn detect_non_text(start: &[u8]) -> Option<WrongContent> {
     let compressed = |name, advice| {
         Some(WrongContent::new(format!("is compressed with {name}"), "").advice(advice))
     };

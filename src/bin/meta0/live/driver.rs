@@ -1,4 +1,4 @@
-//! Drives a [`Run`] on a namespace: sends its requests, asks the user before the first change,
+//! Drives a [`Run`] or a [`Maintenance`]: sends its requests, asks the user before the first change,
 //! shows the progress, and describes what is left.
 
 use std::cmp::Reverse;
@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
+use meta0::meta2::{self, Handled, Maintenance, Workload};
 use meta0::{
     Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunProgress, RunReport,
 };
@@ -23,8 +24,8 @@ use crate::words::{agree, first_bases, first_names, if_any, plural};
 const TICK: Duration = Duration::from_millis(100);
 
 /// Sends the requests of a run, and passes it the answers and the time.
-pub(crate) struct Driver {
-    pub(crate) run: Run,
+pub(crate) struct Driver<R = Run> {
+    pub(crate) run: R,
     proxies: Proxies,
     pub(crate) start: Instant,
 }
@@ -34,12 +35,14 @@ pub(crate) enum Event {
     End(Result<RunReport, RunError>),
 }
 
-impl Driver {
-    pub(crate) fn new(run: Run, namespace: &Namespace, jobs: u16) -> Self {
+impl<R> Driver<R> {
+    pub(crate) fn new(run: R, namespace: &Namespace, jobs: u16) -> Self {
         let proxies = Proxies::new(&namespace.proxies, jobs.into(), namespace.timeout);
         Self { run, proxies, start: Instant::now() }
     }
+}
 
+impl Driver {
     /// Sends requests until the run has a preview or ends. Calls `watch` whenever it waits.
     pub(crate) fn until_event(&mut self, mut watch: impl FnMut(&mut Run)) -> Event {
         loop {
@@ -64,19 +67,63 @@ impl Driver {
         let mut bar = ProgressBar::new("change");
         loop {
             let event = self.until_event(|run| {
-                let progress = run.progress();
-                // The limit applies only after the first change, so that each run makes progress.
-                // It doesn't apply after the last one, so that the final checks run.
-                let is_late = limit.is_some_and(|limit| bar.start.elapsed() >= limit)
-                    && (1..progress.changes).contains(&progress.begun);
-                if !bar.is_stopping && (is_late || interrupt().is_some()) {
+                if bar.is_stop_due(run.progress(), limit) {
                     run.stop();
-                    bar.say_stopping(is_late);
                 }
-                bar.show(progress);
             });
             if let Event::End(result) = event {
                 return result;
+            }
+        }
+    }
+}
+
+impl Driver<Maintenance> {
+    /// Sends requests until the run has something to tell. Calls `watch` whenever it waits.
+    fn until_event(&mut self, mut watch: impl FnMut(&mut Maintenance)) -> meta2::Event {
+        loop {
+            match self.run.next(self.start.elapsed()) {
+                meta2::Event::Send(call) => self.proxies.send(call),
+                meta2::Event::Wait(time) => {
+                    watch(&mut self.run);
+                    if let Some((call, answer)) = self.proxies.receive(time.min(TICK)) {
+                        self.run.answer(&call, answer);
+                    }
+                }
+                event => return event,
+            }
+        }
+    }
+
+    /// Sends the requests of the checks.
+    pub(crate) fn check(&mut self) -> Result<Workload, RunError> {
+        match self.until_event(|_| {}) {
+            meta2::Event::Confirm(workload) => Ok(workload),
+            meta2::Event::Done(Err(error)) => Err(error),
+            _ => unreachable!("a run begins with its checks"),
+        }
+    }
+
+    /// Continues after the checks, until the end, an interrupt or the time limit. `take` gets the
+    /// result for each container, and returns whether the run may go on.
+    pub(crate) fn carry_out(
+        &mut self,
+        limit: Option<Duration>,
+        mut take: impl FnMut(&Handled) -> bool,
+    ) -> Result<RunReport, RunError> {
+        terminal::end_progress();
+        watch_interrupts();
+        let mut bar = ProgressBar::new(CONTAINER);
+        loop {
+            let event = self.until_event(|run| {
+                if bar.is_stop_due(run.progress(), limit) {
+                    run.stop();
+                }
+            });
+            match event {
+                meta2::Event::Handled(handled) if !take(&handled) => self.run.stop(),
+                meta2::Event::Done(result) => return result,
+                _ => {}
             }
         }
     }
@@ -103,6 +150,8 @@ pub(crate) fn confirm(
 }
 
 const BAR: usize = 20;
+
+const CONTAINER: &str = "container";
 
 /// Erases the line of a terminal.
 const ERASE: &str = "\r\x1B[K";
@@ -135,6 +184,20 @@ impl ProgressBar {
         } else {
             self.write(&format!("{text}\n"));
         }
+    }
+
+    /// Shows the progress. Returns true once, after an interrupt or the time limit.
+    fn is_stop_due(&mut self, progress: RunProgress, limit: Option<Duration>) -> bool {
+        // The limit applies only after the first change, so that each run makes progress. It doesn't
+        // apply after the last one, so that the final checks run.
+        let is_late = limit.is_some_and(|limit| self.start.elapsed() >= limit)
+            && (1..progress.changes).contains(&progress.begun);
+        let is_due = !self.is_stopping && (is_late || interrupt().is_some());
+        if is_due {
+            self.say_stopping(is_late);
+        }
+        self.show(progress);
+        is_due
     }
 
     fn say_stopping(&mut self, is_late: bool) {
@@ -175,7 +238,7 @@ fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String 
     // An audit counts bases in place of changes.
     let done = progress.to_string().replacen("change", unit, 1);
     if waiting > 0 {
-        return done;
+        return if unit == CONTAINER { done.replacen("base", unit, 1) } else { done };
     }
     let left = elapsed.and_then(|elapsed| {
         let parts_left = parts.saturating_sub(parts_done) as u128;
@@ -196,7 +259,7 @@ pub(crate) fn rounded(time: Duration) -> String {
     }
 }
 
-const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
+pub(crate) const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
                          most 60), or lower --jobs";
 
 /// A note for each reason why bases are stuck.

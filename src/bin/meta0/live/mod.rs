@@ -14,7 +14,7 @@ use clap::builder::NonEmptyStringValueParser;
 use meta0::{Answer, Digits, PrefixMapping, Preview, Request, Run, RunOptions};
 
 pub(crate) use self::driver::{
-    Driver, Event, ProgressBar, confirm, leftover_notes, rounded, stuck_notes,
+    Driver, Event, ProgressBar, SLOW_COPY, confirm, leftover_notes, rounded, stuck_notes,
 };
 pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;

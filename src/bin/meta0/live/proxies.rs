@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fmt, thread};
 
-use meta0::{Answer, Call, JsonError, PrefixMapping, Request};
+use meta0::{AdminRequest, Answer, Call, JsonError, PrefixMapping, Request};
 use ureq::http::{self, Response, Uri};
 use ureq::{Agent, Body, Error};
 
@@ -19,8 +19,8 @@ const CONNECT_TIME: Duration = Duration::from_secs(5);
 /// The usual maximum time of a request. A proxy gives up after 60 s.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(70);
 
-/// The maximum time of a request that a proxy answers by itself. Otherwise each link would wait long
-/// for the flush of a proxy that hangs.
+/// The maximum time of a request that a proxy or an rdir service answers by itself. Otherwise each link
+/// would wait long for the flush of a proxy that hangs.
 const LOCAL_TIME: Duration = Duration::from_secs(8);
 
 /// The URL of a proxy: its scheme, its host and its port.
@@ -97,7 +97,11 @@ impl Proxies {
         let (calls, answers) = (Arc::clone(&self.calls.1), self.answers.0.clone());
         thread::Builder::new().spawn(move || {
             while let Some(call) = calls.lock().ok().and_then(|calls| calls.recv().ok()) {
-                let answer = exchange(&agent, &all[call.proxy()], &call);
+                let answer = match call.rdir().map(str::parse) {
+                    None => exchange(&agent, &all[call.proxy()], &call),
+                    Some(Ok(rdir)) => exchange(&agent, &rdir, &call),
+                    Some(Err(_)) => Ok(Answer::none("the conscience has no address for this ID")),
+                };
                 _ = answers.send((call, answer.unwrap_or_else(Answer::none)));
             }
         })?;
@@ -121,7 +125,8 @@ fn agent(connections: usize, timeout: Duration) -> Agent {
         .http_status_as_error(false)
         .timeout_global(Some(timeout))
         .timeout_connect(Some(CONNECT_TIME))
-        .max_idle_connections(connections)
+        // A run on containers also uses a few rdir services.
+        .max_idle_connections(4 * connections)
         .max_idle_connections_per_host(connections);
     #[cfg(feature = "tls")]
     let config = {
@@ -168,7 +173,11 @@ impl Proxy {
 }
 
 fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> {
-    let limit = matches!(call.request(), Request::Flush | Request::Config).then_some(LOCAL_TIME);
+    let is_local = matches!(
+        call.request(),
+        Request::Flush | Request::Config | Request::Admin(AdminRequest::ProxyFlushLowCache)
+    );
+    let limit = (is_local || call.rdir().is_some()).then_some(LOCAL_TIME);
     let mut response = proxy.send(agent, call.request(), &call.path(), limit)?;
     let (status, body) = (response.status(), response.body_mut().with_config());
     match call.request() {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use meta0::{PrefixMapping, RunMark};
+use meta0::{PrefixMapping, RunMark, RunReport};
 
 use crate::live::{Namespace, unix_time};
 use crate::notes::Note;
@@ -53,4 +53,23 @@ pub(crate) fn proxy_notes(namespace: &Namespace) -> Vec<Note> {
     let text = |proxy, reason| format!("the proxy {proxy} fails: {reason}");
     let silent = namespace.silent.iter();
     silent.map(|it| Note::with_hint("proxy", text(&it.proxy, &it.reason), hint)).collect()
+}
+
+/// A note before a run that flushes proxies, if only `sds.conf` has named them.
+pub(crate) fn conf_note(namespace: &Namespace) -> Option<Note> {
+    let text =
+        "a run flushes only the proxies that sds.conf names: clients of others can get errors";
+    namespace
+        .is_from_conf
+        .then(|| Note::with_hint("proxies", text, "name every proxy with --proxy"))
+}
+
+/// A note for each proxy that has missed the last flush of a run.
+pub(crate) fn unflushed_notes(namespace: &Namespace, report: &RunReport) -> Vec<Note> {
+    let note = |&proxy: &usize| {
+        let text =
+            format!("{} was not flushed, so its clients can get errors", namespace.proxies[proxy]);
+        Note::with_hint("unflushed", text, "restart this proxy, or repeat the command")
+    };
+    report.unflushed.iter().map(note).collect()
 }

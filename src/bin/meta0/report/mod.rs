@@ -109,7 +109,7 @@ impl<'a> Report<'a> {
     }
 
     /// The report as one line of JSON. `keys` is an object with the keys of the command.
-    fn json(&self, keys: &impl Serialize) -> String {
+    pub(crate) fn json(&self, keys: &impl Serialize) -> String {
         #[derive(Serialize)]
         struct Json<'a, T> {
             command: &'a str,

@@ -11,15 +11,14 @@ use percent_encoding::percent_decode_str;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};
 
-use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, RuleArgs, at_least, file, up_to};
+use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, TargetArgs, at_least, up_to};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::{
-    Driver, Event, Namespace, NamespaceArgs, confirm, duration, leftover_notes, rounded,
-    stuck_notes, unix_time,
+    Driver, Event, Namespace, confirm, duration, leftover_notes, rounded, stuck_notes, unix_time,
 };
 use crate::notes::meta0::{stale_meta0_note, unseen_meta0_note};
-use crate::notes::running::mark_note;
+use crate::notes::running::{conf_note, mark_note, unflushed_notes};
 use crate::notes::{LAST_COPIES, Note, to_text};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::planning::Journal;
@@ -41,9 +40,6 @@ Exit status:
   2    not started: nothing was changed
   130  interrupted; 129 and 143 for the other signals";
 
-const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each \
-                     has a cache to flush";
-
 const NAMESPACE: &str =
     "Namespace, if the plan file doesn't name it. Without --proxy, its proxy is that of sds.conf";
 
@@ -53,9 +49,7 @@ const NAMESPACE: &str =
 /// others were seen to be up to date. Only the proxies that you name are contacted.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_arg("proxy", |it| it.help(PROXY).help_heading(None)))]
 #[command(mut_arg("namespace", |it| it.help(NAMESPACE).help_heading(None)))]
-#[command(mut_arg("timeout", |it| it.help_heading("Pace")))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct RunArgs {
     /// Plan file. It needs no steps
@@ -63,11 +57,7 @@ pub(crate) struct RunArgs {
     plan: PathBuf,
 
     #[command(flatten)]
-    live: NamespaceArgs,
-
-    /// Rules file that names the namespace and its proxies [default: `$META0_RULES`]
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
-    rules: Option<Input>,
+    target: TargetArgs,
 
     /// Check the namespace, print the requests that would change it, and change nothing
     #[arg(long)]
@@ -135,13 +125,7 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     }
     let file = Input::File(args.plan.clone());
     let plan = file.read_large_plan()?;
-    let mut rules = RuleArgs { file: args.rules.clone(), ..RuleArgs::default() };
-    rules.live = args.live.clone();
-    // With --proxy, the rules file of `META0_RULES` is ignored.
-    if args.rules.is_some() || args.live.proxy.is_empty() {
-        rules.read_file()?;
-    }
-    let mut live = rules.live;
+    let mut live = args.target.read()?;
     // The user has to name the namespace or a proxy. A plan file alone never causes a request.
     live.require("plan run")?;
     live.namespace = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
@@ -407,10 +391,7 @@ impl Reporter<'_> {
         notes.extend(other.map(mark_note));
         let stale = stale_meta0_note(&preview.stale_meta0);
         notes.extend(stale.map(|it| Note::new(it.about, it.text + ". The run first updates them")));
-        if self.namespace.is_from_conf {
-            let text = "a run flushes only the proxies that sds.conf names: clients of others can get errors";
-            notes.push(Note::with_hint("proxies", text, "name every proxy with --proxy"));
-        }
+        notes.extend(conf_note(self.namespace));
         let no_sites = "the list of services can't be read, so copies are sent from any site";
         notes.extend((!self.has_sites).then(|| Note::new("sites", no_sites)));
         let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
@@ -515,11 +496,7 @@ impl Reporter<'_> {
         let half = some_bases(&half, "base is half changed", "bases are half changed");
         let hint = "keep the plan file: only a run of it finishes them";
         notes.extend(half.map(|text| Note::with_hint("half_changed", text, hint)));
-        notes.extend(report.unflushed.iter().map(|&proxy| {
-            let proxy = &self.namespace.proxies[proxy];
-            let text = format!("{proxy} was not flushed, so its clients can get errors");
-            Note::with_hint("unflushed", text, "restart this proxy, or repeat the command")
-        }));
+        notes.extend(unflushed_notes(self.namespace, report));
         notes
     }
 }

@@ -1,0 +1,37 @@
+//! The arguments that name the namespace which a command changes.
+
+use clap::{Args, ValueHint};
+
+use super::file;
+use super::rules::RuleArgs;
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::live::NamespaceArgs;
+
+const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the namespace: each \
+                     has a cache to flush";
+
+#[derive(Debug, Args)]
+#[command(mut_arg("proxy", |it| it.help(PROXY).help_heading(None)))]
+#[command(mut_arg("timeout", |it| it.help_heading("Pace")))]
+pub(crate) struct TargetArgs {
+    #[command(flatten)]
+    live: NamespaceArgs,
+
+    /// Rules file that names the namespace and its proxies [default: `$META0_RULES`]
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
+    rules: Option<Input>,
+}
+
+impl TargetArgs {
+    /// The arguments, with those of the rules file.
+    pub(crate) fn read(&self) -> Result<NamespaceArgs, Failure> {
+        let mut rules = RuleArgs { file: self.rules.clone(), ..RuleArgs::default() };
+        rules.live = self.live.clone();
+        // With --proxy, the rules file of `META0_RULES` is ignored.
+        if self.rules.is_some() || self.live.proxy.is_empty() {
+            rules.read_file()?;
+        }
+        Ok(rules.live)
+    }
+}

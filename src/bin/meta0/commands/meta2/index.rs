@@ -1,0 +1,164 @@
+//! `meta0 meta2 index`: adds the containers on the volumes of this machine to their indexes.
+
+use std::num::NonZeroU32;
+use std::path::PathBuf;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use clap::{Args, ValueHint};
+use meta0::meta2::{Operation, Workload};
+use serde::Serialize;
+
+use super::tally::{Tally, or_interrupted};
+use super::{Checked, CommonArgs};
+use crate::args::whole;
+use crate::failure::Failure;
+use crate::input::volume::{OtherFiles, Volume};
+use crate::live::{Namespace, duration};
+use crate::notes::Note;
+use crate::report::Verdict;
+use crate::signals::interrupt;
+use crate::words::{agree, escaped, first_names, plural};
+
+const COMMAND: &str = "meta2 index";
+
+/// The maximum time between two checks for an interrupt.
+const TICK: Duration = Duration::from_millis(100);
+
+/// Add the containers on meta2 volumes to their indexes.
+///
+/// The attributes of each volume name its namespace and its service. The report names the files that
+/// the directory doesn't give to that service. No file is changed.
+#[derive(Debug, Args)]
+pub(super) struct IndexArgs {
+    /// Folders of meta2 services on this machine
+    #[arg(value_name = "VOLUME", value_hint = ValueHint::DirPath, required = true)]
+    volumes: Vec<PathBuf>,
+
+    /// Remove the entries of files that don't belong to their volume. The files stay
+    #[arg(long)]
+    remove_stray: bool,
+
+    #[command(flatten)]
+    common: CommonArgs,
+
+    /// Maximum number of containers in a second
+    #[arg(long, value_name = "N", default_value = "3000", help_heading = "Pace")]
+    #[arg(value_parser = |text: &str| whole::<NonZeroU32>(text).map_err(|_| "expected a whole number above 0"))]
+    rate: NonZeroU32,
+
+    /// Repeat after a pause of this time, until a signal or the end of --for. The exit status is then 0
+    #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "Pace")]
+    interval: Option<Duration>,
+}
+
+#[derive(Serialize)]
+struct Json<'a> {
+    volumes: Vec<VolumeJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct VolumeJson<'a> {
+    volume: &'a str,
+    #[serde(flatten)]
+    workload: Workload,
+    other_files: OtherFiles,
+}
+
+pub(super) fn run(args: &IndexArgs) -> Result<Verdict, Failure> {
+    let start = Instant::now();
+    let first = args.round(true, start)?;
+    let Some(interval) = args.interval else { return or_interrupted(first) };
+    let is_over =
+        || interrupt().is_some() || args.common.limit.is_some_and(|it| start.elapsed() >= it);
+    loop {
+        let end = Instant::now() + interval;
+        while !is_over() && Instant::now() < end {
+            thread::sleep(TICK);
+        }
+        if is_over() {
+            return Ok(Verdict::DONE);
+        }
+        if let Err(failure) = args.round(false, start) {
+            _ = failure.print();
+        }
+    }
+}
+
+impl IndexArgs {
+    /// Indexes all volumes once, and prints the report. `start` is that of the command.
+    fn round(&self, is_first: bool, start: Instant) -> Result<Verdict, Failure> {
+        let common = &self.common;
+        // A daemon goes on without a volume that fails.
+        let passes =
+            |failure: Failure| if is_first { Err(failure) } else { Ok(_ = failure.print()) };
+        let mut volumes = Vec::new();
+        for path in &self.volumes {
+            Volume::open(path).map(|volume| volumes.push(volume)).or_else(passes)?;
+        }
+        let namespace = self.namespace(&volumes)?;
+        let (mut runs, mut json) = (Vec::new(), Vec::new());
+        for volume in &volumes {
+            let checked = self.check(volume, &namespace).map(|(checked, other_files)| {
+                let workload = checked.workload.clone();
+                json.push(VolumeJson { volume: &volume.name, workload, other_files });
+                runs.push(checked);
+            });
+            checked.or_else(passes)?;
+        }
+        let total: usize = json.iter().map(|it| it.workload.total).sum();
+        if is_first {
+            let what = format!(
+                "{} on {} to index",
+                plural(total, "container"),
+                plural(volumes.len(), "volume")
+            );
+            common.confirm(&what, &namespace, &[])?;
+        }
+        let mut tally = Tally::new(COMMAND, common, &namespace, Vec::new());
+        if !is_first {
+            tally.count_limit_from(start);
+        }
+        for (checked, VolumeJson { volume, .. }) in runs.into_iter().zip(&json) {
+            tally.carry_out(checked, Some(volume))?;
+        }
+        tally.advise(json.iter().filter_map(other_files_note));
+        tally.print(&Json { volumes: json })
+    }
+
+    /// Counts the files of a volume, and begins a run on them.
+    fn check(
+        &self,
+        volume: &Volume,
+        namespace: &Namespace,
+    ) -> Result<(Checked, OtherFiles), Failure> {
+        let (common, (containers, other_files)) = (&self.common, volume.crawl()?);
+        let operation =
+            Operation::Index { service: volume.service.clone(), remove_stray: self.remove_stray };
+        let run = common.maintenance(operation, &common.options(namespace)).rate(self.rate);
+        Ok((common.check(run, Some(containers), namespace)?, other_files))
+    }
+
+    /// The namespace of all volumes. The arguments must not name another one.
+    fn namespace(&self, volumes: &[Volume]) -> Result<Namespace, Failure> {
+        let mut live = self.common.target.read()?;
+        for Volume { name, namespace, .. } in volumes {
+            let wanted = live.namespace.get_or_insert_with(|| namespace.clone());
+            if wanted != namespace {
+                let [name, own, wanted] = [name, namespace, wanted].map(|it| escaped(it));
+                return Err(Failure::new(format!(
+                    "{name} belongs to the namespace {own}, not {wanted}"
+                ))
+                .hint("use one command for each namespace"));
+            }
+        }
+        live.find(COMMAND)
+    }
+}
+
+fn other_files_note(VolumeJson { volume, other_files, .. }: &VolumeJson<'_>) -> Option<Note> {
+    let OtherFiles { count, first } = other_files;
+    let files = agree(*count, "file that is no container", "files that are no containers");
+    let some = first_names(first.iter().take(2));
+    (*count > 0).then(|| Note::new("other_files", format!("{volume} has {files}, such as {some}")))
+}

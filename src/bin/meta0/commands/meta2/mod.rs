@@ -1,0 +1,193 @@
+//! `meta0 meta2`: the commands for containers, and the arguments and the steps that they share.
+
+mod index;
+mod moving;
+mod rebuild;
+mod tally;
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use clap::{Args, Subcommand, ValueHint};
+use meta0::meta2::{Container, Maintenance, Operation, Workload};
+use meta0::{RunError, RunOptions};
+
+use crate::args::{FormatArgs, TargetArgs, up_to};
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::input::containers::Containers;
+use crate::live::{Driver, Namespace, confirm, duration, unix_time};
+use crate::notes::{Note, to_text};
+use crate::output::{is_quiet, print_text};
+use crate::report::Verdict;
+use crate::terminal::wrap;
+use crate::words::{agree, escaped, first_names};
+
+const HELP: &str = "\
+A container is ACCOUNT/NAME, its ID of 64 hex digits, or ID.SEQ. These commands contact the proxies
+that you name, and the rdir services that these name.
+
+Exit status:
+  0    done
+  1    containers are left: the time is up, or they are stuck, lost, stray or not supported
+  2    not started: nothing was changed
+  130  interrupted; 129 and 143 for the other signals";
+
+const NAMESPACE: &str = "Namespace. Without --proxy, its proxy is that of sds.conf";
+
+/// Move, rebuild or index containers.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+pub(crate) struct Meta2Args {
+    #[command(subcommand)]
+    command: Meta2Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Meta2Command {
+    #[command(after_long_help = HELP)]
+    Move(moving::MoveArgs),
+    #[command(after_long_help = HELP)]
+    Rebuild(rebuild::RebuildArgs),
+    #[command(after_long_help = HELP)]
+    Index(index::IndexArgs),
+}
+
+pub(crate) fn run(args: Meta2Args) -> Result<Verdict, Failure> {
+    match args.command {
+        Meta2Command::Move(args) => moving::run(&args),
+        Meta2Command::Rebuild(args) => rebuild::run(&args),
+        Meta2Command::Index(args) => index::run(&args),
+    }
+}
+
+/// The containers that a user names.
+#[derive(Debug, Args)]
+struct NamedArgs {
+    /// Containers [default: all that the index of the service lists]
+    #[arg(value_name = "CONTAINER")]
+    containers: Vec<Container>,
+
+    /// File with a container on each line. Lines that begin with # are comments; - is standard input
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    list: Option<Input>,
+}
+
+impl NamedArgs {
+    /// `None` if no container is named. An empty file is an empty list, and doesn't stand for all.
+    fn read(&self) -> Result<Option<Containers>, Failure> {
+        let is_given = !self.containers.is_empty() || self.list.is_some();
+        is_given.then(|| Containers::read(&self.containers, self.list.as_ref())).transpose()
+    }
+}
+
+#[derive(Debug, Args)]
+#[command(mut_arg("namespace", |it| it.help(NAMESPACE).help_heading(None)))]
+struct CommonArgs {
+    #[command(flatten)]
+    target: TargetArgs,
+
+    /// Print what would become of each container, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+
+    /// Don't ask before the first change
+    #[arg(short, long)]
+    yes: bool,
+
+    /// Begin no container after this time, such as 2h or 30m
+    #[arg(long = "for", value_name = "TIME", value_parser = duration, help_heading = "Pace")]
+    limit: Option<Duration>,
+
+    /// Maximum number of requests at the same time
+    #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Pace")]
+    #[arg(value_parser = up_to(9999))]
+    jobs: u16,
+
+    /// How long to wait for a service that stops answering
+    #[arg(long, value_name = "TIME", default_value = "60s", help_heading = "Pace")]
+    #[arg(value_parser = duration)]
+    patience: Duration,
+
+    #[command(flatten)]
+    report: FormatArgs,
+}
+
+/// A run that has passed its checks.
+struct Checked {
+    driver: Driver<Maintenance>,
+    workload: Workload,
+    /// See [`Containers::error`].
+    list_error: Arc<OnceLock<String>>,
+}
+
+impl CommonArgs {
+    fn options(&self, namespace: &Namespace) -> RunOptions {
+        namespace.options().jobs(self.jobs.into()).patience(self.patience)
+    }
+
+    fn maintenance(&self, operation: Operation, options: &RunOptions) -> Maintenance {
+        Maintenance::new(operation, options, unix_time()).dry_run(self.dry_run)
+    }
+
+    /// Begins a run on some containers, or else on those of an index.
+    fn check(
+        &self,
+        run: Maintenance,
+        containers: Option<Containers>,
+        namespace: &Namespace,
+    ) -> Result<Checked, Failure> {
+        let list_error = containers.as_ref().map(|it| Arc::clone(&it.error)).unwrap_or_default();
+        let mut driver =
+            Driver::new(containers.into_iter().fold(run, Maintenance::of), namespace, self.jobs);
+        let workload = driver.check().map_err(|error| refusal(&error, namespace))?;
+        Ok(Checked { driver, workload, list_error })
+    }
+
+    /// Says what is about to happen, such as `3 containers to index`. On a terminal, then asks.
+    fn confirm(&self, what: &str, namespace: &Namespace, risks: &[Note]) -> Result<(), Failure> {
+        let (name, proxies) =
+            (escaped(&namespace.name), agree(namespace.proxies.len(), "proxy", "proxies"));
+        let dry = if self.dry_run { "dry run: " } else { "" };
+        let text =
+            format!("{dry}{what} in the namespace {name}, through {proxies}\n{}", to_text(risks));
+        confirm(self.yes || self.dry_run, |asks| {
+            let urgent = || to_text(risks.iter().filter(|note| note.is_urgent()));
+            print_text(&wrap(if is_quiet() && !asks { urgent() } else { text }, true), true)
+        })
+    }
+}
+
+/// The notes about services that don't answer.
+fn silence_notes(workload: &Workload) -> Vec<Note> {
+    let down = agree(workload.down.len(), "service is", "services are");
+    let down = Note::new("down", format!("{down} down: {}", first_names(&workload.down)));
+    let unread = workload.unread.values().map(|reason| {
+        Note::new(
+            "index",
+            format!("a replica of the index can't be listed, and is left out: {reason}"),
+        )
+    });
+    (!workload.down.is_empty()).then_some(down).into_iter().chain(unread).collect()
+}
+
+/// The failure for a run that did not begin.
+fn refusal(error: &RunError, Namespace { name, proxies, .. }: &Namespace) -> Failure {
+    let (text, hint) = match error {
+        RunError::Proxy { proxy, message } => (
+            format!("{}: {message}", proxies[*proxy]),
+            Some(format!("check that this is a proxy of the namespace {name}")),
+        ),
+        RunError::NoSuchService { .. } => (
+            error.to_string(),
+            Some("`openio cluster list meta2` has the addresses and the IDs".to_owned()),
+        ),
+        RunError::NoIndex { .. } => {
+            let hint = "`openio rdir bootstrap meta2` assigns rdir services, and `meta0 meta2 index VOLUME` \
+                        fills an index";
+            (error.to_string(), Some(hint.to_owned()))
+        }
+        _ => (error.to_string(), None),
+    };
+    hint.into_iter().fold(Failure::new(format!("{text}. Nothing was changed")), Failure::hint)
+}

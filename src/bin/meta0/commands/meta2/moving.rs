@@ -1,0 +1,93 @@
+//! `meta0 meta2 move`: moves containers off a service.
+
+use clap::Args;
+use meta0::meta2::Operation;
+
+use super::tally::Tally;
+use super::{CommonArgs, NamedArgs, silence_notes};
+use crate::args::name;
+use crate::failure::Failure;
+use crate::notes::running::conf_note;
+use crate::notes::{LAST_COPIES, Note};
+use crate::report::Verdict;
+use crate::words::{escaped, plural};
+
+const COMMAND: &str = "meta2 move";
+
+/// Move containers off a meta2 service.
+///
+/// Each gets its new service before it loses the old one, as a base does. After any stop, the same
+/// command continues. Ctrl-C stops at a clean point.
+#[derive(Debug, Args)]
+pub(super) struct MoveArgs {
+    /// Address or ID of the service to leave
+    #[arg(long, value_name = "SERVICE", value_parser = name())]
+    from: String,
+
+    /// The receiver [default: the namespace chooses one for each container]
+    #[arg(long, value_name = "SERVICE", value_parser = name())]
+    to: Option<String>,
+
+    #[command(flatten)]
+    named: NamedArgs,
+
+    #[command(flatten)]
+    common: CommonArgs,
+
+    /// Also remove or overwrite old copies that may have writes of their own
+    #[arg(long, help_heading = "Safety", hide_short_help = true)]
+    remove_kept: bool,
+
+    /// Confirm that all clients are stopped. OpenIO 4 needs this to move a single replica
+    #[arg(long, help_heading = "Safety", hide_short_help = true)]
+    clients_stopped: bool,
+}
+
+pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
+    let MoveArgs { from, to, named, common, remove_kept, clients_stopped } = args;
+    let (namespace, containers) = (common.target.read()?.find(COMMAND)?, named.read()?);
+    let options =
+        common.options(&namespace).remove_kept(*remove_kept).clients_stopped(*clients_stopped);
+    let run = common.maintenance(Operation::Move { from: from.clone(), to: to.clone() }, &options);
+    let is_whole = containers.is_none();
+    let checked = common.check(run, containers, &namespace)?;
+    let workload = checked.workload.clone();
+    let from = workload.service.as_ref().unwrap_or(from);
+    if let Some(to) =
+        workload.receiver.as_ref().filter(|to| *to == from || workload.down.contains(to))
+    {
+        let why = if to == from { "is the service to leave" } else { "is down" };
+        return Err(Failure::new(format!(
+            "the receiver {} {why}. Nothing was changed",
+            escaped(to)
+        ))
+        .hint("name another one, or leave --to out"));
+    }
+    let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
+    let mut notes = silence_notes(&workload);
+    notes.extend(
+        conf_note(&namespace).into_iter().chain(remove_kept.then(|| Note::new(LAST_COPIES, kept))),
+    );
+    let to = workload.receiver.iter().map(|to| format!(" to {}", escaped(to))).collect::<Vec<_>>();
+    let what = format!(
+        "{} to move off {}{}",
+        plural(workload.total, "container"),
+        escaped(from),
+        to.concat()
+    );
+    common.confirm(&what, &namespace, &notes)?;
+    let mut tally = Tally::new(COMMAND, common, &namespace, notes);
+    tally.carry_out(checked, None)?;
+    tally.advise(is_whole.then(|| incomplete_note(from)));
+    tally.finish(&workload)
+}
+
+fn incomplete_note(service: &str) -> Note {
+    let text = format!(
+        "the index of {service} can be incomplete, so the service may still hold containers"
+    );
+    let hint = "before you wipe its disk, set its score to 0 with `openio cluster lock`. Then run `meta0 meta2 \
+                index VOLUME` on its machine, and repeat both commands until the volume has 0 containers. \
+                If the disk is dead, name all containers of the namespace with --list";
+    Note::with_hint("index", text, hint)
+}

@@ -1,0 +1,55 @@
+//! `meta0 meta2 rebuild`: gives the services of containers their missing files.
+
+use clap::{ArgGroup, Args};
+use meta0::meta2::Operation;
+
+use super::tally::Tally;
+use super::{CommonArgs, NamedArgs, silence_notes};
+use crate::args::name;
+use crate::failure::Failure;
+use crate::notes::Note;
+use crate::report::Verdict;
+use crate::words::plural;
+
+const COMMAND: &str = "meta2 rebuild";
+
+/// Give the services of containers their missing files.
+///
+/// A service that lacks its file fetches it from the master, if all services of the container are up.
+/// No file is removed. The report names the containers that have no file anywhere.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("which").args(["service", "containers", "list"]).required(true).multiple(true)))]
+pub(super) struct RebuildArgs {
+    /// Only the containers of the service with this address or ID
+    #[arg(long, value_name = "SERVICE", value_parser = name())]
+    service: Option<String>,
+
+    #[command(flatten)]
+    named: NamedArgs,
+
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+pub(super) fn run(
+    RebuildArgs { service, named, common }: &RebuildArgs,
+) -> Result<Verdict, Failure> {
+    let (namespace, containers) = (common.target.read()?.find(COMMAND)?, named.read()?);
+    let operation = Operation::Rebuild { service: service.clone() };
+    let run = common.maintenance(operation, &common.options(&namespace));
+    let incomplete = containers.is_none().then(|| {
+        let hint = "to be sure, name all containers of the namespace with --list";
+        Note::with_hint("index", "an index can be incomplete", hint)
+    });
+    let checked = common.check(run, containers, &namespace)?;
+    let (workload, notes) = (checked.workload.clone(), silence_notes(&checked.workload));
+    common.confirm(
+        &format!("{} to check", plural(workload.total, "container")),
+        &namespace,
+        &notes,
+    )?;
+    let mut tally = Tally::new(COMMAND, common, &namespace, notes);
+    tally.carry_out(checked, None)?;
+    tally.advise(incomplete);
+    tally.finish(&workload)
+}

@@ -1,0 +1,149 @@
+//! Lists of containers, one on each line. They can be too long for memory.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, BufWriter, Cursor, Read, Seek, Write};
+use std::sync::{Arc, OnceLock};
+
+use meta0::meta2::{Container, ContainerError};
+
+use super::Input;
+use super::not_json::shortened;
+use super::text::{BYTE_ORDER_MARK, detect_non_text, utf16};
+use crate::failure::{Failure, Kind};
+use crate::words::grouped;
+
+/// The maximum number of bytes in a line. The names of OpenIO are much shorter.
+const LINE: usize = 4096;
+
+/// The number of bytes of a list that stay in memory.
+const IN_MEMORY: usize = 1 << 20;
+
+/// Containers that were counted, and are read again one by one.
+pub(crate) struct Containers {
+    items: Box<dyn Iterator<Item = io::Result<Container>> + Send>,
+    left: usize,
+    /// The error that has ended them early.
+    pub(crate) error: Arc<OnceLock<String>>,
+}
+
+impl Containers {
+    pub(super) fn new(
+        count: usize,
+        items: impl Iterator<Item = io::Result<Container>> + Send + 'static,
+    ) -> Self {
+        Self { items: Box::new(items), left: count, error: Arc::default() }
+    }
+
+    /// The containers of the arguments, and then those of a file. All are checked here, and wait in a
+    /// temporary file, since a pipe can be read only once.
+    pub(crate) fn read(named: &[Container], list: Option<&Input>) -> Result<Self, Failure> {
+        let no_room = |error: io::Error| Failure::because("can't write a temporary file", &error);
+        let (mut spool, mut count) =
+            (BufWriter::new(tempfile::spooled_tempfile(IN_MEMORY)), named.len());
+        if let Some(list) = list {
+            for_each_line(list, |container| {
+                count += 1;
+                writeln!(spool, "{container}").map_err(no_room)
+            })?;
+        }
+        let mut spool = spool.into_inner().map_err(|error| no_room(error.into_error()))?;
+        spool.rewind().map_err(no_room)?;
+        let listed =
+            BufReader::new(spool).lines().map(|line| line?.parse().map_err(io::Error::other));
+        Ok(Self::new(count, Vec::from(named).into_iter().map(Ok).chain(listed)))
+    }
+}
+
+impl Iterator for Containers {
+    type Item = Container;
+
+    fn next(&mut self) -> Option<Container> {
+        self.left = self.left.saturating_sub(1);
+        self.items.next()?.map_err(|error| self.error.set(error.to_string())).ok()
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        (self.left, None)
+    }
+}
+
+fn for_each_line(
+    list: &Input,
+    mut take: impl FnMut(Container) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let invalid = |text: String| Failure::new(text).of_kind(Kind::Input);
+    let mut bytes = open(list)?.peekable();
+    let (mut line, mut number) = (Vec::new(), 0_u64);
+    while bytes.peek().is_some() {
+        number += 1;
+        let at = || format!("{list}, line {}", grouped(number));
+        while let Some(byte) =
+            bytes.next().transpose().map_err(|it| invalid(format!("{}: {it}", at())))?
+        {
+            match byte {
+                b'\r' if matches!(bytes.peek(), Some(Ok(b'\n'))) => {}
+                b'\r' | b'\n' => break,
+                _ if line.len() == LINE => {
+                    return Err(invalid(format!(
+                        "{} is longer than {} bytes",
+                        at(),
+                        grouped(LINE)
+                    )));
+                }
+                _ => line.push(byte),
+            }
+        }
+        let text = str::from_utf8(&line).map_err(|_| {
+            invalid(format!("{} is not UTF-8: it may be Windows-1252 or Latin-1", at()))
+                .hint("save it in UTF-8")
+        })?;
+        let container = parse_line(text).map_err(|error| {
+            invalid(format!("{} is {:?}: {error}", at(), shortened(text)))
+                .hint("write one container on each line, and begin a title or a comment with #")
+        })?;
+        container.map_or(Ok(()), &mut take)?;
+        line.clear();
+    }
+    Ok(())
+}
+
+/// The bytes of a text, in UTF-8.
+fn open(list: &Input) -> Result<Box<dyn Iterator<Item = io::Result<u8>>>, Failure> {
+    let unreadable = |error: io::Error| {
+        Failure::because(format!("can't read {list}"), &error).of_kind(Kind::Input)
+    };
+    let mut input: Box<dyn Read> = match list {
+        Input::Stdin => Box::new(io::stdin()),
+        Input::File(path) => Box::new(File::open(path).map_err(unreadable)?),
+        Input::Text { text, .. } => Box::new(Cursor::new(text.clone())),
+    };
+    let mut start = Vec::new();
+    input.by_ref().take(8).read_to_end(&mut start).map_err(unreadable)?;
+    if let Some(wrong) = detect_non_text(&start) {
+        let failure = Failure::new(format!("{list} {wrong}")).of_kind(Kind::Input);
+        return Err(wrong.advice.into_iter().fold(failure, Failure::hint));
+    }
+    let (unit, mut bytes) =
+        (utf16(&start), BufReader::new(Cursor::new(start).chain(input)).bytes());
+    let Some(unit) = unit else { return Ok(Box::new(bytes)) };
+    // An error or an odd byte becomes half of a pair, which doesn't decode.
+    let units = std::iter::from_fn(move || match (bytes.next()?, bytes.next()) {
+        (Ok(first), Some(Ok(second))) => Some(unit([first, second])),
+        _ => Some(0xDC00),
+    });
+    Ok(Box::new(char::decode_utf16(units).flat_map(|letter| match letter {
+        Ok(letter) => letter.to_string().into_bytes().into_iter().map(Ok).collect(),
+        Err(_) => vec![Err(io::Error::other("damaged UTF-16 text"))],
+    })))
+}
+
+/// `None` for a comment or an empty line. A name can contain `#`, so only an ID can have a comment
+/// after it.
+fn parse_line(line: &str) -> Result<Option<Container>, ContainerError> {
+    let line = line.trim_start_matches(BYTE_ORDER_MARK).trim();
+    match line.split_once('#').map(|(before, _)| before.trim()).filter(|it| !it.contains('/')) {
+        Some("") => Ok(None),
+        None if line.is_empty() => Ok(None),
+        id => id.unwrap_or(line).parse().map(Some),
+    }
+}

@@ -1,0 +1,305 @@
+//! `meta0 meta2` on a model of a namespace with containers, behind HTTP.
+
+use std::fs;
+use std::io::Write;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+use std::thread;
+use std::time::Duration;
+
+use itertools::Itertools;
+use meta0::Base;
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::terminal::{read_until, terminal};
+use super::{complaint, meta0};
+use crate::namespace::{Fate, Namespace, RDIRS, Request, Server, Settings, container_name};
+use crate::notation::{digits, filled};
+
+/// A namespace with 16 containers on `a`, `b` and `c`, and a folder with its rules file.
+struct Lab {
+    server: Server,
+    folder: TempDir,
+}
+
+fn base(index: usize) -> Base {
+    digits(1).base(index).unwrap()
+}
+
+impl Lab {
+    fn new() -> Self {
+        let settings = Settings { has_containers: true, ..Settings::default() };
+        let mut namespace =
+            Namespace::new(["d:1", "e:1"], &filled(1, &["a:1", "b:1", "c:1"], ""), settings);
+        digits(1).bases().for_each(|base| namespace.write(0, base).unwrap());
+        namespace.fill_indexes(&digits(1).bases().collect_vec());
+        let server = Server::start(namespace, Duration::from_millis(5));
+        // A folder in memory may lack extended attributes.
+        let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let rules = json!({"namespace": "NS", "proxies": [server.address(0), server.address(1)]});
+        fs::write(folder.path().join("rules.json"), rules.to_string()).unwrap();
+        Self { server, folder }
+    }
+
+    fn meta2(&self, arguments: &str) -> assert_cmd::Command {
+        let mut command = meta0(&format!("meta2 {arguments}"));
+        command
+            .current_dir(&self.folder)
+            .env("META0_RULES", "rules.json")
+            .timeout(Duration::from_mins(2));
+        command
+    }
+
+    /// A command to start in the background.
+    fn process(&self, arguments: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_meta0"));
+        command.arg("meta2").args(arguments.split(' ')).current_dir(&self.folder);
+        command.env("META0_RULES", "rules.json").env("NO_COLOR", "1");
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        command
+    }
+
+    #[track_caller]
+    fn stdout(&self, arguments: &str, status: i32) -> String {
+        String::from_utf8(self.meta2(arguments).assert().code(status).get_output().stdout.clone())
+            .unwrap()
+    }
+
+    #[track_caller]
+    fn json(&self, arguments: &str, status: i32) -> Value {
+        serde_json::from_str(&self.stdout(&format!("{arguments} --format json"), status)).unwrap()
+    }
+
+    fn write(&self, name: &str, bytes: impl AsRef<[u8]>) -> PathBuf {
+        let path = self.folder.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(&path, bytes).unwrap();
+        path
+    }
+
+    /// A volume with the files of some containers.
+    fn volume(
+        &self,
+        name: &str,
+        attributes: [&str; 3],
+        containers: impl IntoIterator<Item = usize>,
+    ) {
+        self.write(&format!("{name}/tmp/restore.sqlite3.x"), "");
+        for (key, value) in ["ns", "type", "id"].into_iter().zip(attributes) {
+            xattr::set(
+                self.folder.path().join(name),
+                format!("user.server.{key}"),
+                value.as_bytes(),
+            )
+            .unwrap();
+        }
+        for id in containers.into_iter().map(|index| base(index).cid()) {
+            self.write(&format!("{name}/{}/{id}.1.meta2", &id[..3]), "data");
+        }
+    }
+
+    /// The number of containers on a service. Each has all writes, right indexes and no other file.
+    #[track_caller]
+    fn count_on(&self, address: &str) -> usize {
+        let mut namespace = self.server.namespace();
+        for base in digits(1).bases() {
+            let (row, state) = (namespace.row(base), namespace.describe(base));
+            assert_eq!(
+                (row.len(), namespace.holders(base), namespace.lost(base)),
+                (3, row, 0),
+                "{state}"
+            );
+            assert!((0..RDIRS).all(|rdir| namespace.indexed(rdir, base) == row), "{state}");
+        }
+        let service = namespace.id(address);
+        digits(1).bases().filter(|base| namespace.row(*base).has(service)).count()
+    }
+
+    fn wait_for(&self, route: &str, requests: usize) {
+        for _ in 0..6000 {
+            if self.server.requests(route) >= requests {
+                return;
+            }
+            thread::sleep(Duration::from_millis(10));
+        }
+        panic!("too few requests for {route}");
+    }
+}
+
+#[test]
+fn a_service_is_emptied_and_the_report_says_how_to_make_sure() {
+    let lab = Lab::new();
+    let report = lab.json("move --from a:1", 0);
+    assert_eq!((&report["verdict"], &report["outcomes"]), (&json!("done"), &json!({"moved": 16})));
+    let names =
+        report["containers"].as_array().unwrap().iter().map(|it| it["name"].as_str().unwrap());
+    assert!(names.sorted().eq(digits(1).bases().map(|it| format!("shop/{}", container_name(it)))));
+    assert_eq!(lab.count_on("a:1"), 0);
+    let report = lab.stdout("move --from a:1", 0);
+    assert!(report.contains("0 containers") && report.contains("meta2 index"), "{report}");
+    assert_eq!(lab.json("move --from a:1", 0)["containers"], json!([]));
+}
+
+#[test]
+fn a_list_may_have_comments_any_line_ends_and_any_encoding() {
+    let lab = Lab::new();
+    let (id, name) = (|it| base(it).cid(), container_name(base(12)));
+    let text = format!(
+        "\u{FEFF}# title\r\n\r\n {}\r{}.1 # a/b\nshop/{name}\n{}",
+        id(10).to_lowercase(),
+        id(11),
+        id(10)
+    );
+    let utf16 = text.encode_utf16().flat_map(u16::to_be_bytes).collect_vec();
+    for bytes in [text.as_bytes(), &utf16] {
+        lab.write("list", bytes);
+        assert_eq!(lab.json("rebuild --list list", 0)["outcomes"], json!({"intact": 4}));
+    }
+    lab.meta2("move --from a:1 --to d:1 --list -").write_stdin(text).assert().code(0);
+    assert_eq!(lab.count_on("d:1"), 3);
+    lab.write("list", "# none\n");
+    assert_eq!(lab.json("move --from a:1 --list list", 0)["total"], 0);
+}
+
+#[test]
+fn a_wrong_list_or_service_changes_nothing() {
+    let lab = Lab::new();
+    let first = base(1).cid() + "\n";
+    for (bytes, wanted) in [
+        ([first.as_bytes(), b"Name\n"].concat(), "line 2"),
+        ([first.as_bytes(), b"shop/caf\xE9"].concat(), "not UTF-8"),
+        (vec![b'a'; 5000], "longer than"),
+        (b"\x1F\x8B\x08".to_vec(), "gzip"),
+    ] {
+        lab.write("list", bytes);
+        let error = complaint(&mut lab.meta2("move --from a:1 --list list"), 2);
+        assert!(error.contains(wanted), "{error}");
+    }
+    lab.server.namespace().stop("e:1");
+    for (arguments, wanted) in [
+        ("move --from a:2", "a:2"),
+        ("move --from a:1 --to a:1", "to leave"),
+        ("move --from a:1 --to e:1", "is down"),
+        ("move --from a:1 photos", "ACCOUNT/NAME"),
+        ("move --from a:1 --namespace OTHER", "OTHER"),
+        ("rebuild", "--service"),
+    ] {
+        let error = complaint(&mut lab.meta2(arguments), 2);
+        assert!(error.contains(wanted), "{error}");
+    }
+    assert_eq!(lab.count_on("a:1"), 16);
+}
+
+#[test]
+fn a_dry_run_prints_a_list_and_a_terminal_gets_a_question() {
+    let lab = Lab::new();
+    lab.write("list", lab.stdout("move --from a:1 --dry-run", 0));
+    for (answer, status, left) in [("n\n", 2, 16), ("y\n", 0, 0)] {
+        let (mut person, program) = terminal();
+        let mut command = lab.process("move --from a:1 --list list");
+        let mut run = command.stdin(program.try_clone().unwrap()).stderr(program).spawn().unwrap();
+        assert!(read_until(&mut person, "[y/N]").contains("16 containers"));
+        person.write_all(answer.as_bytes()).unwrap();
+        assert_eq!((run.wait().unwrap().code(), lab.count_on("a:1")), (Some(status), left));
+    }
+}
+
+#[test]
+fn a_signal_or_the_time_stops_a_move_at_a_clean_point() {
+    let lab = Lab::new();
+    lab.server.before_request(|_, request| {
+        thread::sleep(Duration::from_millis(if request.route() == "admin/copy" { 300 } else { 0 }));
+        Fate::Served
+    });
+    assert_eq!(lab.json("move --from a:1 --jobs 1 --for 100ms", 1)["verdict"], "open");
+    let (left, copies) = (lab.count_on("a:1"), lab.server.requests("admin/copy"));
+    assert!((2..16).contains(&left), "{left}");
+    let mut run = lab.process("move --from a:1 --jobs 1").spawn().unwrap();
+    lab.wait_for("admin/copy", copies + 1);
+    kill_process(Pid::from_child(&run), Signal::TERM).unwrap();
+    assert_eq!(run.wait().unwrap().code(), Some(143));
+    assert!((1..left).contains(&lab.count_on("a:1")));
+}
+
+#[test]
+fn a_container_that_a_client_deletes_during_its_move_is_not_linked_again() {
+    let lab = Lab::new();
+    lab.server.before_request(|namespace, request| {
+        namespace.reference(base(1)).is_deleted |= request.route() == "admin/copy";
+        Fate::Served
+    });
+    let report = lab.json(&format!("move --from a:1 --to d:1 {}", base(1).cid()), 0);
+    assert_eq!(report["containers"][0]["outcome"], "deleted");
+    assert_eq!(report["containers"][0]["old_copies"], json!({"d:1": "kept"}));
+    assert_eq!(lab.server.requests("reference/force"), 0);
+}
+
+#[test]
+fn an_index_that_fails_keeps_the_entry_for_the_next_run() {
+    let lab = Lab::new();
+    let fails = |request: Request<'_>| request.route().ends_with("push");
+    lab.server
+        .before_request(move |_, it| if fails(it) { Fate::RequestLost } else { Fate::Served });
+    assert!(lab.stdout("move --from a:1", 1).contains("an index was not corrected"));
+    lab.server.before_request(|_, _| Fate::Served);
+    assert_eq!(lab.json("move --from a:1", 0)["outcomes"], json!({"elsewhere": 16}));
+    assert_eq!(lab.count_on("a:1"), 0);
+}
+
+#[test]
+fn a_rebuild_names_the_containers_without_a_file() {
+    let lab = Lab::new();
+    for (index, service) in [(1, "a:1"), (2, "a:1"), (2, "b:1"), (2, "c:1")] {
+        let mut namespace = lab.server.namespace();
+        let service = namespace.id(service);
+        namespace.delete_file_unnoticed(base(index), service);
+    }
+    let report = lab.stdout("rebuild --service b:1", 1);
+    assert!(report.contains("1 rebuilt") && report.contains(&container_name(base(2))), "{report}");
+    assert_eq!(lab.json("rebuild --service b:1", 1)["outcomes"], json!({"intact": 15, "lost": 1}));
+}
+
+#[test]
+fn an_index_is_rebuilt_from_its_volume_and_other_files_are_named() {
+    let lab = Lab::new();
+    lab.volume("a", ["NS", "meta2", "a:1"], 0..16);
+    lab.volume("d", ["NS", "meta2", "d:1"], [3]);
+    let other = lab.write("a/000/notes.txt", "mine");
+    lab.server.namespace().rdirs.iter_mut().for_each(|rdir| _ = rdir.indexes.remove("a:1"));
+    lab.json("index a --dry-run", 0);
+    assert_eq!(lab.server.requests("/v1/rdir/meta2/push"), 0);
+    let report = lab.json("index a d", 1);
+    assert_eq!(report["outcomes"], json!({"indexed": 16, "stray": 1}));
+    assert_eq!(report["containers"][0]["volume"], "d");
+    assert_eq!(
+        report["volumes"][0]["other_files"],
+        json!({"count": 1, "first": ["a/000/notes.txt"]})
+    );
+    assert_eq!((lab.count_on("a:1"), lab.server.requests("/v1/rdir/meta2/delete")), (16, 0));
+    assert_eq!(fs::read_to_string(other).unwrap(), "mine");
+}
+
+#[test]
+fn a_folder_that_is_no_volume_of_the_namespace_is_refused() {
+    let lab = Lab::new();
+    lab.volume("rawx", ["NS", "rawx", "a:1"], []);
+    lab.volume("other", ["OTHER", "meta2", "a:1"], []);
+    for (folder, wanted) in
+        [(".", "user.server.type"), ("rawx", "of rawx"), ("other", "OTHER"), ("none", "can't read")]
+    {
+        let error = complaint(&mut lab.meta2(&format!("index {folder}")), 2);
+        assert!(error.contains(wanted), "{error}");
+    }
+}
+
+#[test]
+fn a_daemon_repeats_until_a_signal() {
+    let lab = Lab::new();
+    lab.volume("a", ["NS", "meta2", "a:1"], [1]);
+    let mut run = lab.process("index a --interval 10ms").spawn().unwrap();
+    lab.wait_for("/v1/rdir/meta2/push", 3 * RDIRS);
+    kill_process(Pid::from_child(&run), Signal::TERM).unwrap();
+    assert_eq!(run.wait().unwrap().code(), Some(0));
+}
