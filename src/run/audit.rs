@@ -110,7 +110,7 @@ fn mapped_bases(handle: &Handle) -> Vec<Base> {
 async fn for_each(
     handle: &Handle,
     bases: Vec<Base>,
-    task: impl Fn(Replicas, Base) -> Task<Outcome> + Send,
+    task: impl Fn(Replicas, Base) -> Task<Option<Outcome>> + Send,
 ) {
     handle.with(|state| {
         let progress = &mut state.progress;
@@ -130,9 +130,11 @@ async fn for_each(
         handle.start(0, |handle| {
             let task = task(Replicas { handle: handle.copy(), id: DatabaseId::Base(base) }, base);
             Box::pin(async move {
-                record(&handle, base, Some(task.await));
+                let outcome = task.await;
+                let done = usize::from(outcome.is_some());
+                record(&handle, base, outcome);
                 handle.with(|state| {
-                    state.progress.done += 1;
+                    state.progress.done += done;
                     state.progress.parts_done += 1;
                 });
             })
@@ -165,7 +167,7 @@ async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
                 |it: &&String| !state.is_silent(it) || state.is_awaited(it, exchange.now);
             services.iter().filter(is_asked).cloned().collect()
         });
-        Box::pin(async move { look(&replicas, base, &services).await })
+        Box::pin(async move { Some(look(&replicas, base, &services).await) })
     })
     .await;
     handle.with(|state| {

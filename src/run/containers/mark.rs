@@ -147,8 +147,8 @@ impl<'a> Marks<'a> {
         match free {
             // This move takes over what the others have left.
             Ok(()) => {
-                delete(subject, std::mem::take(&mut self.others).keys().map(|it| key(it)).collect())
-                    .await?
+                let others = std::mem::take(&mut self.others);
+                delete(subject, others.keys().map(|from| key(from)).collect()).await?;
             }
             Err(_) if is_new => self.delete(subject).await?,
             Err(_) => self.end(subject).await?,

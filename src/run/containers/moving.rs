@@ -21,6 +21,8 @@ struct Move<'a, 'b> {
     from: &'a str,
     to: Option<&'a String>,
     marks: Marks<'a>,
+    /// Whether the container had no mark.
+    is_new: bool,
 }
 
 /// Moves a container, and corrects the indexes. Returns `None` if the run stops before.
@@ -36,17 +38,23 @@ pub(super) async fn move_away(
         // Otherwise two killed runs could wait for each other.
         marks.end(subject).await?;
     }
-    let mut task = Move { subject, from, to, marks };
+    let mut task = Move { subject, from, to, marks, is_new };
     let outcome = match begun {
         Some(mark) => task.carry_out(&mark, true).await?,
         None if row.contains(from) => {
             let mark = task.prepare(&row).await?;
             task.carry_out(&mark, false).await?
         }
-        None => Some(task.clear(&row).await?),
+        None => task.clear(&row).await?,
     };
-    if let Some(outcome) = outcome.as_ref().filter(|it| !it.is_problem()) {
-        task.correct_indexes(outcome, is_new).await;
+    match &outcome {
+        Some(Outcome::Moved { .. } | Outcome::Deleted) => task.leave_index().await,
+        // An earlier run may have failed to correct the indexes.
+        Some(Outcome::Elsewhere | Outcome::Cleared) => {
+            task.enter_indexes(&row).await;
+            task.leave_index().await;
+        }
+        _ => {}
     }
     Ok(outcome)
 }
@@ -154,6 +162,10 @@ impl Move<'_, '_> {
         let row = self.subject.known().row();
         let is_moved = result.is_settled && row == *course.last();
         let half_changed = !result.is_settled && (is_begun || result.is_half_changed);
+        if is_moved {
+            // Until this is done, the mark tells the next move that an index lacks the container.
+            self.enter_indexes(&if self.is_new { &row - &mark.peers } else { row.clone() }).await;
+        }
         // Without a receiver, only the mark says that the row has a replica too many.
         if !is_moved && course.point(&row).is_some() && (half_changed || mark.to.is_none()) {
             self.marks.end(self.subject).await?;
@@ -170,7 +182,7 @@ impl Move<'_, '_> {
     }
 
     /// Removes the file of a service that the directory doesn't name, as an audit does.
-    async fn clear(&mut self, row: &Peers) -> Attempt<Outcome> {
+    async fn clear(&mut self, row: &Peers) -> Attempt<Option<Outcome>> {
         let service = only(self.from);
         let files = self.subject.files(&service).await?;
         if files.up.is_empty() && !self.is_dead() {
@@ -178,11 +190,11 @@ impl Move<'_, '_> {
         }
         if files.held.is_empty() || row.is_empty() {
             self.marks.release(self.subject).await?;
-            return Ok(match (row.is_empty(), files.held.is_empty()) {
+            return Ok(Some(match (row.is_empty(), files.held.is_empty()) {
                 (true, true) => self.subject.gone(),
                 (true, false) => Outcome::Orphan,
                 (false, _) => Outcome::Elsewhere,
-            });
+            }));
         }
         // The service may be the receiver of another move. And a claim would drop the mark of that.
         if let Some(from) = self.marks.other_on(row) {
@@ -190,34 +202,32 @@ impl Move<'_, '_> {
         }
         let files = self.subject.files(row).await?;
         self.subject.admit(row, &files).await?;
-        if !self.subject.is_dry() {
-            // Otherwise another move could choose the service, and lose its copy.
-            self.marks.claim(self.subject, &Mark::new(row.clone(), None)).await?;
-            let result = Job::repair(self.subject.replicas(), service).await;
-            self.subject.old_copies.extend(result.old_copies);
-            self.marks.release(self.subject).await?;
-            result.hindrance.map_or(Ok(()), Err)?;
+        if self.subject.is_dry() {
+            return Ok(Some(Outcome::Cleared));
         }
+        // Otherwise another move could choose the service, and lose its copy.
+        self.marks.claim(self.subject, &Mark::new(row.clone(), None)).await?;
+        let is_done = self.subject.repair(service).await;
+        self.marks.release(self.subject).await?;
         let is_left = self.subject.old_copies.contains_key(self.from);
-        Ok(if is_left { Outcome::Elsewhere } else { Outcome::Cleared })
+        Ok(is_done?.then_some(if is_left { Outcome::Elsewhere } else { Outcome::Cleared }))
     }
 
-    /// The entry of the service goes last, since the next run finds the container by it. So it also
-    /// stays as long as an old copy, unless the service is dead.
-    async fn correct_indexes(&mut self, outcome: &Outcome, is_new: bool) {
-        let services = match outcome {
-            Outcome::Moved { to: Some(to) } if is_new => only(to),
-            _ => self.subject.known().row(),
-        };
+    async fn enter_indexes(&mut self, services: &Peers) {
         let handle = self.subject.handle;
         let has_index =
             async |service| index::find(handle, service).await.map_or(true, |it| !it.is_empty());
-        for service in &services {
+        for service in services {
             // A namespace can do without indexes.
             if has_index(self.from).await || has_index(service).await {
                 self.subject.index(service, true).await;
             }
         }
+    }
+
+    /// The next run finds the container by the entry of the service. So that stays while an index
+    /// lacks it, and as long as an old copy, unless the service is dead.
+    async fn leave_index(&mut self) {
         let has_copy = self.subject.old_copies.contains_key(self.from) && !self.is_dead();
         if self.subject.index_failure.is_none() && !has_copy {
             self.subject.index(self.from, false).await;

@@ -10,10 +10,13 @@ use super::shared::List;
 use crate::cluster::Digits;
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
-use crate::proxy::{Index, Meta2Request, Request};
+use crate::proxy::{Answer, Index, Meta2Request, Request};
 use crate::run::checks::{ask, check_services};
 use crate::run::report::{Hindrance, RunError};
 use crate::run::state::Handle;
+
+/// The status for a type of services that the conscience doesn't know.
+const NO_SUCH_TYPE: u16 = 453;
 
 pub(super) enum Source {
     Named(List),
@@ -93,8 +96,11 @@ async fn check_proxies(handle: &Handle) -> Result<BTreeMap<String, String>, RunE
     let digits = settings.get("ns.meta1_digits").and_then(|digits| digits.parse::<Digits>().ok());
     let message = "the settings have no valid ns.meta1_digits".to_owned();
     let digits = digits.ok_or(RunError::Proxy { proxy: 0, message })?;
-    // A namespace can do without this type. Only the IDs of its services need the list.
-    let rdir_names = read(0, list("rdir")).await.unwrap_or_default();
+    let rdir_names = match ask(handle, 0, &list("rdir")).await {
+        Answer::Properties(names) => names,
+        Answer::Error { status: NO_SUCH_TYPE, .. } => BTreeMap::new(),
+        answer => return Err(RunError::proxy(0, &list("rdir"), &answer)),
+    };
     handle.lock(|exchange, state| {
         (state.mapping, state.is_mapping_known) = (PrefixMapping::new(digits), true);
         (state.late.start, state.containers.rdir_names) = (exchange.now, rdir_names);

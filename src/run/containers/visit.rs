@@ -11,7 +11,6 @@ use super::shared::Known;
 use super::subject::{Attempt, Subject};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
-use crate::run::job::Job;
 use crate::run::reference;
 use crate::run::report::Hindrance;
 use crate::run::state::{Handle, pause};
@@ -37,7 +36,7 @@ pub(super) async fn visit(
         Subject { handle, container, id, old_copies: BTreeMap::new(), index_failure: None };
     let outcome = match operation {
         Operation::Move { from, to } => move_away(&mut subject, from, to.as_ref()).await,
-        Operation::Rebuild { service } => rebuild(&mut subject, service.as_ref()).await.map(Some),
+        Operation::Rebuild { service } => rebuild(&mut subject, service.as_ref()).await,
         Operation::Index { service, remove_stray } => {
             index(&mut subject, service, *remove_stray).await.map(Some)
         }
@@ -70,14 +69,14 @@ async fn occupy(handle: &Handle, container: &Container) -> Attempt<ContainerId> 
 }
 
 /// Makes the services that lack the file fetch it, as the repair of an audit does.
-async fn rebuild(subject: &mut Subject<'_>, service: Option<&String>) -> Attempt<Outcome> {
+async fn rebuild(subject: &mut Subject<'_>, service: Option<&String>) -> Attempt<Option<Outcome>> {
     let is_left_out = |row: &Peers| row.is_empty() || service.is_some_and(|it| !row.contains(it));
     if is_left_out(&subject.row()?) {
         subject.refresh().await?;
     }
     let row = subject.row()?;
     if is_left_out(&row) {
-        return Ok(if row.is_empty() { subject.gone() } else { Outcome::Elsewhere });
+        return Ok(Some(if row.is_empty() { subject.gone() } else { Outcome::Elsewhere }));
     }
     let files = subject.files(&row).await?;
     let mut lacking = &row - &files.held;
@@ -87,18 +86,14 @@ async fn rebuild(subject: &mut Subject<'_>, service: Option<&String>) -> Attempt
         }
     }
     if lacking.is_empty() {
-        return Ok(Outcome::Intact);
+        return Ok(Some(Outcome::Intact));
     }
     if let Some(service) = row.difference(&files.up).next() {
         return Err(Hindrance::Down { service: service.clone() }.into());
     }
     subject.admit(&row, &files).await?;
-    if !subject.is_dry() {
-        let result = Job::repair(subject.replicas(), Peers::new()).await;
-        subject.old_copies.extend(result.old_copies);
-        result.hindrance.map_or(Ok(()), Err)?;
-    }
-    Ok(Outcome::Rebuilt { services: Vec::from_iter(lacking) })
+    let is_done = subject.is_dry() || subject.repair(Peers::new()).await?;
+    Ok(is_done.then(|| Outcome::Rebuilt { services: Vec::from_iter(lacking) }))
 }
 
 /// Adds a container to the index of a service that has a file of it, if it belongs there.

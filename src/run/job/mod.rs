@@ -94,14 +94,18 @@ impl Job {
         }
     }
 
-    /// Gives the services of a database their missing files, and removes those of `strays`.
-    pub(super) async fn repair(replicas: Replicas, strays: Peers) -> Outcome {
+    /// Gives the services of a database their missing files, and removes those of `strays`. Returns
+    /// `None` if the run stops before the job has begun.
+    pub(super) async fn repair(replicas: Replicas, strays: Peers) -> Option<Outcome> {
         let row = directory::row(&replicas);
         let patience = replicas.handle.with(|state| state.options.patience);
         let mut job = Self::new(replicas, Course::staying(row), Kind::Repair, 0, 0);
         (job.aim, job.strays) = (Aim::Stay, strays);
-        let hindrance = job.reach(patience.min(GRACE)).await.err();
-        Outcome { hindrance, old_copies: job.outcome.old_copies, ..Outcome::default() }
+        let hindrance = match job.reach(patience.min(GRACE)).await {
+            Ok(AfterStep::Skipped) => return None,
+            result => result.err(),
+        };
+        Some(Outcome { hindrance, old_copies: job.outcome.old_copies, ..Outcome::default() })
     }
 
     const fn handle(&self) -> &Handle {

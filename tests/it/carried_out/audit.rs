@@ -180,3 +180,23 @@ fn a_repair_leaves_kept_copies_and_half_done_changes() {
     repair(&mut namespace, &options.remove_kept(true));
     assert_eq!([kept, growing].map(|base| namespace.holders(base).len()), [3, 4]);
 }
+
+#[test]
+fn a_repair_that_is_stopped_before_it_begins_is_not_done() {
+    let mut namespace = namespace(Settings::default(), &[1]);
+    add_stray(&mut namespace, base(1));
+    let mut run = Run::audit(digits(1), SERVICES, &RunOptions::new("NS"));
+    assert!(play(&mut run, &mut namespace).is_continue());
+    // The flush, and the first look at the base.
+    for is_last in [false, true] {
+        let Next::Send(call) = run.next(namespace.now()) else { panic!("a request") };
+        if is_last {
+            run.stop();
+        }
+        let (path, body) = (&call.path(), "");
+        let reply = namespace.request(Request { proxy: 0, method: call.method(), path, body });
+        run.answer(&call, call.request().answer(reply.http, reply.body.as_bytes()));
+    }
+    let report = play(&mut run, &mut namespace).break_value().unwrap();
+    assert_eq!((report.done, report.left, report.stopped), (0, 1, true));
+}

@@ -339,3 +339,20 @@ fn a_stale_replica_of_the_base_hides_no_service_of_a_container() {
         assert_eq!(outcomes(&mut player, of(maintenance(operation), [0])), [Outcome::Indexed]);
     }
 }
+
+#[test]
+fn a_stop_at_any_request_reports_no_repair_that_was_not_made() {
+    for requests in 0..60 {
+        let mut player = player(2);
+        let namespace = &mut player.stage.namespace;
+        send(namespace, "copy", base(0), r#"{"from":"a:1","to":"d:1"}"#);
+        namespace.delete_file_unnoticed(base(1), namespace.master(base(1)).unwrap());
+        let rebuild = maintenance(Operation::Rebuild { service: None });
+        let mut runs = Runs::of([of(moving("d:1", None), [0]), of(rebuild, [1])]);
+        player.drive(&mut runs, &[(requests, Incident::Stop)]).unwrap();
+        for handled in runs.handled {
+            let base = base(usize::from(handled.container != base(0).cid()));
+            assert_eq!(player.stage.namespace.holders(base).len(), 3, "{requests}: {handled:?}");
+        }
+    }
+}

@@ -18,7 +18,7 @@ use crate::namespace::{Faults, Id, RDIRS, Set, container_name};
 
 /// Runs on containers that work at the same time, and what they have told.
 pub(super) struct Runs {
-    runs: Vec<Maintenance>,
+    all: Vec<Maintenance>,
     pub(super) handled: Vec<Handled>,
     /// The services that were down at the start.
     down: Vec<String>,
@@ -26,7 +26,7 @@ pub(super) struct Runs {
 
 impl Runs {
     pub(super) fn of(runs: impl IntoIterator<Item = Maintenance>) -> Self {
-        Self { runs: Vec::from_iter(runs), handled: Vec::new(), down: Vec::new() }
+        Self { all: Vec::from_iter(runs), handled: Vec::new(), down: Vec::new() }
     }
 }
 
@@ -34,7 +34,7 @@ impl Procedure for Runs {
     /// The result is that of the first run.
     fn next(&mut self, now: Duration) -> Next {
         let (mut waits, mut results) = (Vec::new(), Vec::new());
-        for run in &mut self.runs {
+        for run in &mut self.all {
             loop {
                 match run.next(now) {
                     Event::Send(call) => return Next::Send(call),
@@ -52,11 +52,11 @@ impl Procedure for Runs {
     }
 
     fn answer(&mut self, call: &Call, answer: Answer) {
-        self.runs.iter_mut().for_each(|run| run.answer(call, answer.clone()));
+        self.all.iter_mut().for_each(|run| run.answer(call, answer.clone()));
     }
 
     fn stop(&mut self) {
-        self.runs.iter_mut().for_each(Maintenance::stop);
+        self.all.iter_mut().for_each(Maintenance::stop);
     }
 }
 
@@ -68,21 +68,21 @@ impl Operator<'_> {
         self.player.stage.subjects.iter_mut().for_each(|subject| subject.new = all);
         self.player.stage.namespace.settings.faults = self.schedule.faults;
         let dead_legs = if let State::Dead { legs, .. } = self.schedule.state { legs } else { 0 };
-        let (mut has_other, mut was_dead) = (false, false);
+        let (mut has_other, mut has_unlisted) = (false, false);
         for (number, leg) in self.schedule.legs.iter().enumerate() {
             if number == dead_legs {
                 self.start(self.dead);
             }
             has_other |= leg.is_back || matches!(leg.scope, Scope::Settle);
-            was_dead |= self.disturb_drain(drain, leg)?.contains(&ADDRESSES[drain.from].to_owned());
+            has_unlisted |= self.disturb_drain(drain, leg)?;
         }
         self.player.calm_down(Faults { races: self.schedule.faults.races, ..Faults::default() })?;
         if self.dead == Set::of(drain.from) && !has_other {
             self.drain_dead(drain)?;
-            was_dead = true;
+            has_unlisted = true;
         }
-        // The index of a dead service has forgotten its old files, so the hint names the containers.
-        drain.is_named |= was_dead;
+        // The hints for such files name their containers.
+        drain.is_named |= has_unlisted;
         self.start(self.dead);
         let services = [drain.other, drain.from];
         self.finish_drains(drain, &services[usize::from(!has_other)..])?;
@@ -110,8 +110,9 @@ impl Operator<'_> {
         self.maintenance(Operation::Move { from, to }, drain.is_named, removes_kept)
     }
 
-    /// Returns the services that were down at the start.
-    fn disturb_drain(&mut self, drain: Drain, leg: &Leg) -> Verdict<Vec<String>> {
+    /// Returns whether the drained service may have got an old file that its index doesn't list: it
+    /// was dead, it was the receiver of a move that was taken back, or a meta1 service hung.
+    fn disturb_drain(&mut self, drain: Drain, leg: &Leg) -> Verdict<bool> {
         self.player.note(|| format!("=== disturbed run, other: {}, {:?}", leg.is_back, leg.scope));
         self.player.watch.may_remove_kept |= leg.removes_kept;
         let mover = |from| self.mover(drain, from, leg.removes_kept);
@@ -128,10 +129,14 @@ impl Operator<'_> {
         self.routes = std::mem::take(&mut self.player.routes);
         self.player.pass(Duration::from_secs(leg.pause.into()))?;
         // The manual asks for this. A later run doesn't visit the containers that have left.
-        if leg.incidents.iter().any(|(_, incident)| matches!(incident, Incident::FreezeMeta0(_))) {
+        let has_hung = leg.incidents.iter().any(|(_, it)| matches!(it, Incident::FreezeMeta0(_)));
+        if has_hung {
             self.player.stage.namespace.restart_meta0();
         }
-        Ok(runs.down)
+        let from = ADDRESSES[drain.from].to_owned();
+        let was_receiver = (leg.is_back || matches!(leg.scope, Scope::Settle))
+            && runs.handled.iter().any(|handled| handled.old_copies.contains_key(&from));
+        Ok(has_hung || was_receiver || runs.down.contains(&from))
     }
 
     /// An undisturbed move. Returns its report and its problems, and does what their hints ask for.
