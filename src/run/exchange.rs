@@ -313,7 +313,8 @@ impl<S: Send> Handle<S> {
         let now = self.now();
         // The time in the queue counts too, which can only make a run wait longer.
         let is_resent = request.is_link() && now >= start.saturating_add(RESEND_TIME);
-        let proxy = matches!(answer, Answer::None { .. }).then_some(proxy);
+        // A load balancer also answers for a proxy that hangs with the request in its socket.
+        let proxy = (!answer.is_from_proxy()).then_some(proxy);
         let wait = (!answer.is_final() || is_resent).then(|| Wait::after_failure(proxy, now));
         Sent { request, answer, wait }
     }

@@ -10,7 +10,8 @@ use super::containers::Known;
 use super::database::permit::Link;
 use super::database::{Effect, Late, only};
 use super::exchange::Sent;
-use super::replicas::Replicas;
+use super::hanging;
+use super::replicas::{Files, Replicas};
 use super::report::Hindrance;
 use super::state::{Handle, pause};
 use crate::plan::{Peers, has_quorum};
@@ -96,14 +97,16 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
         handle.with(|state| state.containers.reference(id).meta1 = meta1);
         return Err(failure("the base of the container has got other services"));
     }
-    let compared = compared?;
-    // One that has returned meanwhile may have answered.
-    if compared != known.meta1 && !base.files(&known.meta1).await?.held.is_subset(&compared) {
+    let Files { up, held } = compared?;
+    // One that has returned meanwhile may have answered, even if it still counts as hanging.
+    let silent = Vec::from_iter(&known.meta1 - &up);
+    hanging::probe(handle, &silent).await;
+    if !handle.with(|state| silent.iter().all(|service| state.is_silent(service))) {
         return Err(failure("the meta1 services of the container keep stopping and starting"));
     }
     handle.with(|state| {
         state.late.note_row(database, asked);
-        let silent_meta1 = known.meta1.difference(&compared).next().cloned();
+        let silent_meta1 = known.meta1.difference(&held).next().cloned();
         *state.containers.reference(id) = Known { links, silent_meta1, read: Some(asked), ..known };
     });
     Ok(())
@@ -113,17 +116,19 @@ fn failure(message: impl Into<String>) -> Hindrance {
     Hindrance::Failed { message: message.into() }
 }
 
-/// Returns a majority of the services of a base. Each has all writes that were acknowledged before.
-async fn compare(base: &Replicas, services: &Peers) -> Result<Peers, Hindrance> {
+/// Fails unless a majority of the services of a base has a file, and each of these files has all
+/// writes that were acknowledged before.
+async fn compare(base: &Replicas, services: &Peers) -> Result<Files, Hindrance> {
     if services.len() == 1 {
-        return Ok(services.clone());
+        return Ok(Files { up: services.clone(), held: services.clone() });
     }
-    let holders = base.files(services).await?.held;
+    let files = base.files(services).await?;
+    let holders = &files.held;
     if !has_quorum(services, |service| holders.contains(service)) {
         return Err(failure("too few meta1 services of the container answer"));
     }
     let mut copies = Vec::new();
-    for service in &holders {
+    for service in holders {
         copies.push(base.properties(service).await?);
     }
     for (service, mut own) in holders.iter().zip(copies.clone()) {
@@ -140,7 +145,7 @@ async fn compare(base: &Replicas, services: &Peers) -> Result<Peers, Hindrance> 
             (own, failures) = (base.properties(service).await?, failures + 1);
         }
     }
-    Ok(holders)
+    Ok(files)
 }
 
 /// Changes the row of a container, and sends that once. Without a clear answer, it may still arrive.

@@ -23,7 +23,7 @@ const KEY: &str = "meta0.move.";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Mark {
-    /// The row before the move. It lacks the service if only an old file is to be removed.
+    /// The row before the move.
     pub(super) peers: Peers,
     pub(super) to: Option<String>,
     /// Whether its run has left the container. Another run may then take it over.
@@ -43,7 +43,7 @@ impl Mark {
     }
 
     fn continues(&self, from: &str, row: &Peers) -> bool {
-        self.peers.contains(from) && self.course(from).point(row).is_some()
+        self.course(from).point(row).is_some()
     }
 }
 
@@ -106,7 +106,7 @@ impl<'a> Marks<'a> {
     /// Whether another move has left this row with a replica too many.
     pub(super) fn has_surplus(&self, row: &Peers) -> bool {
         self.others.iter().any(|(from, mark)| {
-            let drops = mark.to.is_none() && mark.peers == *row && row.contains(from);
+            let drops = mark.to.is_none() && mark.peers == *row;
             drops || mark.course(from).point(row).is_some_and(|point| point.is_joined)
         })
     }

@@ -144,7 +144,9 @@ impl Move<'_, '_> {
 
     /// Stores a mark, makes its move, and deletes the mark unless the container may be half changed.
     async fn attempt(&mut self, mark: &Mark, is_begun: bool) -> Attempt<Option<Outcome>> {
-        let (course, moved) = (mark.course(self.from), Outcome::Moved { to: mark.to.clone() });
+        let (course, to) = (mark.course(self.from), mark.to.clone());
+        let is_peer = self.subject.known().row().contains(self.from);
+        let moved = if is_peer || to.is_some() { Outcome::Moved { to } } else { Outcome::Cleared };
         if self.subject.is_dry() {
             return Ok(Some(moved));
         }
@@ -177,11 +179,15 @@ impl Move<'_, '_> {
             self.subject.old_copies.extend(mark.to.clone().map(|to| (to, Retention::Kept)));
             return Ok(Some(Outcome::Deleted));
         }
+        if is_moved && moved == Outcome::Cleared && self.subject.old_copies.contains_key(self.from)
+        {
+            return Ok(Some(Outcome::Elsewhere));
+        }
         let stuck = result.hindrance.map(|reason| Outcome::Stuck { reason, half_changed });
         Ok(is_moved.then_some(moved).or(stuck))
     }
 
-    /// Removes the file of a service that the directory doesn't name, as an audit does.
+    /// Removes the file of a service that the directory doesn't name.
     async fn clear(&mut self, row: &Peers) -> Attempt<Option<Outcome>> {
         let service = only(self.from);
         let files = self.subject.files(&service).await?;
@@ -202,15 +208,8 @@ impl Move<'_, '_> {
         }
         let files = self.subject.files(row).await?;
         self.subject.admit(row, &files).await?;
-        if self.subject.is_dry() {
-            return Ok(Some(Outcome::Cleared));
-        }
-        // Otherwise another move could choose the service, and lose its copy.
-        self.marks.claim(self.subject, &Mark::new(row.clone(), None)).await?;
-        let is_done = self.subject.repair(service).await;
-        self.marks.release(self.subject).await?;
-        let is_left = self.subject.old_copies.contains_key(self.from);
-        Ok(is_done?.then_some(if is_left { Outcome::Elsewhere } else { Outcome::Cleared }))
+        // This is the end of a move, so the job also drops the service from lists that still have it.
+        self.attempt(&Mark::new(row | &service, None), false).await
     }
 
     async fn enter_indexes(&mut self, services: &Peers) {

@@ -10,7 +10,7 @@ use super::shared::Known;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, IndexEntry};
 use crate::run::audit::all_files;
-use crate::run::job::{Job, wait_for_services};
+use crate::run::job::wait_for_services;
 use crate::run::reference;
 use crate::run::replicas::{Files, Replicas};
 use crate::run::report::{Hindrance, Retention};
@@ -130,14 +130,6 @@ impl Subject<'_> {
             }
             _ => Outcome::Uninitialized,
         })
-    }
-
-    /// Makes the services of the row fetch their missing files, and removes those of `strays`.
-    /// Returns false if the run stops before.
-    pub(super) async fn repair(&mut self, strays: Peers) -> Attempt<bool> {
-        let Some(result) = Job::repair(self.replicas(), strays).await else { return Ok(false) };
-        self.old_copies.extend(result.old_copies);
-        result.hindrance.map_or(Ok(true), |hindrance| Err(hindrance.into()))
     }
 
     /// The entry of the container in an index. `None` if its name is unknown.

@@ -11,6 +11,7 @@ use super::shared::Known;
 use super::subject::{Attempt, Subject};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
+use crate::run::job::Job;
 use crate::run::reference;
 use crate::run::report::Hindrance;
 use crate::run::state::{Handle, pause};
@@ -92,8 +93,14 @@ async fn rebuild(subject: &mut Subject<'_>, service: Option<&String>) -> Attempt
         return Err(Hindrance::Down { service: service.clone() }.into());
     }
     subject.admit(&row, &files).await?;
-    let is_done = subject.is_dry() || subject.repair(Peers::new()).await?;
-    Ok(is_done.then(|| Outcome::Rebuilt { services: Vec::from_iter(lacking) }))
+    if !subject.is_dry() {
+        let Some(result) = Job::repair(subject.replicas(), Peers::new()).await else {
+            return Ok(None);
+        };
+        subject.old_copies.extend(result.old_copies);
+        result.hindrance.map_or(Ok(()), Err)?;
+    }
+    Ok(Some(Outcome::Rebuilt { services: Vec::from_iter(lacking) }))
 }
 
 /// Adds a container to the index of a service that has a file of it, if it belongs there.

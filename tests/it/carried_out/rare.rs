@@ -377,3 +377,37 @@ fn an_audit_awaits_the_late_link_of_a_killed_run_before_a_removal() {
             [0]}}}"#,
     ]);
 }
+
+#[test]
+fn a_meta1_that_thaws_between_a_comparison_and_a_read_gives_no_old_row() {
+    assert_all_hold(&[r#"{"bases": [{"past": "Written", "surplus": 1}, {"is_only_resized": true,
+            "more_moves": 1, "past": "FileLost", "surplus": 1}, {"is_only_resized": true,
+            "past": "Stale", "surplus": 1}], "batch": 2, "digits": 1, "drain": {"is_named":
+            true, "other": 3}, "faults": {"failed_fetches": 10, "lag": 5, "late_links": 25,
+            "orphans": 40, "split_slaves": 40, "writes_between_peers": 10}, "jobs": 1, "legs":
+            [{"incidents": [[5, "ReplyLost"], [38, "Kill"]], "scope": "Whole"}, {"incidents":
+            [[28, "RequestLost"], [28, {"FreezeMeta0": 2}], [11, {"Stall": 55}], [14, {"Down":
+            7}], [19, {"LateCopyAndRestarts": 1}], [5, "Up"]], "pause": 109, "scope": "Whole"},
+            {"incidents": [[19, {"Down": 3}], [18, {"Down": 1}], [37, "LateLink"], [2,
+            "LateLink"]], "pause": 72, "replayed_links": 255, "scope": "Whole"}], "release":
+            "Master", "removes_kept": true, "replicas": 1, "returns_singly": true, "seed":
+            219284, "state": "Healthy", "wave": 1}"#]);
+}
+
+#[test]
+fn the_page_of_a_load_balancer_does_not_show_that_its_proxy_runs() {
+    assert_all_hold(&[
+        r#"{"allows_changed": true, "bases": [{"more_moves": 2, "past": "Written", "surplus":
+            -1}], "batch": 1, "digits": 1, "drain": {"has_receiver": true, "other": 1},
+            "faults": {"lag": 5, "orphans": 40, "races": 10, "split_slaves": 40,
+            "writes_between_peers": 10}, "jobs": 8, "legs": [{"incidents": [[37, {"Down": 8}],
+            [0, {"FreezeProxy": 102}], [0, {"PageAfter": 502}], [35, "RequestLost"], [1,
+            {"Down": 6}], [0, {"Freeze": [1, 22]}], [87, "Stop"]], "pause": 14, "removes_kept":
+            true, "scope": "Whole"}, {"incidents": [[2, {"PageAfter": 504}], [38, {"Freeze": [7,
+            31]}], [3, {"FreezeProxy": 62}], [5, {"Freeze": [7, 27]}], [38, {"Down": 2}], [5,
+            {"PageAfter": 502}], [93, "Kill"]], "pause": 112, "scope": "Whole"}, {"incidents":
+            [[17, "ReplyLost"], [3, {"Freeze": [6, 56]}], [2, {"Down": 5}]], "pause": 13,
+            "scope": "Whole"}], "release": "V7", "removes_kept": true, "replicas": 2,
+            "returns_singly": true, "seed": 40727, "state": "Healthy", "wave": 2}"#,
+    ]);
+}
