@@ -23,13 +23,17 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
     if let Some(receiver) = receivers.iter().find(|it| !facts.is_peer_of(it, &survivors)) {
         // A service that an earlier plan dropped can be in the election, and name the receiver.
         let naming = facts.members(|peers| peers.contains(receiver));
-        let action =
-            if naming.is_empty() { view.copy_to(receiver)? } else { Action::Leave(naming) };
-        return Ok(Step::of(vec![action]));
+        if !naming.is_empty() {
+            return Ok(Step::of(vec![Action::Leave(naming)]));
+        }
+        // It can even be the master of an old list with a quorum. The copy would lack its next writes.
+        let outdated = facts.members(|peers| peers != row);
+        return Ok(Step::of(vec![Action::Leave(outdated), view.copy_to(receiver)?]));
     }
-    // A survivor can still be in the election with a list that has a dropped service.
+    // A survivor can still be in the election with such a list, and so can the dropped service.
+    let leaving = &survivors | &(&facts.holders() - next);
     let link = Link::restore(facts, goal, next)?;
-    let mut actions = vec![Action::Leave(survivors.clone()), Action::Link(link)];
+    let mut actions = vec![Action::Leave(leaving), Action::Link(link)];
     if !survivors.is_empty() {
         actions.extend(view.favour_receiver(next));
     }

@@ -411,3 +411,18 @@ fn the_page_of_a_load_balancer_does_not_show_that_its_proxy_runs() {
             "returns_singly": true, "seed": 40727, "state": "Healthy", "wave": 2}"#,
     ]);
 }
+
+#[test]
+fn a_dropped_master_leaves_before_a_base_is_restored() {
+    assert_all_hold(&[
+        r#"{"allows_changed": true, "bases": [{"first": 2, "past": "Stale", "surplus": -1},
+            {"first": 2, "past": "Written"}], "batch": 200, "digits": 1, "faults":
+            {"split_slaves": 10, "writes_between_peers": 10}, "jobs": 8, "legs": [{"incidents":
+            [[5, "RequestLost"], [91, "Kill"]], "pause": 106, "scope": "Whole"}, {"incidents":
+            [[1, {"Down": 0}], [2, "Up"], [5, {"Down": 1}], [1, "ReplyLost"], [39,
+            {"FreezeProxy": 27}], [0, "RequestLost"], [5, "ReplyLost"]], "pause": 1,
+            "replayed_links": 2, "scope": "Whole"}, {"scope": "Whole"}], "release": "Master",
+            "replicas": 3, "returns_singly": true, "seed": 336409, "state": "Healthy", "wave":
+            1, "writes": 60}"#,
+    ]);
+}
