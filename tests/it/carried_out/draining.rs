@@ -124,7 +124,7 @@ impl Operator<'_> {
             Scope::Settle if is_other => vec![mover(drain.from), mover(drain.other)],
             _ => vec![mover(if leg.is_back { drain.other } else { drain.from })],
         });
-        self.player.drive(&mut runs, &leg.incidents)?;
+        let is_killed = self.player.drive(&mut runs, &leg.incidents)?.is_none();
         self.player.note(|| format!("{:?}", runs.handled));
         self.routes = std::mem::take(&mut self.player.routes);
         self.player.pass(Duration::from_secs(leg.pause.into()))?;
@@ -134,8 +134,9 @@ impl Operator<'_> {
             self.player.stage.namespace.restart_meta0();
         }
         let from = ADDRESSES[drain.from].to_owned();
+        // A run that is killed doesn't name the file. A crawl of the volume does.
         let was_receiver = (leg.is_back || matches!(leg.scope, Scope::Settle))
-            && runs.handled.iter().any(|handled| handled.old_copies.contains_key(&from));
+            && (is_killed || runs.handled.iter().any(|it| it.old_copies.contains_key(&from)));
         Ok(has_hung || was_receiver || runs.down.contains(&from))
     }
 

@@ -426,3 +426,18 @@ fn a_dropped_master_leaves_before_a_base_is_restored() {
             1, "writes": 60}"#,
     ]);
 }
+
+#[test]
+fn a_receiver_that_was_down_when_a_killed_run_took_its_move_back_is_emptied_by_name() {
+    assert_all_hold(&[
+        r#"{"bases": [{"is_only_resized": true, "past": "Stale"}, {"is_only_resized": true, "past":
+            "FileLost"}], "batch": 1, "digits": 1, "drain": {"other": 3}, "faults":
+            {"failed_fetches": 10, "lag": 5, "late_links": 25, "orphans": 40}, "jobs": 1, "legs":
+            [{"incidents": [[19, {"Down": 5}]], "pause": 85, "scope": "Whole"}, {"incidents": [[2,
+            {"Down": 4}], [28, {"FreezeProxy": 7}], [1, {"PageAfter": 502}], [3, {"PageAfter":
+            504}], [27, "ReplyLost"], [1, {"LateCopyAndRestarts": 1}], [26, {"Down": 0}], [91,
+            "Kill"]], "is_back": true, "pause": 104, "scope": "Settle"}], "release": "V7",
+            "removes_kept": true, "replicas": 3, "returns_singly": true, "seed": 14819, "state":
+            "Healthy", "wave": 2, "writes": 5}"#,
+    ]);
+}
