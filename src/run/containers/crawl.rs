@@ -53,10 +53,13 @@ pub(super) async fn crawl(handle: &Handle, mut operation: Operation) -> Ending {
 }
 
 async fn flush(handle: &Handle) {
+    let start = handle.now();
     flush_with(handle, AdminRequest::ProxyFlushLowCache.into()).await;
+    handle.with(|state| state.containers.flushed = Some(start));
 }
 
-/// No job waits for a flush. Until then, a dropped service refuses the clients that reach it.
+/// Only the job of a single replica waits for a flush. The others need none, since a dropped service
+/// has no majority for the clients that reach it.
 async fn keep_flushing(handle: Handle) {
     loop {
         handle.sleep(FLUSH_PAUSE).await;

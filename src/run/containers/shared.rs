@@ -25,6 +25,8 @@ pub(in crate::run) struct Shared {
     /// The number of containers that tasks work on, and the references of those with a known ID.
     pub(super) active: usize,
     pub(super) references: BTreeMap<ContainerId, Known>,
+    /// The time at which the last flush of the proxies began that has ended. Only a move has one.
+    pub(in crate::run) flushed: Option<Duration>,
     /// The meta2 services of the conscience.
     pub(super) services: Peers,
     /// The name of each rdir service of the conscience, by its address.
@@ -49,6 +51,8 @@ pub(in crate::run) struct Known {
     /// The time at which the links were read from a base that was up to date.
     pub(in crate::run) read: Option<Duration>,
     pub(in crate::run) kept: Peers,
+    /// The row after which the proxies were last flushed for this container.
+    pub(in crate::run) flushed_row: Peers,
 }
 
 impl Shared {

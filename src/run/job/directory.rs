@@ -2,14 +2,14 @@
 
 use crate::cluster::Base;
 use crate::plan::Peers;
-use crate::proxy::DatabaseId;
+use crate::proxy::{ContainerId, DatabaseId};
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};
 use crate::run::meta0::mark;
 use crate::run::reference;
 use crate::run::replicas::Replicas;
 use crate::run::report::Hindrance;
-use crate::run::state::WaitingLink;
+use crate::run::state::{WaitingLink, pause};
 
 /// What a look shows of the directory. See [`Facts`](crate::run::database::Facts).
 pub(super) struct Entry {
@@ -40,10 +40,32 @@ pub(super) async fn look(replicas: &Replicas, memory: &mut Memory) -> Result<Ent
         }
         DatabaseId::Container(id) => {
             reference::refresh(handle, id).await?;
+            while flush_single(replicas, id).await {
+                reference::refresh(handle, id).await?;
+            }
             let silent = handle.with(|state| state.containers.reference(id).silent_meta1.clone());
             Ok(Entry { row: Fact::Known(row(replicas)), silent })
         }
     }
+}
+
+/// Waits for a flush of the proxies if the row is new and has one service. Returns whether it did.
+/// A single peer takes writes without an election, so clients must reach no other.
+async fn flush_single(replicas: &Replicas, id: ContainerId) -> bool {
+    let (handle, row) = (&replicas.handle, row(replicas));
+    let must_wait = handle.with(|state| {
+        let is_new = state.containers.reference(id).flushed_row != row;
+        is_new && row.len() == 1 && state.containers.flushed.is_some()
+    });
+    if must_wait {
+        let seen = Some(handle.now());
+        while handle.with(|state| state.containers.flushed <= seen) {
+            handle.with(|state| state.needs_flush = true);
+            handle.sleep(pause(2)).await;
+        }
+    }
+    handle.with(|state| state.containers.reference(id).flushed_row = row);
+    must_wait
 }
 
 /// Fails unless the proxy has the same row. A meta0 caches its list apart from the single rows, and

@@ -177,6 +177,21 @@ fn a_peer_that_dies_during_a_move_can_be_replaced() {
 }
 
 #[test]
+fn a_single_replica_gets_its_last_peers_only_after_all_proxies_have_forgotten_the_old_service() {
+    let (bases, drain) = (vec![Shape::default()], Some(Drain::default()));
+    let schedule = Schedule { digits: 1, replicas: 1, bases, drain, ..Schedule::default() };
+    let mut stage = Stage::new(&schedule, false);
+    let container = stage.subjects[0].base;
+    stage.namespace.write(0, container).unwrap();
+    stage.namespace.fill_indexes(&[container]);
+    let mut player = Player::new(stage, 0);
+    assert_eq!(outcomes(&mut player, moving("a:1", Some("b:1"))), [moved("b:1")]);
+    let link = player.routes.iter().rposition(|it| it == "reference/force").unwrap();
+    let between = player.routes[link..].iter().take_while(|it| *it != "admin/set_properties");
+    assert_eq!(between.filter(|it| *it == "cache/flush/low").count(), 2);
+}
+
+#[test]
 fn a_container_that_is_deleted_during_its_move_gets_no_link() {
     let mut player = player(1);
     let incidents = [(requests_before("admin/copy"), Incident::Kill)];
