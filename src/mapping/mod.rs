@@ -43,7 +43,7 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 /// | task | method | result |
 /// |---|---|---|
 /// | create a mapping | [`bootstrap`](Self::bootstrap) | a valid, balanced and mixed mapping |
-/// | read and write one | [`from_json`](Self::from_json), [`to_json`](Self::to_json), [`from_rows`](Self::from_rows) | the format of OpenIO's meta0, or your own tables |
+/// | read and write one | [`from_json`](Self::from_json), [`to_json`](Self::to_json), [`from_rows`](Self::from_rows) | the format of `meta0_force`, or your own tables |
 /// | find its problems | [`check`](Self::check) | broken rules, uneven loads, and the losses that the cluster survives |
 /// | correct them | [`rebalance`](Self::rebalance) | the plan with the fewest moves |
 /// | empty services | [`decommission`](Self::decommission) | a plan that moves nothing else |

@@ -157,7 +157,7 @@ impl PrefixMapping {
         stream::read(input, PIECE)?.into_mapping(digits, Some(topology))
     }
 
-    /// The mapping as the JSON object that meta0 accepts, with ascending prefixes.
+    /// The mapping as the JSON object that the request `meta0_force` takes, with ascending prefixes.
     ///
     /// It has no newline, not even at the end, since meta0 rejects a body with any control
     /// character. Missing bases are left out, so meta0 keeps their services.

@@ -68,12 +68,13 @@ impl PageArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct PlanArgs {
-    /// Write the new mapping. - is standard output; the report then goes to standard error
+    /// Write the new mapping, in the format of `meta0_force`. - is standard output; the report then
+    /// goes to standard error
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(help_heading = "Output")]
     pub(crate) output: Option<Output>,
 
-    /// Write only the changed bases to --output, for a merge by meta0
+    /// Write only the changed bases to --output, which `meta0_force` merges into the mapping
     #[arg(long, requires = "output", help_heading = "Output")]
     pub(crate) partial: bool,
 

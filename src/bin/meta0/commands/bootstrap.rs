@@ -53,7 +53,8 @@ pub(crate) struct BootstrapArgs {
     #[arg(long, help_heading = "Output")]
     upload: bool,
 
-    /// Write the mapping. - is standard output; the report then goes to standard error
+    /// Write the mapping, in the format of `meta0_force`. - is standard output; the report
+    /// then goes to standard error
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(help_heading = "Output")]
     output: Option<Output>,

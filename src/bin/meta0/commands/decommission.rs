@@ -42,7 +42,7 @@ again.";
 /// other bases remain.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "INPUT down base output plan html format")))]
+#[command(mut_args(|option| order(option, "INPUT down base output partial plan html format")))]
 pub(crate) struct DecommissionArgs {
     /// Services to empty: addresses, IDs or locations. For single bases, add --base
     #[arg(required = true, value_name = "SERVICE", value_parser = name())]

@@ -52,7 +52,7 @@ pub(crate) struct DiffArgs {
     #[command(flatten)]
     confirm: ConfirmArgs,
 
-    /// Write the changed bases, for a merge by meta0
+    /// Write the changed bases, which `meta0_force` merges into the mapping
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(help_heading = "Output")]
     output: Option<Output>,

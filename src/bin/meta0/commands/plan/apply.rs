@@ -28,7 +28,8 @@ pub(crate) struct ApplyArgs {
     #[arg(long, value_name = "N", value_parser = at_least(0), allow_negative_numbers = true)]
     waves: Option<usize>,
 
-    /// Write the mapping. - is standard output; the report then goes to standard error
+    /// Write the mapping, in the format of `meta0_force`. - is standard output; the report
+    /// then goes to standard error
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(help_heading = "Output")]
     output: Output,

@@ -49,7 +49,8 @@ pub(crate) struct RestUndoArgs {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
     services: Option<Input>,
 
-    /// Write the resulting mapping. - is standard output; the report then goes to standard error
+    /// Write the resulting mapping, in the format of `meta0_force`. - is standard output; the report
+    /// then goes to standard error
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(help_heading = "Output")]
     output: Option<Output>,

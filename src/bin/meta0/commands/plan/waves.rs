@@ -19,7 +19,7 @@ Example:
 /// Write two mapping files for each wave: one makes its changes, one undoes them.
 ///
 /// Each file has only the bases that the wave changes: wave-0001.json as they are after the wave,
-/// and wave-0001.rollback.json as they are before it.
+/// and wave-0001.rollback.json as they are before it. Both have the format of `meta0_force`.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 pub(crate) struct WavesArgs {
