@@ -4,7 +4,7 @@
 //! The doc comment of an argument is its help text. An option that OpenIO also has keeps OpenIO's
 //! name.
 
-mod caps;
+pub(crate) mod caps;
 mod confirm;
 mod input;
 mod output;

@@ -2,7 +2,7 @@
 
 use meta0::Rules;
 
-use crate::args::Caps;
+use crate::args::caps::Caps;
 use crate::input::Cluster;
 use crate::notes::Note;
 use crate::words::plural;

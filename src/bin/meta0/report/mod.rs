@@ -156,7 +156,8 @@ impl<'a> Report<'a> {
         if !args.is_requested() {
             return Ok(());
         }
-        let page = Page::new(self, args);
+        let page =
+            Page::new(self, self.cluster.iter().flat_map(ClusterView::sections).collect(), args);
         files.add("page", args.html.as_ref(), |out| page.write_html(out))?;
         files.add("picture", args.svg.as_ref(), |out| page.write_svg(out))
     }

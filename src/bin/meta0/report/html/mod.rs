@@ -19,7 +19,6 @@ use self::layout::PANEL;
 use self::picture::{LEGEND, Shape};
 pub(crate) use self::picture::{LossEffects, Picture};
 use crate::args::PageArgs;
-use crate::report::cluster::ClusterView;
 use crate::report::table::{Cell, Table};
 use crate::report::verdict::Verdict;
 use crate::report::{Medium, Report, Section};
@@ -37,11 +36,11 @@ pub(crate) struct Page<'a> {
 }
 
 impl<'a> Page<'a> {
-    pub(crate) fn new(report: &'a Report<'a>, args: &'a PageArgs) -> Self {
+    /// `cluster` has the sections for the views of the cluster.
+    pub(crate) fn new(report: &'a Report<'a>, cluster: Vec<Section>, args: &'a PageArgs) -> Self {
         let head = strip_str(report.page_head.as_ref().unwrap_or(&report.head)).to_string();
         let head = report.verdict.strip_from(&head).lines().map(str::trim);
         let head = head.filter(|line| !line.is_empty()).map(str::to_owned).collect();
-        let cluster = report.cluster.iter().flat_map(ClusterView::sections).collect();
         Self { report, args, head, cluster }
     }
 
