@@ -2,8 +2,12 @@
 
 use std::time::Duration;
 
-use super::run_mark::RunMark;
+use super::mark::RunMark;
 use crate::cluster::Topology;
+
+/// The time after which a request has ended, unless its proxy or its service hangs. A proxy gives up
+/// after 60 s, and a link then takes a few more. No option changes this time.
+pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
 
 /// The options of a [`Run`](crate::Run), which has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -18,13 +18,17 @@ fn modules(table: &str, folder: &str) -> Vec<String> {
     names.map(|name| format!("{folder}{name}")).collect()
 }
 
-/// The tables of the library and of the planner.
-fn tables() -> [Vec<String>; 2] {
+/// The table of the library and those of its large modules, each with its folder.
+fn tables() -> Vec<(String, Vec<String>)> {
     let text = fs::read_to_string(root().join("docs/architecture.md")).unwrap();
-    let text = text.split("## Modules").nth(1).unwrap();
-    let (library, planner) = text.split_once("In `src/planner/`").unwrap();
-    let planner = planner.split("\n## ").next().unwrap();
-    [modules(library, ""), modules(planner, "src/planner/")]
+    let text = text.split("## Modules").nth(1).unwrap().split("\n## ").next().unwrap();
+    let mut parts = text.split("\nIn `");
+    let library = ("src/".to_owned(), modules(parts.next().unwrap(), ""));
+    let inner = parts.map(|part| {
+        let folder = part.split('`').next().unwrap();
+        (folder.to_owned(), modules(part, folder))
+    });
+    [library].into_iter().chain(inner).collect()
 }
 
 /// The place of the module that has this file.
@@ -88,6 +92,12 @@ fn imports(file: &str) -> [Vec<Names>; 2] {
     [own, shared]
 }
 
+/// Whether `module` is the head of a folder that has the file.
+fn is_part_of(file: &str, module: &str) -> bool {
+    let folder = ["lib.rs", "main.rs", "mod.rs"].iter().find_map(|it| module.strip_suffix(it));
+    folder.is_some_and(|folder| file.starts_with(folder))
+}
+
 /// The imports of all files.
 struct Imports(BTreeMap<String, [Vec<Names>; 2]>);
 
@@ -103,7 +113,8 @@ impl Imports {
         files.into_iter().find_map(|file| Some(self.0.get_key_value(&file)?.0.as_str()))
     }
 
-    /// The file that defines what a file imports. `None` for other packages.
+    /// The file from which a file imports a name. `None` for other packages. A name that another
+    /// module re-exports counts as that module's, and so ties the file to all its parts.
     fn defines<'a>(&'a self, file: &'a str, names: &[String]) -> Option<&'a str> {
         let module = Path::new(file).with_extension("");
         let is_folder = ["lib", "main", "mod"].map(|name| module.ends_with(name)).contains(&true);
@@ -127,20 +138,17 @@ impl Imports {
             return (module != first).then_some(found);
         }
         let mut paths = self.0[found].iter().flatten();
-        let path = paths.find(|path| path.last() == Some(item));
+        let path = paths.find(|path| path.last() == Some(item) && is_part_of(file, found));
         path.map_or(Some(found), |path| self.defines(found, path))
     }
 
     /// The files that a file imports from. A module and its parts may import each other, so a part
     /// is without its module.
     fn used_by<'a>(&'a self, file: &'a str) -> impl Iterator<Item = &'a str> {
-        let is_module = |used: &str| {
-            let folder =
-                ["lib.rs", "main.rs", "mod.rs"].iter().find_map(|it| used.strip_suffix(it));
-            folder.is_some_and(|folder| file.starts_with(folder))
-        };
         let paths = self.0[file].iter().flatten();
-        paths.filter_map(|path| self.defines(file, path)).filter(move |used| !is_module(used))
+        paths
+            .filter_map(|path| self.defines(file, path))
+            .filter(move |used| !is_part_of(file, used))
     }
 }
 
@@ -164,7 +172,7 @@ fn no_files_import_each_other() {
 #[test]
 fn a_module_uses_only_modules_before_it() {
     let (imports, mut compared) = (Imports::new(), 0);
-    for modules in tables() {
+    for (_, modules) in tables() {
         for file in imports.0.keys().filter(|file| *file != "src/lib.rs") {
             let Some(place) = place_of(file, &modules) else { continue };
             let parts = file.strip_suffix("mod.rs").unwrap_or("none");
@@ -180,12 +188,11 @@ fn a_module_uses_only_modules_before_it() {
 
 #[test]
 fn every_module_is_in_a_table() {
-    let [library, planner] = tables();
-    for (folder, modules) in [("src", library), ("src/planner", planner)] {
-        for entry in fs::read_dir(root().join(folder)).unwrap() {
+    for (folder, modules) in tables() {
+        for entry in fs::read_dir(root().join(&folder)).unwrap() {
             let entry = entry.unwrap();
             let slash = if entry.path().is_dir() { "/" } else { "" };
-            let name = format!("{folder}/{}{slash}", entry.file_name().display());
+            let name = format!("{folder}{}{slash}", entry.file_name().display());
             assert!(modules.iter().any(|module| module.starts_with(&name)), "{name}");
         }
     }

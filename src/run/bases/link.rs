@@ -3,23 +3,22 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::database::permit::Link;
-use super::database::{Effect, Late};
-use super::exchange::Sent;
-use super::late::Wait;
-use super::meta0::{list, mark, refresh};
-use super::report::Hindrance;
+use super::meta0::{list, record, refresh};
 use super::running;
-use super::state::{Handle, pause};
+use super::state::Handle;
 use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::{Answer, DatabaseId, Request};
+use crate::run::database::permit::Link;
+use crate::run::database::{Effect, Late};
+use crate::run::engine::{Sent, Wait, flush, pause};
+use crate::run::report::Hindrance;
 
 /// The time after which a link without an answer has usually ended. Links that overlap lose
 /// updates, which the run then has to make again.
 pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
 
-/// The number of times that a flush is sent, and that the mapping is read to see a link.
+/// The number of times that the mapping is read to see a link.
 const ATTEMPTS: u32 = 3;
 
 /// The number of loads for each service of a base, where a load reaches any of them. All of them
@@ -42,9 +41,10 @@ pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Resul
         return Err(Hindrance::Failed { message });
     }
     let leaps = links.iter().filter(|(_, link)| !link.kept().is_empty());
-    let kept = handle
-        .with(|state| leaps.map(|(base, it)| state.marks.add_kept(*base, it.kept())).collect());
-    mark(handle, kept).await?;
+    let kept = handle.with(|state| {
+        leaps.map(|(base, it)| state.own.masterless.add_kept(*base, it.kept())).collect()
+    });
+    record(handle, kept).await?;
     let result = force(handle, &mut links).await;
     result.inspect_err(|it| {
         handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now));
@@ -59,9 +59,9 @@ pub(super) async fn renew(handle: &Handle) {
     }
     _ = list(handle).await;
     // A meta0 that had to be updated may have missed the link.
-    handle.with(|state| state.is_list_renewed = is_done && !state.needs_flush);
+    handle.with(|state| state.own.meta0.is_renewed = is_done && !state.needs_flush);
     flush(handle).await;
-    handle.with(|state| state.is_list_doubted = false);
+    handle.with(|state| state.own.meta0.is_doubted = false);
 }
 
 /// Sends a link until the mapping shows it, and announces it.
@@ -106,7 +106,7 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
 
 /// Sends a link once. Without a quick and clear answer, it may still arrive.
 async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answer), Hindrance> {
-    let request = Link::request(handle.with(|state| state.mapping.digits()), links);
+    let request = Link::request(handle.with(|state| state.own.mapping.digits()), links);
     let request = request.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
     let may_overlap = handle.lock(|exchange, state| state.late.has_link(exchange.now));
     let Sent { request, answer, wait } = handle.send_permitted(request).await;
@@ -115,7 +115,7 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
             |row: &Peers| Late { request: request.action(), effect: Effect::Peers(row.clone()) };
         for (base, link) in links {
             // A missing base has no replicas to look at.
-            state.made.entry(*base).or_insert(if link.old_row().is_empty() {
+            state.own.jobs.made.entry(*base).or_insert(if link.old_row().is_empty() {
                 usize::MAX
             } else {
                 0
@@ -169,7 +169,7 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
         let new = link.new.difference(&link.old).filter(|service| !silent.contains(*service));
         receivers.extend(new.map(|service| (&**service, (link.base, link.new.len()))));
     }
-    let is_direct = handle.with(|state| state.has_direct_loads);
+    let is_direct = handle.with(|state| state.own.has_direct_loads);
     let loads = receivers.into_iter().flat_map(|(service, (base, peers))| {
         let load = (None, Request::Load { base, service: service.to_owned() });
         vec![load; if is_direct { 1 } else { BLIND_LOADS * peers }]
@@ -184,27 +184,7 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
     }
 }
 
-/// Flushes all proxies, and records those that fail. Their clients get errors, and lose nothing.
+/// Makes all proxies forget the rows of bases.
 pub(super) async fn flush(handle: &Handle) {
-    flush_with(handle, Request::Flush).await;
-}
-
-/// The same, with the request for one of their caches.
-pub(super) async fn flush_with(handle: &Handle, request: Request) {
-    handle.with(|state| state.needs_flush = false);
-    let mut proxies: Vec<_> = (0..handle.with(|state| state.options.proxies)).collect();
-    // Each link would wait for a proxy that hangs, so one that failed before gets one attempt.
-    let failed = handle.with(|state| state.report.unflushed.clone());
-    for failures in 0..ATTEMPTS {
-        if failures > 0 {
-            if proxies.iter().all(|proxy| failed.contains(proxy)) {
-                break;
-            }
-            handle.sleep(pause(failures)).await;
-        }
-        let flushes = proxies.iter().map(|&proxy| (Some(proxy), request.clone()));
-        let mut answers = handle.send_all(flushes.collect()).await.into_iter();
-        proxies.retain(|_| answers.next() != Some(Answer::Done));
-    }
-    handle.with(|state| state.report.unflushed = proxies);
+    flush::flush(handle, Request::Flush).await;
 }

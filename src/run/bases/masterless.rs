@@ -11,7 +11,7 @@ use crate::plan::Peers;
 use crate::proxy::{KEPT_KEY, RECEIVER_KEY, names_in};
 
 #[derive(Default)]
-pub(super) struct Marks {
+pub(super) struct Masterless {
     /// The services that receive copies of restored bases.
     receivers: Peers,
     /// Those of them that this run has added.
@@ -29,7 +29,7 @@ fn joined(services: &Peers) -> String {
     services.iter().map(String::as_str).collect::<Vec<_>>().join(",")
 }
 
-impl Marks {
+impl Masterless {
     /// Adds what the properties of a meta0 service name.
     pub(super) fn read(&mut self, properties: &BTreeMap<String, String>, digits: Digits) {
         for (key, names) in properties {

@@ -7,9 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::report::Hindrance;
-use super::run_mark;
-use super::state::{Handle, pause};
+use super::state::Handle;
 use crate::cluster::Digits;
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
@@ -17,6 +15,9 @@ use crate::proxy::status::is_silence;
 use crate::proxy::{
     AdminRequest, Answer, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
+use crate::run::engine::pause;
+use crate::run::mark;
+use crate::run::report::Hindrance;
 use crate::util::first_few;
 
 /// The age from which the mapping is read again before it is used.
@@ -54,21 +55,21 @@ async fn services(handle: &Handle) -> Result<Peers, Hindrance> {
     match handle.send(Request::Meta0Services).await {
         // After a restart, the conscience can lack some. The others name them as their peers.
         Answer::Addresses(services) => {
-            Ok(handle.with(|state| &state.meta0_peers | &Peers::from_iter(services)))
+            Ok(handle.with(|state| &state.own.meta0.peers | &Peers::from_iter(services)))
         }
         answer => Err(Hindrance::failed(&Request::Meta0Services, answer)),
     }
 }
 
-/// Makes meta0 store [marks](super::marks). The run gives up if that fails for too long.
-pub(super) async fn mark(
+/// Makes meta0 store what [bases without a master](super::masterless) can't. The run gives up if that fails for too long.
+pub(super) async fn record(
     handle: &Handle,
-    marks: BTreeMap<String, String>,
+    properties: BTreeMap<String, String>,
 ) -> Result<(), Hindrance> {
     let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
     let mut failures = 0;
-    while !marks.is_empty()
-        && let Err(failure) = store(handle, marks.clone()).await
+    while !properties.is_empty()
+        && let Err(failure) = store(handle, properties.clone()).await
     {
         failures += 1;
         if failures >= ATTEMPTS
@@ -88,7 +89,8 @@ pub(super) async fn store(
     system: BTreeMap<String, String>,
 ) -> Result<(), Hindrance> {
     let mut services = services(handle).await?;
-    handle.with(|state| services.retain(|service| state.silent_meta0.as_ref() != Some(service)));
+    handle
+        .with(|state| services.retain(|service| state.own.meta0.silent.as_ref() != Some(service)));
     let request = AdminRequest::ElectionStatus(database(&services)).into();
     let master = match handle.send(Request::clone(&request)).await {
         Answer::Roles { masters, .. } if masters.len() == 1 => database(masters),
@@ -127,9 +129,11 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
         Answer::DatabaseProperties { system, .. } => {
             // A majority has each property, and a majority is read.
             handle.with(|state| {
-                state.marks.read(&system, state.mapping.digits());
+                state.own.masterless.read(&system, state.own.mapping.digits());
                 state
-                    .meta0_peers
+                    .own
+                    .meta0
+                    .peers
                     .extend(system.get(PEERS_KEY).into_iter().flat_map(|it| names_in(it)));
             });
             Some((service, version_in(system.get(VERSION_KEY)?)?))
@@ -137,7 +141,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
         _ => None,
     };
     let versions: BTreeMap<_, _> = up.iter().zip(answers).filter_map(version).collect();
-    let unasked = handle.with(|state| &state.meta0_peers - &services);
+    let unasked = handle.with(|state| &state.own.meta0.peers - &services);
     if let Some(service) = unasked.first() {
         return Err(Hindrance::Failed {
             message: format!("the conscience doesn't list the meta0 {service}"),
@@ -152,8 +156,9 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let stale = up.iter().filter(|service| versions.get(service) != newest).cloned().collect();
     handle.with(|state| {
         // One that returns has missed the link, and may still have its cached list.
-        state.is_list_renewed &= state.silent_meta0.as_ref().is_none_or(|it| silent.contains(it));
-        state.silent_meta0 = silent.first().cloned();
+        state.own.meta0.is_renewed &=
+            state.own.meta0.silent.as_ref().is_none_or(|it| silent.contains(it));
+        state.own.meta0.silent = silent.first().cloned();
     });
     Ok(Comparison { stale, silent })
 }
@@ -165,8 +170,8 @@ fn note_mark(handle: &Handle, answers: &[Answer]) {
         _ => None,
     });
     let newest = all.max_by_key(|it| it.get("version:main.admin").and_then(|it| version_in(it)));
-    let mark = newest.and_then(|system| serde_json::from_str(system.get(run_mark::KEY)?).ok());
-    handle.with(|state| state.seen_mark = mark);
+    let mark = newest.and_then(|system| serde_json::from_str(system.get(mark::KEY)?).ok());
+    handle.with(|state| state.own.meta0.mark = mark);
 }
 
 /// Makes meta0 services join their election again. They then fetch the file of the master.
@@ -185,7 +190,7 @@ async fn read(
     if !before.stale.is_empty() {
         if may_update {
             update(handle, &before.stale).await;
-            handle.with(|state| (state.needs_flush, state.is_list_renewed) = (true, false));
+            handle.with(|state| (state.needs_flush, state.own.meta0.is_renewed) = (true, false));
         }
         let message = format!("meta0 stays out of date on {}", first_few(before.stale.iter(), 4));
         return Err(Hindrance::Failed { message });
@@ -196,7 +201,7 @@ async fn read(
         answer => return Err(Hindrance::failed(&request, answer)),
     };
     // No link takes the last services from a base.
-    if is_empty(&mapping) && !handle.with(|state| is_empty(&state.mapping)) {
+    if is_empty(&mapping) && !handle.with(|state| is_empty(&state.own.mapping)) {
         return Err(Hindrance::Failed { message: EMPTY_LIST.to_owned() });
     }
     if before.is_still_true(handle).await {
@@ -214,12 +219,13 @@ impl Comparison {
 
 /// Reads the mapping. The run gives up if that fails for too long.
 pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
-    let (digits, patience) = handle.with(|state| (state.mapping.digits(), state.options.patience));
+    let (digits, patience) =
+        handle.with(|state| (state.own.mapping.digits(), state.options.patience));
     let (end, mut failures) = (handle.now().saturating_add(patience), 0);
     loop {
         let asked = handle.now();
         // During a link, the versions differ for a moment.
-        let may_update = failures > 0 && handle.with(|state| state.is_confirmed);
+        let may_update = failures > 0 && handle.with(|state| state.own.is_confirmed);
         let failure = match read(handle, digits, may_update).await {
             Ok(mapping) => {
                 handle.with(|state| state.set_mapping(mapping, asked));
@@ -232,7 +238,7 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
             && !handle.lock(|exchange, state| state.is_before(end, exchange.now))
         {
             handle.lock(|exchange, state| {
-                state.is_mapping_known = false;
+                state.own.meta0.is_known = false;
                 state.give_up(failure.to_string(), exchange.now);
             });
             return Err(failure);
@@ -244,8 +250,8 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
 /// Reads the mapping if somebody else, or a late request, may have changed it.
 pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
     let is_old = handle.lock(|exchange, state| {
-        let is_old = exchange.now.saturating_sub(state.listed) >= MAX_AGE;
-        state.is_mapping_known && is_old || state.is_list_due(exchange.now)
+        let is_old = exchange.now.saturating_sub(state.own.meta0.listed) >= MAX_AGE;
+        state.own.meta0.is_known && is_old || state.is_list_due(exchange.now)
     });
     if !is_old {
         return Ok(());

@@ -1,65 +1,23 @@
-//! Carries out a plan on a running namespace, without I/O.
-//!
-//! A [`Run`] says which requests to send, and takes their answers. The
-//! [guide](crate::guide::carrying_out) has a complete program.
+//! Runs on bases: they carry out a plan, or audit a namespace.
 
-// | file | content |
-// |---|---|
-// | `checks.rs` | the checks before the first change |
-// | `agenda.rs` | the jobs that the plan and the present mapping leave |
-// | `batches.rs`, `link.rs` | the main task: it starts jobs in batches, and sends their links |
-// | `meta0.rs` | how the mapping is read, so that it is up to date |
-// | `database/` | the pure decision for one base, its conditions, and why it loses no write |
-// | `job/`, `replicas.rs` | the work on one base or container: look, decide, act |
-// | `late.rs` | the requests that may still take effect |
-// | `hanging.rs` | the services that jobs don't ask, since a proxy would wait for them |
-// | `run_mark.rs`, `running.rs` | the mark that tells others of a run |
-// | `marks.rs` | what meta0 records for bases without a master |
-// | `machine.rs`, `exchange.rs`, `state.rs` | how tasks run and wait, and what they share |
-// | `options.rs`, `report.rs`, `text.rs` | the input and the results of a run, and how these print |
-// | `audit.rs`, `destroyed.rs` | a run without a plan: it finds and repairs missing and stray files |
-// | `containers/`, `reference.rs` | a run on containers, and their directory |
-// | `steps.rs` | the requests of a run when all goes well |
-
-mod agenda;
 mod audit;
-mod batches;
 mod checks;
-pub(crate) mod containers;
-mod database;
-mod destroyed;
-mod exchange;
-mod hanging;
-mod job;
-mod late;
+mod directory;
 mod link;
-mod machine;
-mod marks;
+mod masterless;
 mod meta0;
-mod options;
-mod reference;
-mod replicas;
-mod report;
-mod run_mark;
+mod outcomes;
+mod plan;
 mod running;
 mod state;
-mod steps;
-mod text;
 
 use std::fmt;
 use std::time::Duration;
 
-use agenda::Agenda;
-pub use exchange::Call;
-use exchange::Task;
-use machine::{Ending, Machine};
-pub use options::RunOptions;
-pub use report::{
-    Audit, Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
-};
-pub use run_mark::RunMark;
-use state::{Handle, State};
-
+use self::state::{Bases, Handle};
+use super::engine::{Call, Ending, Machine, Task};
+use super::options::RunOptions;
+use super::report::{Preview, RunError, RunProgress, RunReport};
 use crate::cluster::Digits;
 use crate::plan::Plan;
 use crate::proxy::{Answer, Step};
@@ -111,7 +69,7 @@ use crate::proxy::{Answer, Step};
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub struct Run {
-    machine: Machine,
+    machine: Machine<Bases>,
     /// The plan, for [`Run::steps`].
     plan: Option<Plan>,
 }
@@ -142,7 +100,7 @@ impl Run {
     pub fn new(plan: &Plan, options: &RunOptions) -> Self {
         let own = plan.clone();
         let mut run = Self::with_main(options, plan.digits(), |handle| {
-            Box::pin(async move { carry_out(&handle, own).await })
+            Box::pin(async move { plan::carry_out(&handle, own).await })
         });
         run.plan = Some(plan.clone());
         run
@@ -217,7 +175,7 @@ impl Run {
         digits: Digits,
         main: impl FnOnce(Handle) -> Task<Ending>,
     ) -> Self {
-        Self { machine: Machine::new(options, digits, main), plan: None }
+        Self { machine: Machine::new(options, Bases::new(digits), main), plan: None }
     }
 
     /// Returns what to do next. `now` is the time since the first call, from a monotonic clock.
@@ -226,7 +184,7 @@ impl Run {
         if let Some(ending) = &self.machine.ending {
             return Next::Done(ending.clone());
         }
-        match self.machine.handle.with(|state| state.preview.take()) {
+        match self.machine.handle.with(|state| state.own.preview.take()) {
             Some(preview) => Next::Confirm(preview),
             None => self.machine.next_call().map_or_else(Next::Wait, Next::Send),
         }
@@ -254,49 +212,9 @@ impl Run {
     /// The requests that the run sends when all goes well, as [`Plan::steps`] returns them. Call it
     /// after [`Next::Confirm`].
     pub fn steps(&self) -> impl Iterator<Item = Step> + use<> {
-        let steps = self.machine.handle.with(|state| {
-            let agenda = Agenda::new(self.plan.clone()?, state).ok()?;
-            let namespace = crate::proxy::percent_encode(&state.options.namespace);
-            let (mapping, down) = (state.mapping.clone(), state.dead.clone());
-            Some(steps::Rehearsal::new(agenda, &state.options, namespace, mapping, down))
-        });
+        let steps = self.machine.handle.with(|state| plan::steps(self.plan.clone()?, state));
         steps.into_iter().flatten()
     }
-}
-
-/// The main task of a run with a plan.
-async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
-    let Preview { stale_meta0, meta0_failure, mark, hanging, .. } =
-        checks::check(handle, &plan).await?;
-    running::check(handle)?;
-    let prepare = |state: &mut State| {
-        let agenda = Agenda::new(plan.clone(), state)?;
-        agenda.preview(state).map(|preview| (agenda, preview))
-    };
-    let (mut agenda, preview) = handle.with(prepare).map_err(|error| match error {
-        RunError::OtherMapping { .. } | RunError::WaveOrder { .. } if !stale_meta0.is_empty() => {
-            RunError::StaleMeta0 { services: stale_meta0.clone() }
-        }
-        error => error,
-    })?;
-    let mut abandoned = [&preview.restored[..], &preview.starting_empty].concat();
-    abandoned.sort_unstable();
-    handle.with(|state| state.abandoned = Some(abandoned));
-    let was_stale = !stale_meta0.is_empty();
-    state::confirm(handle, Preview { hanging, stale_meta0, meta0_failure, mark, ..preview }).await;
-    if !handle.with(|state| state.is_mapping_known || state.stop.is_some())
-        && meta0::list(handle).await.is_ok()
-    {
-        agenda = handle.with(prepare)?.0;
-    }
-    if was_stale {
-        checks::check_missing(handle, &plan).await?;
-    }
-    drop(plan);
-    let was_interrupted = running::begin(handle).await?;
-    let report = batches::carry_out(handle, &agenda).await;
-    running::end(handle, &report, was_interrupted).await;
-    Ok(report)
 }
 
 impl fmt::Debug for Run {

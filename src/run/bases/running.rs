@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use super::meta0;
-use super::report::{RunError, RunReport};
-use super::run_mark::{KEY, RunMark};
 use super::state::Handle;
+use crate::run::mark::{KEY, RunMark};
+use crate::run::report::{RunError, RunReport};
 
 /// The time after which a run renews its mark.
 const RENEWAL: Duration = Duration::from_mins(1);
@@ -19,7 +19,7 @@ fn own(handle: &Handle) -> Option<RunMark> {
 
 /// Fails if meta0 has shown the mark of another run that is under way.
 pub(super) fn check(handle: &Handle) -> Result<(), RunError> {
-    match (own(handle), handle.with(|state| state.seen_mark.clone())) {
+    match (own(handle), handle.with(|state| state.own.meta0.mark.clone())) {
         (Some(own), Some(mark)) if mark.is_running(own.time) && !mark.is_same_plan(&own) => {
             Err(RunError::Running { mark })
         }
@@ -33,7 +33,7 @@ pub(super) async fn begin(handle: &Handle) -> Result<bool, RunError> {
     let Some(own) = own(handle) else { return Ok(false) };
     _ = meta0::compare(handle).await;
     check(handle)?;
-    let earlier = handle.with(|state| state.seen_mark.clone());
+    let earlier = handle.with(|state| state.own.meta0.mark.clone());
     renew(handle).await;
     Ok(earlier.is_some_and(|mark| mark.is_same_plan(&own)))
 }
@@ -41,9 +41,9 @@ pub(super) async fn begin(handle: &Handle) -> Result<bool, RunError> {
 /// Stores the mark again, if that is due.
 pub(super) async fn renew(handle: &Handle) {
     let now = handle.now();
-    let is_due = handle.with(|state| state.renew_mark_at <= now);
+    let is_due = handle.with(|state| state.own.meta0.renew_mark_at <= now);
     if let Some(own) = own(handle).filter(|_| is_due) {
-        handle.with(|state| state.renew_mark_at = now.saturating_add(RENEWAL));
+        handle.with(|state| state.own.meta0.renew_mark_at = now.saturating_add(RENEWAL));
         store(handle, Some(own)).await;
     }
 }

@@ -7,12 +7,11 @@ use super::event::{ContainerOutcome as Outcome, Event, Handled};
 use super::index::{self, Listing};
 use super::operation::Operation;
 use super::start::{Source, start};
-use super::visit::visit;
+use super::state::{Handle, State};
+use super::task::visit;
 use crate::proxy::{AdminRequest, IndexEntry};
-use crate::run::link::flush_with;
-use crate::run::machine::Ending;
+use crate::run::engine::{Ending, flush};
 use crate::run::report::{Hindrance, RunReport};
-use crate::run::state::{Handle, State};
 
 /// The least time between two flushes. A flush costs a proxy the services of all containers.
 const FLUSH_PAUSE: Duration = Duration::from_secs(2);
@@ -27,10 +26,10 @@ pub(super) async fn crawl(handle: &Handle, mut operation: Operation) -> Ending {
     let (source, workload) = start(handle, &mut operation).await?;
     handle.with(|state| {
         (state.progress.changes, state.progress.parts) = (workload.total, workload.total);
-        state.containers.events.push_back(Event::Confirm(workload));
+        state.own.events.push_back(Event::Confirm(workload));
     });
-    handle.until(|_, state| state.containers.events.is_empty().then_some(())).await;
-    let is_dry = handle.with(|state| state.containers.is_dry);
+    handle.until(|_, state| state.own.events.is_empty().then_some(())).await;
+    let is_dry = handle.with(|state| state.own.is_dry);
     let flushes = matches!(operation, Operation::Move { .. }) && !is_dry;
     if flushes {
         // An earlier run may have been killed before its flush.
@@ -38,7 +37,7 @@ pub(super) async fn crawl(handle: &Handle, mut operation: Operation) -> Ending {
         handle.start(0, |handle| Box::pin(keep_flushing(handle)));
     }
     let mut result = start_all(handle, &operation, source).await;
-    handle.until(|_, state| (state.containers.active == 0).then_some(())).await;
+    handle.until(|_, state| (state.own.active == 0).then_some(())).await;
     result = result.and(remove_nameless(handle, &operation).await);
     if flushes {
         flush(handle).await;
@@ -54,8 +53,8 @@ pub(super) async fn crawl(handle: &Handle, mut operation: Operation) -> Ending {
 
 async fn flush(handle: &Handle) {
     let start = handle.now();
-    flush_with(handle, AdminRequest::ProxyFlushLowCache.into()).await;
-    handle.with(|state| state.containers.flushed = Some(start));
+    flush::flush(handle, AdminRequest::ProxyFlushLowCache.into()).await;
+    handle.with(|state| state.own.flushed = Some(start));
 }
 
 /// Only the job of a single replica waits for a flush. The others need none, since a dropped service
@@ -75,7 +74,7 @@ async fn start_all(
     operation: &Operation,
     mut source: Source,
 ) -> Result<(), Hindrance> {
-    let rate = handle.with(|state| state.containers.rate);
+    let rate = handle.with(|state| state.own.rate);
     let mut due = handle.now();
     while let Some(container) = source.next(handle).await? {
         if let Some(rate) = rate {
@@ -83,9 +82,9 @@ async fn start_all(
             due = due.max(handle.now().saturating_sub(BURST));
             due = due.saturating_add(Duration::from_secs(1) / rate.get());
         }
-        let is_stopped = handle.until(|exchange, State { stop, containers, options, .. }| {
+        let is_stopped = handle.until(|exchange, State { stop, own, options, .. }| {
             let is_busy = exchange.has_unsent() || !exchange.started.is_empty();
-            let has_room = !is_busy && containers.active < options.batch.max(options.jobs);
+            let has_room = !is_busy && own.active < options.batch.max(options.jobs);
             (has_room || stop.is_some()).then_some(stop.is_some())
         });
         if is_stopped.await {
@@ -93,7 +92,7 @@ async fn start_all(
             break;
         }
         start_one(handle, operation.clone(), container);
-        if handle.with(|state| state.containers.nameless.len() >= NAMELESS) {
+        if handle.with(|state| state.own.nameless.len() >= NAMELESS) {
             remove_nameless(handle, operation).await?;
         }
     }
@@ -102,7 +101,7 @@ async fn start_all(
 
 fn start_one(handle: &Handle, operation: Operation, container: Container) {
     handle.with(|state| {
-        state.containers.active += 1;
+        state.own.active += 1;
         state.progress.begun += 1;
     });
     handle.start(0, |handle| {
@@ -114,7 +113,7 @@ fn start_one(handle: &Handle, operation: Operation, container: Container) {
 }
 
 fn record(state: &mut State, handled: Option<Handled>, now: Duration) {
-    state.containers.active -= 1;
+    state.own.active -= 1;
     let Some(handled) = handled else { return state.report.stopped = true };
     match &handled.outcome {
         Outcome::Stuck { reason, .. } => state.count_failure(Some(reason), "containers", now),
@@ -124,12 +123,12 @@ fn record(state: &mut State, handled: Option<Handled>, now: Duration) {
     *if handled.is_problem() { &mut state.report.left } else { &mut state.report.done } += 1;
     state.progress.done += 1;
     state.progress.parts_done += 1;
-    state.containers.events.push_back(Event::Handled(handled));
+    state.own.events.push_back(Event::Handled(handled));
 }
 
 /// Finds the entries of deleted containers in the index, and removes them.
 async fn remove_nameless(handle: &Handle, operation: &Operation) -> Result<(), Hindrance> {
-    let nameless = handle.with(|state| std::mem::take(&mut state.containers.nameless));
+    let nameless = handle.with(|state| std::mem::take(&mut state.own.nameless));
     let (Operation::Index { service, .. }, false) = (operation, nameless.is_empty()) else {
         return Ok(());
     };

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use crate::run::exchange::Call;
+use crate::run::engine::Call;
 use crate::run::report::{Hindrance, Retention, RunError, RunReport};
 use crate::util::{Shown, first_few};
 

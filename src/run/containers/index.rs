@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use super::container::Container;
 use super::persist::{ATTEMPTS, Patience, persist};
+use super::reference;
+use super::state::Handle;
 use crate::proxy::{Answer, Index, IndexEntry, Meta2Request, Reference, Request};
-use crate::run::reference;
+use crate::run::engine::pause;
 use crate::run::report::Hindrance;
-use crate::run::state::{Handle, pause};
 
 /// The time for which an rdir service that has failed isn't asked. Each container would wait for it.
 const REST: Duration = Duration::from_secs(10);
@@ -18,18 +19,18 @@ const NO_INDEX: u16 = 404;
 
 /// The replicas of the index of a service. There are none if it has no index.
 pub(super) async fn find(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
-    if let Some(known) = handle.with(|state| state.containers.indexes.get(service).cloned()) {
+    if let Some(known) = handle.with(|state| state.own.indexes.get(service).cloned()) {
         return Ok(known);
     }
     let show = || reference::show(handle, Reference::named("_RDIR", service), "rdir");
     let names = persist(handle, show).await?.map(|(_, known)| known.row()).unwrap_or_default();
     Ok(handle.with(|state| {
         let index = |name: String| {
-            let listed = state.containers.rdir_names.iter().find(|(_, it)| **it == name);
+            let listed = state.own.rdir_names.iter().find(|(_, it)| **it == name);
             Index { service: service.to_owned(), rdir: listed.map_or(name, |it| it.0.clone()) }
         };
         let replicas: Vec<_> = names.into_iter().map(index).collect();
-        state.containers.indexes.insert(service.to_owned(), replicas.clone());
+        state.own.indexes.insert(service.to_owned(), replicas.clone());
         replicas
     }))
 }
@@ -41,7 +42,7 @@ async fn ask(
     request: Meta2Request,
     accepts: impl Fn(&Answer) -> bool,
 ) -> Result<Answer, Hindrance> {
-    let failed = handle.with(|state| state.containers.failed_rdirs.get(&index.rdir).cloned());
+    let failed = handle.with(|state| state.own.failed_rdirs.get(&index.rdir).cloned());
     if let Some((_, failure)) = failed.filter(|(end, _)| handle.now() < *end) {
         return Err(failure);
     }
@@ -60,7 +61,7 @@ async fn ask(
     let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
     if !answer.is_from_proxy() {
         let rest = (handle.now().saturating_add(REST), failure.clone());
-        handle.with(|state| state.containers.failed_rdirs.insert(index.rdir.clone(), rest));
+        handle.with(|state| state.own.failed_rdirs.insert(index.rdir.clone(), rest));
     }
     Err(failure)
 }
@@ -72,7 +73,7 @@ pub(super) async fn update(
     entry: &IndexEntry,
     is_held: bool,
 ) -> Result<(), Hindrance> {
-    let time = handle.with(|state| state.containers.time).saturating_add(handle.now().as_secs());
+    let time = handle.with(|state| state.own.time).saturating_add(handle.now().as_secs());
     let is_absent = |answer: &Answer| answer.error() == Some(NO_INDEX) && answer.is_from_proxy();
     let accepts = |answer: &Answer| *answer == Answer::Done || !is_held && is_absent(answer);
     let (replicas, mut result) = (find(handle, service).await?, Ok(()));

@@ -1,41 +1,29 @@
 //! Moves, rebuilds and indexes containers, with the jobs that move and repair bases.
-//!
-//! | file | content |
-//! |---|---|
-//! | `container.rs`, `operation.rs`, `event.rs` | the input and the results |
-//! | `start.rs`, `crawl.rs` | the main task: its checks, and the start of the other tasks |
-//! | `visit.rs`, `subject.rs` | the task for one container; how it is rebuilt and indexed |
-//! | `moving.rs`, `mark.rs` | how it is moved, and how a later run finds that move |
-//! | `index.rs` | the indexes on rdir services |
-//! | `shared.rs`, `persist.rs` | what the tasks share, and how they repeat a request |
 
 mod container;
 mod crawl;
+mod directory;
 mod event;
 mod index;
-mod mark;
-mod moving;
 mod operation;
 mod persist;
-mod shared;
+mod reference;
 mod start;
-mod subject;
-mod visit;
+mod state;
+mod task;
 
 use std::fmt;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use super::exchange::Call;
-use super::machine::Machine;
+use self::state::Containers;
+use super::engine::{Call, Machine};
 use super::options::RunOptions;
 use super::report::RunProgress;
-use crate::cluster::Digits;
 use crate::proxy::Answer;
 pub use container::{Container, ContainerError};
 pub use event::{ContainerOutcome, Event, Handled, Workload};
 pub use operation::Operation;
-pub(super) use shared::{Known, Shared};
 
 /// A run that applies an [`Operation`] to containers, as a state machine.
 ///
@@ -80,7 +68,7 @@ pub(super) use shared::{Known, Shared};
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[doc(alias = "Meta2Database")]
-pub struct Maintenance(Machine);
+pub struct Maintenance(Machine<Containers>);
 
 impl Maintenance {
     /// Prepares a run on the containers that the index of the service of `operation` lists. It begins
@@ -89,14 +77,14 @@ impl Maintenance {
     /// `time` is that of this call, in seconds since 1970. New entries of indexes store it.
     #[must_use]
     pub fn new(operation: Operation, options: &RunOptions, time: u64) -> Self {
-        let machine = Machine::new(options, Digits::MAX, |handle| {
+        let machine = Machine::new(options, Containers::default(), |handle| {
             Box::pin(async move { crawl::crawl(&handle, operation).await })
         });
-        Self(machine).with(|shared| shared.time = time)
+        Self(machine).with(|own| own.time = time)
     }
 
-    fn with(self, change: impl FnOnce(&mut Shared)) -> Self {
-        self.0.handle.with(|state| change(&mut state.containers));
+    fn with(self, change: impl FnOnce(&mut Containers)) -> Self {
+        self.0.handle.with(|state| change(&mut state.own));
         self
     }
 
@@ -107,26 +95,26 @@ impl Maintenance {
         self,
         containers: impl IntoIterator<Item = Container, IntoIter: Send + 'static>,
     ) -> Self {
-        self.with(|shared| shared.list = Some(Box::new(containers.into_iter())))
+        self.with(|own| own.list = Some(Box::new(containers.into_iter())))
     }
 
     /// Only reads, and reports what would become of each container.
     #[must_use]
     pub fn dry_run(self, is_dry: bool) -> Self {
-        self.with(|shared| shared.is_dry = is_dry)
+        self.with(|own| own.is_dry = is_dry)
     }
 
     /// The maximum number of containers that begin in a second. By default, there is none.
     #[must_use]
     pub fn rate(self, rate: NonZeroU32) -> Self {
-        self.with(|shared| shared.rate = Some(rate))
+        self.with(|own| own.rate = Some(rate))
     }
 
     /// Returns what to do next. `now` is the time since the first call, from a monotonic clock.
     #[doc(alias = "run")]
     pub fn next(&mut self, now: Duration) -> Event {
         self.0.poll(now);
-        let event = self.0.handle.with(|state| state.containers.events.pop_front());
+        let event = self.0.handle.with(|state| state.own.events.pop_front());
         let event = event.or_else(|| self.0.ending.clone().map(Event::Done));
         event.unwrap_or_else(|| self.0.next_call().map_or_else(Event::Wait, Event::Send))
     }

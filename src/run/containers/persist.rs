@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use super::state::Handle;
+use crate::run::engine::pause;
 use crate::run::report::Hindrance;
-use crate::run::state::{Handle, pause};
 
 /// The number of attempts that even a run without patience makes.
 pub(super) const ATTEMPTS: u32 = 3;

@@ -1,24 +1,23 @@
-//! The directory of a container: its reference in a meta1 base. It has the row, and the marks of runs.
+//! The directory of a container: its reference in a meta1 base. It has the row, and the claims of moves.
 //!
 //! Any replica of the base may answer a read, also one that is behind. So a row counts only if it
-//! was read after all replicas that answer had the same writes, as the [mapping](super::meta0) does.
+//! was read after all replicas that answer had the same writes, as the mapping does.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::containers::Known;
-use super::database::permit::Link;
-use super::database::{Effect, Late, only};
-use super::exchange::Sent;
-use super::hanging;
-use super::replicas::{Files, Replicas};
-use super::report::Hindrance;
-use super::state::{Handle, pause};
+use super::state::{Containers, Handle, Known};
+use crate::cluster::Digits;
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::status::NO_CONTAINER;
 use crate::proxy::{
     Answer, ContainerId, DatabaseId, DirectoryRequest, LinkedService, Reference, Request,
 };
+use crate::run::database::permit::Link;
+use crate::run::database::{Effect, Late, only};
+use crate::run::engine::{Sent, hanging, pause};
+use crate::run::job::{Files, Replicas};
+use crate::run::report::Hindrance;
 
 /// The property that names kept copies, until the container does.
 pub(super) const KEPT_KEY: &str = "meta0.kept";
@@ -76,16 +75,16 @@ async fn show_links(handle: &Handle, id: ContainerId) -> Result<Known, Hindrance
 /// Reads the row from a base that is up to date, unless it is known and nothing can have changed it.
 pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hindrance> {
     let (database, before) = (DatabaseId::Container(id), handle.now());
-    let (mut known, has_late) = handle.with(|state| {
-        (state.containers.reference(id).clone(), !state.late.of(database).is_empty())
-    });
+    let (mut known, has_late) =
+        handle.with(|state| (state.own.reference(id).clone(), !state.late.of(database).is_empty()));
     if !has_late && known.read.is_some_and(|read| before < read.saturating_add(MAX_AGE)) {
         return Ok(());
     }
     if let Some(proxy) = handle.with(|state| state.late.silent_proxy()).filter(|_| has_late) {
         handle.send_to(proxy, Request::Config).await;
     }
-    let base = DatabaseId::Base(id.base(handle.with(|state| state.mapping.digits())));
+    let base =
+        DatabaseId::Base(id.base(handle.with(|state| state.own.digits.unwrap_or(Digits::MAX))));
     let (base, asked) = (Replicas { handle: handle.copy(), id: base }, handle.now());
     if known.meta1.is_empty() {
         // The answer for a missing reference doesn't name them, and may be out of date too.
@@ -94,7 +93,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     let compared = compare(&base, &known.meta1).await;
     let Known { links, meta1, .. } = show_links(handle, id).await?;
     if !meta1.is_empty() && meta1 != known.meta1 {
-        handle.with(|state| state.containers.reference(id).meta1 = meta1);
+        handle.with(|state| state.own.reference(id).meta1 = meta1);
         return Err(failure("the base of the container has got other services"));
     }
     let Files { up, held } = compared?;
@@ -107,7 +106,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     handle.with(|state| {
         state.late.note_row(database, asked);
         let silent_meta1 = known.meta1.difference(&held).next().cloned();
-        *state.containers.reference(id) = Known { links, silent_meta1, read: Some(asked), ..known };
+        *state.own.reference(id) = Known { links, silent_meta1, read: Some(asked), ..known };
     });
     Ok(())
 }
@@ -118,7 +117,7 @@ fn failure(message: impl Into<String>) -> Hindrance {
 
 /// Fails unless a majority of the services of a base has a file, and each of these files has all
 /// writes that were acknowledged before.
-async fn compare(base: &Replicas, services: &Peers) -> Result<Files, Hindrance> {
+async fn compare(base: &Replicas<Containers>, services: &Peers) -> Result<Files, Hindrance> {
     if services.len() == 1 {
         return Ok(Files { up: services.clone(), held: services.clone() });
     }
@@ -150,7 +149,7 @@ async fn compare(base: &Replicas, services: &Peers) -> Result<Files, Hindrance> 
 
 /// Changes the row of a container, and sends that once. Without a clear answer, it may still arrive.
 pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Result<(), Hindrance> {
-    let read = handle.with(|state| state.containers.reference(id).read.take());
+    let read = handle.with(|state| state.own.reference(id).read.take());
     // A permit holds only for the row that it was made for. A client may have deleted the container.
     let shown = show_links(handle, id).await?;
     let Some(old) = shown.links.first().filter(|_| shown.row() == *permit.old_row()).cloned()
@@ -170,7 +169,7 @@ pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Resu
         if answer != Answer::Done {
             return Err(Hindrance::failed(&request, answer));
         }
-        let known = state.containers.reference(id);
+        let known = state.own.reference(id);
         known.links = new.into_iter().map(|host| LinkedService { host, ..old.clone() }).collect();
         // A dropped service must not read an old row, so the next look compares the replicas again.
         known.read = read.filter(|_| !drops);
@@ -224,7 +223,7 @@ pub(super) async fn keep(
     services: &Peers,
 ) -> Result<(), Hindrance> {
     let all = handle.with(|state| {
-        let kept = &mut state.containers.reference(id).kept;
+        let kept = &mut state.own.reference(id).kept;
         kept.extend(services.iter().cloned());
         Vec::from_iter(kept.clone())
     });

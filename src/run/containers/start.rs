@@ -6,14 +6,13 @@ use super::container::Container;
 use super::event::Workload;
 use super::index::{self, Listing};
 use super::operation::Operation;
-use super::shared::List;
+use super::state::Handle;
+use super::state::List;
 use crate::cluster::Digits;
-use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
 use crate::proxy::{Answer, Index, Meta2Request, Request};
-use crate::run::checks::{ask, check_services};
+use crate::run::engine::checks::{ask, check_services};
 use crate::run::report::{Hindrance, RunError};
-use crate::run::state::Handle;
 
 /// The status for a type of services that the conscience doesn't know.
 const NO_SUCH_TYPE: u16 = 453;
@@ -44,7 +43,7 @@ pub(super) async fn start(
         Some(service.clone())
     });
     let listed: Peers = names.into_values().collect();
-    handle.with(|state| state.containers.services.clone_from(&listed));
+    handle.with(|state| state.own.services.clone_from(&listed));
     let no_index =
         |reason: String| RunError::NoIndex { service: service.clone().unwrap_or_default(), reason };
     let replicas = match &service {
@@ -59,7 +58,7 @@ pub(super) async fn start(
         return Err(RunError::NoSuchService { service: service.clone() });
     }
     let is_indexing = matches!(operation, Operation::Index { .. });
-    let list = handle.with(|state| state.containers.list.take());
+    let list = handle.with(|state| state.own.list.take());
     if replicas.is_empty() && service.is_some() && (is_indexing || list.is_none()) {
         return Err(no_index("no rdir service is assigned to it".to_owned()));
     }
@@ -102,8 +101,8 @@ async fn check_proxies(handle: &Handle) -> Result<BTreeMap<String, String>, RunE
         answer => return Err(RunError::proxy(0, &list("rdir"), &answer)),
     };
     handle.lock(|exchange, state| {
-        (state.mapping, state.is_mapping_known) = (PrefixMapping::new(digits), true);
-        (state.late.start, state.containers.rdir_names) = (exchange.now, rdir_names);
+        state.own.digits = Some(digits);
+        (state.late.start, state.own.rdir_names) = (exchange.now, rdir_names);
     });
     Ok(names)
 }

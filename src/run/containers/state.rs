@@ -6,16 +6,23 @@ use std::time::Duration;
 
 use super::container::Container;
 use super::event::Event;
+use crate::cluster::Digits;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, Index, LinkedService};
+use crate::run::engine;
 use crate::run::report::Hindrance;
+
+pub(super) type State = engine::State<Containers>;
+pub(super) type Handle = engine::Handle<Containers>;
 
 pub(super) type List = Box<dyn Iterator<Item = Container> + Send>;
 
 #[derive(Default)]
-pub(in crate::run) struct Shared {
+pub(super) struct Containers {
     /// The containers that the caller has named, until the main task takes them.
     pub(super) list: Option<List>,
+    /// The digits of the namespace, from the checks on.
+    pub(super) digits: Option<Digits>,
     pub(super) is_dry: bool,
     pub(super) rate: Option<NonZeroU32>,
     /// The start of the run, in seconds since 1970.
@@ -26,7 +33,7 @@ pub(in crate::run) struct Shared {
     pub(super) active: usize,
     pub(super) references: BTreeMap<ContainerId, Known>,
     /// The time at which the last flush of the proxies began that has ended. Only a move has one.
-    pub(in crate::run) flushed: Option<Duration>,
+    pub(super) flushed: Option<Duration>,
     /// The meta2 services of the conscience.
     pub(super) services: Peers,
     /// The name of each rdir service of the conscience, by its address.
@@ -41,28 +48,28 @@ pub(in crate::run) struct Shared {
 
 /// What a run knows of the reference of a container.
 #[derive(Debug, Clone, Default)]
-pub(in crate::run) struct Known {
+pub(super) struct Known {
     /// `ACCOUNT/NAME`.
-    pub(in crate::run) name: Option<String>,
-    pub(in crate::run) links: Vec<LinkedService>,
+    pub(super) name: Option<String>,
+    pub(super) links: Vec<LinkedService>,
     /// The services of its base, and one of them that doesn't answer.
-    pub(in crate::run) meta1: Peers,
-    pub(in crate::run) silent_meta1: Option<String>,
+    pub(super) meta1: Peers,
+    pub(super) silent_meta1: Option<String>,
     /// The time at which the links were read from a base that was up to date.
-    pub(in crate::run) read: Option<Duration>,
-    pub(in crate::run) kept: Peers,
+    pub(super) read: Option<Duration>,
+    pub(super) kept: Peers,
     /// The row after which the proxies were last flushed for this container.
-    pub(in crate::run) flushed_row: Peers,
+    pub(super) flushed_row: Peers,
 }
 
-impl Shared {
-    pub(in crate::run) fn reference(&mut self, id: ContainerId) -> &mut Known {
+impl Containers {
+    pub(super) fn reference(&mut self, id: ContainerId) -> &mut Known {
         self.references.entry(id).or_default()
     }
 }
 
 impl Known {
-    pub(in crate::run) fn row(&self) -> Peers {
+    pub(super) fn row(&self) -> Peers {
         self.links.iter().map(|link| link.host.clone()).collect()
     }
 }

@@ -39,14 +39,14 @@ fn respond(view: &View<'_>) -> Decision {
         Situation::Overtaken(service) => {
             Ok(Step::against(Hindrance::NoMaster, view.favour(&service)))
         }
-        Situation::Twin(service) => outdate(view, &lead()?, service),
+        Situation::SameVersionOtherPeers(service) => outdate(view, &lead()?, service),
         Situation::Changing(next) | Situation::Replaced(next) | Situation::Ready(next) => {
             change(view, &lead()?, &next)
         }
         Situation::FellBack => follow_master(view, &lead()?),
-        Situation::Usurped(next) => depose(view, &lead()?, &next),
+        Situation::MasterHasWrongPeers(next) => depose(view, &lead()?, &next),
         Situation::Relinked => store_row(view, &lead()?),
-        Situation::Outvoted => Ok(Step::of(view.elect(&lead()?, row))),
+        Situation::SlaveHasWrongPeers => Ok(Step::of(view.elect(&lead()?, row))),
         Situation::Arrived => finish(view, &lead()?),
     }
 }

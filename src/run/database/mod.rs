@@ -43,13 +43,13 @@
 //! | `Mixed` | old services are in the election of a database that started empty | they leave |
 //! | `Leaderless` | there is no master | elect one |
 //! | `Overtaken` | a copy is ahead of the master | elect it |
-//! | `Twin` | a slave has the version of the master, and other peers | make the master newer |
+//! | `SameVersionOtherPeers` | a slave has the version of the master, and other peers | make the master newer |
 //! | `Changing` | the lists differ by one service | store peers, link, elect |
 //! | `Replaced` | one service took the place of another in one step | change to the list with both |
 //! | `FellBack` | the row is older than the peers of the master | link these peers |
-//! | `Usurped` | the master was elected with peers far from the right ones | elect again |
+//! | `MasterHasWrongPeers` | the master was elected with peers far from the right ones | elect again |
 //! | `Relinked` | the row was linked without a master | store it, and keep the old copies |
-//! | `Outvoted` | a member of the election has other peers than the master | it leaves |
+//! | `SlaveHasWrongPeers` | a member of the election has other peers than the master | it leaves |
 //! | `Ready` | all lists agree, and are not the target | copy, store peers, link, elect |
 //! | `Arrived` | all lists are the target | remove old copies, end |
 

@@ -23,13 +23,13 @@ pub(super) enum Situation {
     Mixed(Peers),
     Leaderless,
     Overtaken(String),
-    Twin(String),
+    SameVersionOtherPeers(String),
     Changing(Peers),
     Replaced(Peers),
     FellBack,
-    Usurped(Peers),
+    MasterHasWrongPeers(Peers),
     Relinked,
-    Outvoted,
+    SlaveHasWrongPeers,
     Ready(Peers),
     Arrived,
 }
@@ -140,17 +140,17 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
     if let Some(service) = row.iter().find(|it| facts.has_version(it, Version::Ahead)) {
         return Situation::Overtaken(service.clone());
     }
-    let is_twin = |it: &&String| {
+    let has_other_peers = |it: &&String| {
         facts.has_file(it) && facts.has_version(it, Version::Same) && !facts.is_current(it)
     };
-    if let Some(service) = cached.iter().find(is_twin) {
+    if let Some(service) = cached.iter().find(has_other_peers) {
         // A master that isn't among its own peers has a copy from before it was added.
         let names_master = facts.stored(service).is_some_and(|it| it.contains(lead.master));
         let is_newer = names_master && !stored.contains(lead.master);
         return if is_newer {
             Situation::Overtaken(service.clone())
         } else {
-            Situation::Twin(service.clone())
+            Situation::SameVersionOtherPeers(service.clone())
         };
     }
     let (all, common) = (&(row | stored) | cached, &(row & stored) & cached);
@@ -164,7 +164,7 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
         return Situation::Changing(if is_open { next } else { row.clone() });
     }
     if !facts.members(|peers| peers != row).is_empty() {
-        return Situation::Outvoted;
+        return Situation::SlaveHasWrongPeers;
     }
     one_nearer(row, &goal.target).map_or(Situation::Arrived, Situation::Ready)
 }
@@ -193,7 +193,7 @@ fn by_distant_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>
         }
         let is_held = has_quorum(stored, |it| !facts.lacks_file(it));
         if stored == row || goal.passes(stored) && is_held && are_up(&(stored - cached)) {
-            return Situation::Usurped(stored.clone());
+            return Situation::MasterHasWrongPeers(stored.clone());
         }
     }
     // Old peers of a restored database can return, and elect a master before the row is stored.
@@ -202,7 +202,7 @@ fn by_distant_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>
     {
         Situation::Relinked
     } else {
-        Situation::Usurped(row.clone())
+        Situation::MasterHasWrongPeers(row.clone())
     }
 }
 

@@ -10,14 +10,14 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::task::Poll;
 use std::time::Duration;
 
-use super::database::permit::Permitted;
 use super::late::{RESEND_TIME, Wait};
 use crate::proxy::{Answer, Request};
+use crate::run::database::permit::Permitted;
 
-pub(super) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+pub(in crate::run) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// The number of the task that starts all others.
-pub(super) const MAIN: usize = 0;
+pub(in crate::run) const MAIN: usize = 0;
 
 /// A request that a [`Run`](crate::Run), which has an example, wants to have sent.
 ///
@@ -27,7 +27,7 @@ pub(super) const MAIN: usize = 0;
 pub struct Call {
     id: u64,
     /// The wave of the change that it is for.
-    pub(super) wave: usize,
+    pub(in crate::run) wave: usize,
     proxy: usize,
     namespace: Arc<str>,
     request: Request,
@@ -89,11 +89,11 @@ enum Urgency {
 }
 
 /// A request with a permit, after its answer.
-pub(super) struct Sent {
-    pub(super) request: Request,
-    pub(super) answer: Answer,
+pub(in crate::run) struct Sent {
+    pub(in crate::run) request: Request,
+    pub(in crate::run) answer: Answer,
     /// `None` if the request has ended for sure.
-    pub(super) wait: Option<Wait>,
+    pub(in crate::run) wait: Option<Wait>,
 }
 
 struct Unsent {
@@ -114,8 +114,8 @@ struct Open {
     token: Weak<()>,
 }
 
-pub(super) struct Exchange {
-    pub(super) now: Duration,
+pub(in crate::run) struct Exchange {
+    pub(in crate::run) now: Duration,
     namespace: Arc<str>,
     jobs: usize,
     proxies: usize,
@@ -127,14 +127,14 @@ pub(super) struct Exchange {
     /// Each with the proxy that got its request.
     answers: BTreeMap<u64, (usize, Answer)>,
     alarms: BTreeSet<(Duration, usize)>,
-    pub(super) woken: BTreeSet<usize>,
+    pub(in crate::run) woken: BTreeSet<usize>,
     /// New tasks with their numbers, until the run takes them.
-    pub(super) started: Vec<(usize, Task<()>)>,
+    pub(in crate::run) started: Vec<(usize, Task<()>)>,
     tasks: usize,
 }
 
 impl Exchange {
-    pub(super) fn new(namespace: &str, proxies: usize, jobs: usize) -> Self {
+    pub(in crate::run) fn new(namespace: &str, proxies: usize, jobs: usize) -> Self {
         Self {
             now: Duration::ZERO,
             namespace: namespace.into(),
@@ -153,7 +153,7 @@ impl Exchange {
     }
 
     /// Lets time pass, and wakes the tasks that waited for it.
-    pub(super) fn advance(&mut self, now: Duration) {
+    pub(in crate::run) fn advance(&mut self, now: Duration) {
         self.now = self.now.max(now);
         while let Some(&(_, task)) = self.alarms.first().filter(|(time, _)| *time <= self.now) {
             self.alarms.pop_first();
@@ -161,22 +161,22 @@ impl Exchange {
         }
     }
 
-    pub(super) fn set_alarm(&mut self, time: Duration, task: usize) {
+    pub(in crate::run) fn set_alarm(&mut self, time: Duration, task: usize) {
         self.alarms.insert((time, task));
     }
 
     /// The time until a task wakes by itself.
-    pub(super) fn next_alarm(&self) -> Option<Duration> {
+    pub(in crate::run) fn next_alarm(&self) -> Option<Duration> {
         self.alarms.first().map(|(time, _)| time.saturating_sub(self.now))
     }
 
     /// Whether a request waits for its turn among the jobs.
-    pub(super) fn has_unsent(&self) -> bool {
+    pub(in crate::run) fn has_unsent(&self) -> bool {
         self.unsent.last_key_value().is_some_and(|((urgency, ..), _)| *urgency > Urgency::Aside)
     }
 
     /// Takes the next request, if it may be sent now.
-    pub(super) fn next_call(&mut self) -> Option<Call> {
+    pub(in crate::run) fn next_call(&mut self) -> Option<Call> {
         let first = self.unsent.first_entry()?;
         let (urgency, task, id) = *first.key();
         let busy = self.sent.values().filter(|open| open.urgency > Urgency::Aside).count();
@@ -192,18 +192,18 @@ impl Exchange {
     }
 
     /// Whether this is a call of this run that has no answer yet. All runs use the same IDs.
-    pub(super) fn awaits(&self, call: &Call) -> bool {
+    pub(in crate::run) fn awaits(&self, call: &Call) -> bool {
         self.sent.get(&call.id).is_some_and(|open| open.token.as_ptr() == Arc::as_ptr(&call.token))
     }
 
-    pub(super) fn answer(&mut self, call: &Call, answer: Answer) {
+    pub(in crate::run) fn answer(&mut self, call: &Call, answer: Answer) {
         debug_assert!(self.awaits(call));
         self.close(call.id, answer);
     }
 
     /// Ends the requests whose calls were dropped, since no answer to them can arrive. The caller may
     /// have sent them, so they count as unanswered, and not as unsent.
-    pub(super) fn close_dropped(&mut self) {
+    pub(in crate::run) fn close_dropped(&mut self) {
         let dropped = self.sent.iter().filter(|(_, open)| open.token.strong_count() == 0);
         for id in dropped.map(|(&id, _)| id).collect::<Vec<_>>() {
             self.close(id, Answer::none("the call was dropped"));
@@ -221,40 +221,40 @@ impl Exchange {
 }
 
 /// What one task uses to send requests, to wait, and to reach the `S` that all tasks share.
-pub(super) struct Handle<S> {
+pub(in crate::run) struct Handle<S> {
     shared: Arc<Mutex<(Exchange, S)>>,
-    pub(super) task: usize,
+    pub(in crate::run) task: usize,
     wave: usize,
 }
 
 impl<S: Send> Handle<S> {
     /// The handle of the main task.
-    pub(super) fn new(exchange: Exchange, state: S) -> Self {
+    pub(in crate::run) fn new(exchange: Exchange, state: S) -> Self {
         Self { shared: Arc::new(Mutex::new((exchange, state))), task: MAIN, wave: 0 }
     }
 
     /// Another handle of the same task.
-    pub(super) fn copy(&self) -> Self {
+    pub(in crate::run) fn copy(&self) -> Self {
         Self { shared: Arc::clone(&self.shared), ..*self }
     }
 
     /// Gives access to the exchange and the state. The lock only makes a run `Send`: tasks never run
     /// at the same time.
-    pub(super) fn lock<T>(&self, access: impl FnOnce(&mut Exchange, &mut S) -> T) -> T {
+    pub(in crate::run) fn lock<T>(&self, access: impl FnOnce(&mut Exchange, &mut S) -> T) -> T {
         let (exchange, state) = &mut *self.shared.lock().unwrap_or_else(PoisonError::into_inner);
         access(exchange, state)
     }
 
-    pub(super) fn with<T>(&self, access: impl FnOnce(&mut S) -> T) -> T {
+    pub(in crate::run) fn with<T>(&self, access: impl FnOnce(&mut S) -> T) -> T {
         self.lock(|_, state| access(state))
     }
 
-    pub(super) fn now(&self) -> Duration {
+    pub(in crate::run) fn now(&self) -> Duration {
         self.lock(|exchange, _| exchange.now)
     }
 
     /// Starts a task for a change of a wave.
-    pub(super) fn start(&self, wave: usize, task: impl FnOnce(Self) -> Task<()>) {
+    pub(in crate::run) fn start(&self, wave: usize, task: impl FnOnce(Self) -> Task<()>) {
         let number = self.lock(|exchange, _| {
             exchange.tasks += 1;
             exchange.tasks
@@ -268,36 +268,39 @@ impl<S: Send> Handle<S> {
 
     /// Waits until `find` returns a value. It is called whenever the task is woken. The main task
     /// is woken after every event.
-    pub(super) async fn until<T>(
+    pub(in crate::run) async fn until<T>(
         &self,
         mut find: impl FnMut(&mut Exchange, &mut S) -> Option<T>,
     ) -> T {
         poll_fn(|_| self.lock(&mut find).map_or(Poll::Pending, Poll::Ready)).await
     }
 
-    pub(super) async fn sleep(&self, time: Duration) {
+    pub(in crate::run) async fn sleep(&self, time: Duration) {
         let end = self.now().saturating_add(time);
         self.lock(|exchange, _| exchange.set_alarm(end, self.task));
         self.until(|exchange, _| (exchange.now >= end).then_some(())).await;
     }
 
     /// Sends a request to any proxy.
-    pub(super) async fn send(&self, request: Request) -> Answer {
+    pub(in crate::run) async fn send(&self, request: Request) -> Answer {
         self.receive(self.post_harmless(None, request)).await.1
     }
 
-    pub(super) async fn send_to(&self, proxy: usize, request: Request) -> Answer {
+    pub(in crate::run) async fn send_to(&self, proxy: usize, request: Request) -> Answer {
         self.receive(self.post_harmless(Some(proxy), request)).await.1
     }
 
     /// Sends a request that will probably wait for long.
-    pub(super) async fn send_aside(&self, request: Request) -> Answer {
+    pub(in crate::run) async fn send_aside(&self, request: Request) -> Answer {
         assert!(!request.can_destroy(), "{} needs a permit", request.action());
         self.receive(self.post_as(Urgency::Aside, None, request)).await.1
     }
 
     /// Sends requests at the same time, each to one proxy or to any.
-    pub(super) async fn send_all(&self, requests: Vec<(Option<usize>, Request)>) -> Vec<Answer> {
+    pub(in crate::run) async fn send_all(
+        &self,
+        requests: Vec<(Option<usize>, Request)>,
+    ) -> Vec<Answer> {
         let ids: Vec<_> = requests.into_iter().map(|(to, it)| self.post_harmless(to, it)).collect();
         let mut answers = Vec::with_capacity(ids.len());
         for id in ids {
@@ -307,7 +310,7 @@ impl<S: Send> Handle<S> {
     }
 
     /// The only way to send a request that can destroy data.
-    pub(super) async fn send_permitted(&self, request: Permitted) -> Sent {
+    pub(in crate::run) async fn send_permitted(&self, request: Permitted) -> Sent {
         let (request, start) = (request.into_request(), self.now());
         let (proxy, answer) = self.receive(self.post(None, request.clone())).await;
         let now = self.now();

@@ -17,15 +17,20 @@ const PAUSE: Duration = Duration::from_millis(500);
 const LONG: Duration = Duration::from_secs(10);
 
 /// Returns the services that a job may ask about a database, and watches the others.
-pub(super) fn askable(handle: &Handle, id: DatabaseId, services: &Peers) -> Vec<String> {
-    let hanging = handle.with(|state| &state.hanging & services);
-    for service in hanging.iter().filter(|it| !handle.with(|state| state.watched.contains_key(*it)))
+pub(in crate::run) fn askable<O: Send + 'static>(
+    handle: &Handle<O>,
+    id: DatabaseId,
+    services: &Peers,
+) -> Vec<String> {
+    let hanging = handle.with(|state| &state.services.hanging & services);
+    for service in
+        hanging.iter().filter(|it| !handle.with(|state| state.services.watched.contains_key(*it)))
     {
         // A proxy gives the first up after 5 s. Only the second reaches a service that it takes for down.
         let has = Request::about(id, |base| Request::Has { base, services: vec![service.clone()] });
         let requests = [info(service), has];
         let since = handle.now();
-        handle.with(|state| state.watched.insert(service.clone(), since));
+        handle.with(|state| state.services.watched.insert(service.clone(), since));
         for request in requests {
             handle.start(0, |handle| Box::pin(watch(handle, service.clone(), request, since)));
         }
@@ -34,8 +39,13 @@ pub(super) fn askable(handle: &Handle, id: DatabaseId, services: &Peers) -> Vec<
 }
 
 /// Repeats a request until its service hangs no more. `since` is the time at which this watch began.
-async fn watch(handle: Handle, service: String, request: Request, since: Duration) {
-    let is_due = || handle.with(|state| state.watched.get(&service) == Some(&since));
+async fn watch<O: Send + 'static>(
+    handle: Handle<O>,
+    service: String,
+    request: Request,
+    since: Duration,
+) {
+    let is_due = || handle.with(|state| state.services.watched.get(&service) == Some(&since));
     while is_due() {
         let answer = handle.send_aside(request.clone()).await;
         // The other request may have had a later answer.
@@ -51,7 +61,7 @@ fn info(service: &str) -> Request {
 }
 
 /// Records what an answer shows of the only service that was asked.
-fn note(handle: &Handle, service: &str, answer: &Answer) {
+fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer: &Answer) {
     let status = match *answer {
         Answer::Info { .. } => OK,
         Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => peer.status,
@@ -62,15 +72,20 @@ fn note(handle: &Handle, service: &str, answer: &Answer) {
 }
 
 /// Asks some services whether they are up.
-pub(super) async fn probe(handle: &Handle, services: &[String]) {
+pub(in crate::run) async fn probe<O: Send + 'static>(handle: &Handle<O>, services: &[String]) {
     let answers = handle.send_all(services.iter().map(|it| (None, info(it))).collect()).await;
     services.iter().zip(answers).for_each(|(service, answer)| note(handle, service, &answer));
 }
 
 /// Finds the services that made a request fail, if it took long since `start`. The error of a proxy
 /// doesn't name them.
-pub(super) async fn find(handle: &Handle, services: &[String], start: Duration) {
-    let is_found = handle.with(|state| services.iter().any(|it| state.hanging.contains(it)));
+pub(in crate::run) async fn find<O: Send + 'static>(
+    handle: &Handle<O>,
+    services: &[String],
+    start: Duration,
+) {
+    let is_found =
+        handle.with(|state| services.iter().any(|it| state.services.hanging.contains(it)));
     if !is_found && handle.now() >= start.saturating_add(LONG) {
         probe(handle, services).await;
     }

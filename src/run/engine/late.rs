@@ -3,18 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::database::{Effect, Late};
 use crate::proxy::DatabaseId;
-
-/// The time after which a request has ended, unless its proxy or its service hangs. A proxy gives up
-/// after 60 s, and a link then takes a few more. No option changes this time.
-pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
+use crate::run::database::{Effect, Late};
+use crate::run::options::LATE_TIME;
 
 /// The time after which a proxy gives up waiting for a meta0, and sends a link to the next one too.
-pub(super) const RESEND_TIME: Duration = Duration::from_secs(10);
+pub(in crate::run) const RESEND_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
-pub(super) struct LateRequests {
+pub(in crate::run) struct LateRequests {
     by_database: BTreeMap<DatabaseId, Vec<(Late, Wait)>>,
     /// The links of all bases, since each writes all rows back.
     links: Vec<Wait>,
@@ -23,7 +20,7 @@ pub(super) struct LateRequests {
     /// The services that have been silent: `None` while they are, and then the time of their return.
     returns: BTreeMap<String, Option<Duration>>,
     /// The time at which all proxies had answered, so that none holds a request of an earlier run.
-    pub(super) start: Duration,
+    pub(in crate::run) start: Duration,
     /// The time at which the mapping was last read, and the first end of a request after it.
     listed: Duration,
     due: Option<Duration>,
@@ -33,7 +30,7 @@ pub(super) struct LateRequests {
 
 /// How long a request can take effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Wait {
+pub(in crate::run) struct Wait {
     /// The proxy that got it, until this proxy answers again.
     proxy: Option<usize>,
     since: Duration,
@@ -42,12 +39,12 @@ pub(super) struct Wait {
 
 impl Wait {
     /// For a request that has failed at this time. `proxy` is its proxy, if that has not answered.
-    pub(super) const fn after_failure(proxy: Option<usize>, since: Duration) -> Self {
+    pub(in crate::run) const fn after_failure(proxy: Option<usize>, since: Duration) -> Self {
         Self { proxy, since, lasts: LATE_TIME }
     }
 
     /// For the old row of a base, which a late link may have read before this time.
-    pub(super) const fn after_overlap(since: Duration) -> Self {
+    pub(in crate::run) const fn after_overlap(since: Duration) -> Self {
         Self { proxy: None, since, lasts: RESEND_TIME }
     }
 
@@ -57,7 +54,7 @@ impl Wait {
 }
 
 impl LateRequests {
-    pub(super) fn add(&mut self, id: DatabaseId, late: Late, wait: Wait) {
+    pub(in crate::run) fn add(&mut self, id: DatabaseId, late: Late, wait: Wait) {
         let entry = (late, wait);
         let read = self.read.get(&id).copied().unwrap_or(self.listed);
         if self.is_open(&entry, read) && !self.entries(id).any(|other| *other == entry) {
@@ -68,22 +65,22 @@ impl LateRequests {
     }
 
     /// Records a request that an earlier run may have sent.
-    pub(super) fn add_earlier(&mut self, id: DatabaseId, effect: Effect) {
+    pub(in crate::run) fn add_earlier(&mut self, id: DatabaseId, effect: Effect) {
         self.add_earlier_link();
         self.add_foreign(id, effect, self.start);
     }
 
     /// Records a request that another run may have sent until this time.
-    pub(super) fn add_foreign(&mut self, id: DatabaseId, effect: Effect, until: Duration) {
+    pub(in crate::run) fn add_foreign(&mut self, id: DatabaseId, effect: Effect, until: Duration) {
         let late = Late { request: "a request of an earlier run", effect };
         self.add(id, late, Wait::after_failure(None, until));
     }
 
-    pub(super) fn add_earlier_link(&mut self) {
+    pub(in crate::run) fn add_earlier_link(&mut self) {
         self.add_link(Wait::after_failure(None, self.start));
     }
 
-    pub(super) fn add_link(&mut self, wait: Wait) {
+    pub(in crate::run) fn add_link(&mut self, wait: Wait) {
         if !self.links.contains(&wait) {
             self.silent_proxies.extend(wait.proxy);
             self.links.push(wait);
@@ -91,12 +88,12 @@ impl LateRequests {
     }
 
     /// Whether a link of any base may still arrive.
-    pub(super) fn has_link(&self, now: Duration) -> bool {
+    pub(in crate::run) fn has_link(&self, now: Duration) -> bool {
         self.links.iter().any(|wait| wait.end().is_none_or(|end| now < end))
     }
 
     /// A proxy that hangs keeps requests in its socket, so their time begins when it answers.
-    pub(super) fn heard_proxy(&mut self, proxy: usize, now: Duration) {
+    pub(in crate::run) fn heard_proxy(&mut self, proxy: usize, now: Duration) {
         if self.silent_proxies.remove(&proxy) {
             let waits = self.by_database.values_mut().flatten().map(|(_, wait)| wait);
             for wait in waits.chain(&mut self.links).filter(|wait| wait.proxy == Some(proxy)) {
@@ -107,7 +104,12 @@ impl LateRequests {
     }
 
     /// The same holds for a service, and the requests about its file.
-    pub(super) fn heard_service(&mut self, service: &str, has_answered: bool, now: Duration) {
+    pub(in crate::run) fn heard_service(
+        &mut self,
+        service: &str,
+        has_answered: bool,
+        now: Duration,
+    ) {
         if !has_answered {
             self.returns.insert(service.to_owned(), None);
         } else if let Some(time @ None) = self.returns.get_mut(service) {
@@ -131,7 +133,7 @@ impl LateRequests {
     }
 
     /// Records that the row of a container was read.
-    pub(super) fn note_row(&mut self, id: DatabaseId, asked: Duration) {
+    pub(in crate::run) fn note_row(&mut self, id: DatabaseId, asked: Duration) {
         self.read.insert(id, asked);
         let mut entries = self.by_database.remove(&id).unwrap_or_default();
         entries.retain(|entry| self.is_open(entry, asked));
@@ -139,11 +141,11 @@ impl LateRequests {
     }
 
     /// The run is done with a container. Its open requests stay, since a list can name it again.
-    pub(super) fn forget_row(&mut self, id: DatabaseId) {
+    pub(in crate::run) fn forget_row(&mut self, id: DatabaseId) {
         self.read.remove(&id);
     }
 
-    pub(super) fn note_list(&mut self, asked: Duration) {
+    pub(in crate::run) fn note_list(&mut self, asked: Duration) {
         self.listed = asked;
         let mut by_database = std::mem::take(&mut self.by_database);
         by_database.retain(|_, entries| {
@@ -159,7 +161,7 @@ impl LateRequests {
     }
 
     /// Whether a request has ended since the mapping was read.
-    pub(super) fn is_list_due(&self, now: Duration) -> bool {
+    pub(in crate::run) fn is_list_due(&self, now: Duration) -> bool {
         self.due.is_some_and(|due| due <= now)
     }
 
@@ -168,20 +170,20 @@ impl LateRequests {
     }
 
     /// The requests about a database that may still take effect.
-    pub(super) fn of(&self, id: DatabaseId) -> Vec<Late> {
+    pub(in crate::run) fn of(&self, id: DatabaseId) -> Vec<Late> {
         self.entries(id).map(|(late, _)| late.clone()).collect()
     }
 
     /// Whether one of these requests will end by itself. A base also waits for the main task to
     /// read the mapping, whereas the job of a container reads its row itself.
-    pub(super) fn is_ending(&self, id: DatabaseId, now: Duration) -> bool {
+    pub(in crate::run) fn is_ending(&self, id: DatabaseId, now: Duration) -> bool {
         let mut ends = self.entries(id).filter_map(|entry| self.end(entry));
         ends.any(|end| matches!(id, DatabaseId::Base(_)) || now < end)
     }
 
     /// Whether no copy can be on its way to a service. `is_earlier` says whether an earlier run may
     /// have sent one.
-    pub(super) fn is_quiet(&self, service: &str, is_earlier: bool) -> bool {
+    pub(in crate::run) fn is_quiet(&self, service: &str, is_earlier: bool) -> bool {
         let late = Late { request: "", effect: Effect::File(service.to_owned()) };
         let is_own =
             self.by_database.values().flatten().any(|(other, _)| other.effect == late.effect);
@@ -190,7 +192,7 @@ impl LateRequests {
     }
 
     /// A proxy that may still hold a request.
-    pub(super) fn silent_proxy(&self) -> Option<usize> {
+    pub(in crate::run) fn silent_proxy(&self) -> Option<usize> {
         self.silent_proxies.first().copied()
     }
 }

@@ -5,35 +5,34 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use super::exchange::{Call, Exchange, Task};
-use super::options::RunOptions;
-use super::report::{RunError, RunReport};
 use super::state::{Handle, State};
-use crate::cluster::Digits;
 use crate::proxy::Answer;
+use crate::run::options::RunOptions;
+use crate::run::report::{RunError, RunReport};
 
-pub(super) type Ending = Result<RunReport, RunError>;
+pub(in crate::run) type Ending = Result<RunReport, RunError>;
 
-pub(super) struct Machine {
-    pub(super) handle: Handle,
+pub(in crate::run) struct Machine<O> {
+    pub(in crate::run) handle: Handle<O>,
     main: Task<Ending>,
     jobs: BTreeMap<usize, Task<()>>,
     /// The result of the main task.
-    pub(super) ending: Option<Ending>,
+    pub(in crate::run) ending: Option<Ending>,
 }
 
-impl Machine {
-    pub(super) fn new(
+impl<O: Send> Machine<O> {
+    pub(in crate::run) fn new(
         options: &RunOptions,
-        digits: Digits,
-        main: impl FnOnce(Handle) -> Task<Ending>,
+        own: O,
+        main: impl FnOnce(Handle<O>) -> Task<Ending>,
     ) -> Self {
         let exchange = Exchange::new(&options.namespace, options.proxies, options.jobs);
-        let handle = Handle::new(exchange, State::new(options.clone(), digits));
+        let handle = Handle::new(exchange, State::new(options.clone(), own));
         Self { main: main(handle.copy()), handle, jobs: BTreeMap::new(), ending: None }
     }
 
     /// Lets time pass, and every task work until it waits.
-    pub(super) fn poll(&mut self, now: Duration) {
+    pub(in crate::run) fn poll(&mut self, now: Duration) {
         self.handle.lock(|exchange, _| {
             exchange.advance(now);
             exchange.close_dropped();
@@ -59,14 +58,14 @@ impl Machine {
     }
 
     /// The next request, or else the time to wait.
-    pub(super) fn next_call(&self) -> Result<Call, Duration> {
+    pub(in crate::run) fn next_call(&self) -> Result<Call, Duration> {
         self.handle.lock(|exchange, _| {
             let second = Duration::from_secs(1);
             exchange.next_call().ok_or_else(|| exchange.next_alarm().unwrap_or(second).min(second))
         })
     }
 
-    pub(super) fn answer(&self, call: &Call, answer: Answer) {
+    pub(in crate::run) fn answer(&self, call: &Call, answer: Answer) {
         self.handle.lock(|exchange, state| {
             if !exchange.awaits(call) {
                 return;
@@ -78,7 +77,7 @@ impl Machine {
         });
     }
 
-    pub(super) fn stop(&self) {
+    pub(in crate::run) fn stop(&self) {
         self.handle.lock(|exchange, state| _ = state.stop.get_or_insert(exchange.now));
     }
 }

@@ -1,246 +1,119 @@
-//! What the tasks of a run share: the mapping, the services that are down, and the results.
+//! What the tasks of any run share: the services that are down, the late requests, and the results.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::containers::Shared;
-use super::database::Fact;
-use super::database::permit::Link;
 use super::late::LateRequests;
-use super::marks::Marks;
-use super::options::RunOptions;
-use super::report::{Audit, Hindrance, Preview, Retention, RunProgress, RunReport};
-use super::run_mark::RunMark;
-use crate::cluster::{Base, Digits};
-use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
 use crate::proxy::status::{is_hanging, is_silence};
+use crate::run::options::RunOptions;
+use crate::run::report::{Hindrance, RunProgress, RunReport};
 
-pub(super) type Handle = super::exchange::Handle<State>;
+pub(in crate::run) type Handle<O> = super::exchange::Handle<State<O>>;
 
 /// The maximum time for which a run that stops waits for a service, and one that gives up for anything.
-pub(super) const GRACE: Duration = Duration::from_secs(10);
+pub(in crate::run) const GRACE: Duration = Duration::from_secs(10);
 
 /// The number of databases in a row whose requests fail, after which a run gives up.
 const MAX_FAILURES: usize = 200;
 
 /// The pause before the next attempt, after this number of failures.
-pub(super) fn pause(failures: u32) -> Duration {
+pub(in crate::run) fn pause(failures: u32) -> Duration {
     Duration::from_millis(125 << failures.min(4))
 }
 
-/// Shows the caller a preview, and waits until it goes on.
-pub(super) async fn confirm(handle: &Handle, preview: Preview) {
-    handle.with(|state| state.preview = Some(preview));
-    handle.until(|_, state| state.preview.is_none().then_some(())).await;
-    handle.with(|state| state.is_confirmed = true);
-}
-
-#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
-pub(super) struct State {
-    pub(super) options: RunOptions,
-    /// The mapping that meta0 listed last, and the time at which it was asked.
-    pub(super) mapping: PrefixMapping,
-    pub(super) listed: Duration,
-    /// Whether the meta0 services were up to date then, and have not failed since. It always holds
-    /// for containers, since each job reads its own row.
-    pub(super) is_mapping_known: bool,
-    /// The meta0 services that have named each other as peers.
-    pub(super) meta0_peers: Peers,
-    /// A meta0 service that did not answer the latest comparison.
-    pub(super) silent_meta0: Option<String>,
-    /// Whether a stale meta0 may have given the proxies old rows.
-    pub(super) needs_flush: bool,
-    /// Whether a proxy has contradicted the mapping.
-    pub(super) is_list_doubted: bool,
-    /// Whether each meta0 has dropped its cached list for a link, and has not been stale since.
-    pub(super) is_list_renewed: bool,
-    /// Whether the run carries out a plan.
-    pub(super) may_link: bool,
-    pub(super) late: LateRequests,
-    pub(super) marks: Marks,
-    /// Whether the services can raise the version of a single replica.
-    pub(super) has_vacuum: bool,
-    /// Whether a load reaches the service that it names.
-    pub(super) has_direct_loads: bool,
-    /// The services that don't answer, each with the time until which it is awaited.
-    silent: BTreeMap<String, Duration>,
-    /// Those of them that have not answered since the start.
-    pub(super) dead: Peers,
-    /// Those of them that [hang](super::hanging), and the time since which tasks keep asking each.
-    pub(super) hanging: Peers,
-    pub(super) watched: BTreeMap<String, Duration>,
-    /// The mark that meta0 showed last, and the time at which this run stores its own again.
-    pub(super) seen_mark: Option<RunMark>,
-    pub(super) renew_mark_at: Duration,
-    /// The time of the request to stop.
-    pub(super) stop: Option<Duration>,
-    /// The preview, until the caller has taken it.
-    pub(super) preview: Option<Preview>,
-    /// Whether the caller has gone on after the preview.
-    pub(super) is_confirmed: bool,
-    /// The bases that the preview has named as restored or starting empty, ascending. `None` without
-    /// a preview.
-    pub(super) abandoned: Option<Vec<Base>>,
-    /// The bases that a task works on.
-    pub(super) active: BTreeSet<Base>,
-    /// The links that tasks wait for, and the time at which the first one began to wait.
-    pub(super) links: Vec<WaitingLink>,
-    pub(super) first_link: Duration,
-    /// The results of links, by task.
-    pub(super) linked: BTreeMap<usize, Result<(), Hindrance>>,
-    /// The time at which a task last began, ended, or began to wait for a link.
-    pub(super) last_event: Duration,
+pub(in crate::run) struct State<O> {
+    pub(in crate::run) options: RunOptions,
+    pub(in crate::run) services: Services,
+    pub(in crate::run) late: LateRequests,
+    /// Whether the proxies may have old rows.
+    pub(in crate::run) needs_flush: bool,
+    /// The time at which the run was stopped, or gave up.
+    pub(in crate::run) stop: Option<Duration>,
     /// The number of databases since the last success whose requests failed each time.
     failures: usize,
-    /// For each base that the run has linked, the number of changes that its replicas were seen with.
-    pub(super) made: BTreeMap<Base, usize>,
-    /// The bases that are not as planned, or have old copies.
-    pub(super) outcomes: BTreeMap<Base, Outcome>,
-    /// What an audit has found so far.
-    pub(super) audit: Audit,
-    pub(super) containers: Shared,
-    pub(super) progress: RunProgress,
-    pub(super) report: RunReport,
+    pub(in crate::run) progress: RunProgress,
+    pub(in crate::run) report: RunReport,
+    /// What only a run on bases has, or only one on containers.
+    pub(in crate::run) own: O,
 }
 
-/// The part of a link for one base, and the task that waits for it.
-pub(super) struct WaitingLink {
-    pub(super) task: usize,
-    pub(super) base: Base,
-    pub(super) permit: Link,
-}
-
-/// The result of a job, for the report.
+/// What the answers have shown of the services.
 #[derive(Default)]
-pub(super) struct Outcome {
-    pub(super) hindrance: Option<Hindrance>,
-    pub(super) is_half_changed: bool,
-    /// Whether the job saw at last that all lists of the master were the row.
-    pub(super) is_settled: bool,
-    pub(super) old_copies: Vec<(String, Retention)>,
-    /// The services of the base that did not answer.
-    pub(super) lacked: Peers,
-    /// See [`StuckBase::restart`](super::StuckBase::restart).
-    pub(super) restart: Peers,
+pub(in crate::run) struct Services {
+    /// Those that did not answer their latest request, each with the time until which it is awaited.
+    silent: BTreeMap<String, Duration>,
+    /// Those that have not answered since the start.
+    pub(in crate::run) dead: Peers,
+    /// The silent ones for which a proxy would wait.
+    pub(in crate::run) hanging: Peers,
+    /// Those that tasks of their own keep asking, each with the time at which these began.
+    pub(super) watched: BTreeMap<String, Duration>,
+    /// Whether one runs OpenIO 4, which can't compact a database.
+    pub(in crate::run) lack_vacuum: bool,
 }
 
-impl State {
-    pub(super) fn new(options: RunOptions, digits: Digits) -> Self {
+impl<O> State<O> {
+    pub(super) fn new(options: RunOptions, own: O) -> Self {
         Self {
             options,
-            mapping: PrefixMapping::new(digits),
-            listed: Duration::ZERO,
-            is_mapping_known: false,
-            meta0_peers: Peers::new(),
-            silent_meta0: None,
-            needs_flush: false,
-            is_list_doubted: false,
-            is_list_renewed: false,
-            may_link: false,
+            services: Services::default(),
             late: LateRequests::default(),
-            marks: Marks::default(),
-            has_vacuum: true,
-            has_direct_loads: true,
-            silent: BTreeMap::new(),
-            dead: Peers::new(),
-            hanging: Peers::new(),
-            watched: BTreeMap::new(),
-            seen_mark: None,
-            renew_mark_at: Duration::ZERO,
+            needs_flush: false,
             stop: None,
-            preview: None,
-            is_confirmed: false,
-            abandoned: None,
-            active: BTreeSet::new(),
-            links: Vec::new(),
-            first_link: Duration::ZERO,
-            linked: BTreeMap::new(),
-            last_event: Duration::ZERO,
             failures: 0,
-            made: BTreeMap::new(),
-            outcomes: BTreeMap::new(),
-            audit: Audit::default(),
-            containers: Shared::default(),
             progress: RunProgress::default(),
             report: RunReport::default(),
+            own,
         }
-    }
-
-    /// The services that meta0 names for a base.
-    pub(super) fn row(&self, base: Base) -> Peers {
-        self.mapping.services_of(base).map(str::to_owned).collect()
-    }
-
-    /// The same, if meta0 is known to be up to date.
-    pub(super) fn known_row(&self, base: Base) -> Fact<Peers> {
-        if self.is_mapping_known { Fact::Known(self.row(base)) } else { Fact::Unknown }
-    }
-
-    /// Records a mapping from meta0 services that are up to date.
-    pub(super) fn set_mapping(&mut self, mapping: PrefixMapping, asked: Duration) {
-        (self.mapping, self.listed, self.is_mapping_known) = (mapping, asked, true);
-        self.late.note_list(asked);
-    }
-
-    /// Whether jobs wait for the mapping to be read, since a late request has ended.
-    pub(super) fn is_list_due(&self, now: Duration) -> bool {
-        self.is_mapping_known && self.progress.waiting > 0 && self.late.is_list_due(now)
-    }
-
-    /// Whether the main task has to renew the list of meta0. An audit sends no link for this.
-    pub(super) const fn is_renewal_due(&self) -> bool {
-        self.is_list_doubted && self.may_link && self.report.failure.is_none()
-    }
-
-    pub(super) fn may_abandon(&self, base: Base) -> bool {
-        self.abandoned.as_ref().is_none_or(|bases| bases.binary_search(&base).is_ok())
     }
 
     /// Records the services that are down at the start.
-    pub(super) fn set_dead(&mut self, services: Peers, now: Duration) {
+    pub(in crate::run) fn set_dead(&mut self, services: Peers, now: Duration) {
         let end = now.saturating_add(self.options.patience / 4);
-        self.silent = services.iter().map(|service| (service.clone(), end)).collect();
+        self.services.silent = services.iter().map(|service| (service.clone(), end)).collect();
         for service in &services {
             self.late.heard_service(service, false, now);
         }
-        self.dead = services;
+        self.services.dead = services;
     }
 
     /// Records the status of a request to a service.
-    pub(super) fn heard(&mut self, service: &str, status: u16, now: Duration) {
+    pub(in crate::run) fn heard(&mut self, service: &str, status: u16, now: Duration) {
         let has_answered = !is_silence(status);
         if is_hanging(status) {
-            self.hanging.insert(service.to_owned());
+            self.services.hanging.insert(service.to_owned());
         } else {
-            self.hanging.remove(service);
-            self.watched.remove(service);
+            self.services.hanging.remove(service);
+            self.services.watched.remove(service);
         }
         self.late.heard_service(service, has_answered, now);
         if has_answered {
-            self.silent.remove(service);
-            self.dead.remove(service);
-        } else if !self.silent.contains_key(service) {
-            self.silent.insert(service.to_owned(), now.saturating_add(self.options.patience));
+            self.services.silent.remove(service);
+            self.services.dead.remove(service);
+        } else if !self.services.silent.contains_key(service) {
+            self.services
+                .silent
+                .insert(service.to_owned(), now.saturating_add(self.options.patience));
         }
     }
 
-    pub(super) fn is_silent(&self, service: &str) -> bool {
-        self.silent.contains_key(service)
+    pub(in crate::run) fn is_silent(&self, service: &str) -> bool {
+        self.services.silent.contains_key(service)
     }
 
-    pub(super) fn silent(&self) -> Peers {
-        self.silent.keys().cloned().collect()
+    pub(in crate::run) fn silent(&self) -> Peers {
+        self.services.silent.keys().cloned().collect()
     }
 
     /// Whether the run still waits for a service that doesn't answer. A stop shortens this.
-    pub(super) fn is_awaited(&self, service: &str, now: Duration) -> bool {
-        self.silent.get(service).is_some_and(|&end| now < end && self.is_in_grace(now))
+    pub(in crate::run) fn is_awaited(&self, service: &str, now: Duration) -> bool {
+        self.services.silent.get(service).is_some_and(|&end| now < end && self.is_in_grace(now))
     }
 
     /// Whether there is time left until `end`. A stop on request doesn't shorten it: an election on a
     /// busy machine takes as long as without a stop.
-    pub(super) fn is_before(&self, end: Duration, now: Duration) -> bool {
+    pub(in crate::run) fn is_before(&self, end: Duration, now: Duration) -> bool {
         now < end && (self.report.failure.is_none() || self.is_in_grace(now))
     }
 
@@ -249,7 +122,7 @@ impl State {
     }
 
     /// Records how a job has ended, and gives up if too many have failed. `noun` names their databases.
-    pub(super) fn count_failure(
+    pub(in crate::run) fn count_failure(
         &mut self,
         hindrance: Option<&Hindrance>,
         noun: &str,
@@ -268,7 +141,7 @@ impl State {
     }
 
     /// Stops the run because of a failure that concerns all bases.
-    pub(super) fn give_up(&mut self, reason: String, now: Duration) {
+    pub(in crate::run) fn give_up(&mut self, reason: String, now: Duration) {
         self.report.failure.get_or_insert(reason);
         self.stop.get_or_insert(now);
     }

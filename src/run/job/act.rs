@@ -1,23 +1,23 @@
 //! Sends the requests of an action, and remembers what no look shows.
 
-use super::directory;
+use super::directory::Directory;
+use super::replicas::Replicas;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Request};
 use crate::run::database::permit::{CopyFile, Link, Permitted, RemoveFile, StorePeers};
 use crate::run::database::{Action, Copied, Effect, Fact, Late, Memory, only};
-use crate::run::exchange::Sent;
-use crate::run::replicas::Replicas;
+use crate::run::engine::Sent;
 use crate::run::report::Hindrance;
 
 pub(super) async fn act(
-    replicas: &Replicas,
+    directory: &impl Directory,
     memory: &mut Memory,
     action: Action,
 ) -> Result<(), Hindrance> {
-    let handle = &replicas.handle;
+    let replicas @ Replicas { handle, .. } = directory.replicas();
     match action {
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
-        Action::Link(permit) => link(replicas, memory, permit).await?,
+        Action::Link(permit) => link(directory, memory, permit).await?,
         Action::Copy(permit) => copy(replicas, memory, permit).await?,
         Action::Remove(permit) => remove(replicas, permit).await?,
         Action::Announce(receiver) => {
@@ -30,7 +30,7 @@ pub(super) async fn act(
         }
         Action::Keep(services) if services.is_subset(&memory.kept) => {}
         Action::Keep(services) => {
-            directory::keep(replicas, &services).await?;
+            directory.keep(&services).await?;
             memory.kept.extend(services);
         }
         Action::Leave(services) => replicas.leave(&services).await,
@@ -49,7 +49,7 @@ fn expect_done(request: &Request, answer: Answer) -> Result<(), Hindrance> {
 
 /// Sends a request that has a permit. Without a clear answer, its effect may still come.
 async fn send(
-    replicas: &Replicas,
+    replicas: &Replicas<impl Send + 'static>,
     request: Permitted,
     effect: Option<Effect>,
 ) -> (Request, Answer) {
@@ -62,7 +62,7 @@ async fn send(
 }
 
 async fn store_peers(
-    replicas: &Replicas,
+    replicas: &Replicas<impl Send + 'static>,
     memory: &mut Memory,
     permit: StorePeers,
 ) -> Result<(), Hindrance> {
@@ -79,10 +79,14 @@ fn forget_raise(memory: &mut Memory) {
     }
 }
 
-async fn link(replicas: &Replicas, memory: &mut Memory, permit: Link) -> Result<(), Hindrance> {
+async fn link(
+    directory: &impl Directory,
+    memory: &mut Memory,
+    permit: Link,
+) -> Result<(), Hindrance> {
     let (row, kept) = (permit.new_row().clone(), permit.kept().clone());
-    directory::link(replicas, permit).await?;
-    if directory::row(replicas) != row {
+    directory.link(permit).await?;
+    if directory.row() != row {
         return Err(Hindrance::OtherPeers);
     }
     memory.confirmed = Some(row);
@@ -90,7 +94,11 @@ async fn link(replicas: &Replicas, memory: &mut Memory, permit: Link) -> Result<
     Ok(())
 }
 
-async fn copy(replicas: &Replicas, memory: &mut Memory, permit: CopyFile) -> Result<(), Hindrance> {
+async fn copy(
+    replicas: &Replicas<impl Send + 'static>,
+    memory: &mut Memory,
+    permit: CopyFile,
+) -> Result<(), Hindrance> {
     let (receiver, overwrites) = (permit.receiver().clone(), permit.overwrites());
     forget_raise(memory);
     let effect = Some(Effect::File(receiver.clone()));
@@ -114,7 +122,10 @@ fn is_timeout(status: u16, message: &str) -> bool {
         || ["Timeout (", "Deadline reached"].iter().any(|words| message.contains(words))
 }
 
-async fn remove(replicas: &Replicas, permit: RemoveFile) -> Result<(), Hindrance> {
+async fn remove(
+    replicas: &Replicas<impl Send + 'static>,
+    permit: RemoveFile,
+) -> Result<(), Hindrance> {
     let service = permit.service().clone();
     let effect = Some(Effect::File(service.clone()));
     let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
@@ -130,7 +141,7 @@ async fn remove(replicas: &Replicas, permit: RemoveFile) -> Result<(), Hindrance
 }
 
 /// Fails unless the version of the master rises.
-async fn raise(replicas: &Replicas, master: String) -> Result<(), Hindrance> {
+async fn raise(replicas: &Replicas<impl Send + 'static>, master: String) -> Result<(), Hindrance> {
     let before = replicas.properties(&master).await?;
     let request = replicas.request(|base| Request::Vacuum { base, service: master.clone() });
     match replicas.handle.send(request.clone()).await {

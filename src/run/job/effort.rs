@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use super::directory::Directory;
+use super::replicas::Replicas;
 use crate::plan::Peers;
-use crate::run::replicas::Replicas;
+use crate::run::engine::{State, pause};
 use crate::run::report::Hindrance;
-use crate::run::state::{State, pause};
 
 /// The number of steps without a failure, after which a job that gets nowhere counts as failing.
 const STEPS: u32 = 6;
@@ -39,18 +40,18 @@ impl Effort {
 
     /// Waits until another attempt may succeed. Returns false if none will, or the time is up.
     /// `awaited` are the silent services that the job may wait for.
-    pub(super) async fn outwait(
+    pub(super) async fn outwait<D: Directory>(
         &mut self,
-        replicas: &Replicas,
+        directory: &D,
         hindrance: &Hindrance,
         awaited: &Peers,
         patience: Duration,
     ) -> bool {
         use Hindrance::{Behind, Down, Failed, NoMaster, NoQuorum, OtherPeers, Unanswered};
-        let Replicas { handle, id } = replicas;
+        let replicas @ Replicas { handle, id } = directory.replicas();
         self.steps = 0;
         let is_ending =
-            |state: &State, now| state.is_mapping_known && state.late.is_ending(*id, now);
+            |state: &State<D::Own>, now| D::is_readable(state) && state.late.is_ending(*id, now);
         match hindrance {
             Down { .. } | NoQuorum if !awaited.is_empty() && self.absences < ABSENCES => {
                 self.absences += 1;
@@ -59,12 +60,12 @@ impl Effort {
             }
             // Neither a stop nor a short patience cuts this time.
             Unanswered { .. } if self.wait_while(replicas, is_ending).await => true,
-            Failed { .. } if self.wait_while(replicas, |it, _| it.is_renewal_due()).await => true,
+            Failed { .. } if self.wait_while(replicas, |it, _| D::is_renewing(it)).await => true,
             NoMaster | OtherPeers | Behind { .. } | Failed { .. } | Unanswered { .. } => {
                 let end = *self.end.get_or_insert(handle.now().saturating_add(patience));
                 let has_time = handle.lock(|exchange, state| state.is_before(end, exchange.now));
                 let may_pass = has_time || self.failures < FAILURES;
-                if !may_pass || !handle.with(|state| state.is_mapping_known) {
+                if !may_pass || !handle.with(|state| D::is_readable(state)) {
                     return false;
                 }
                 handle.sleep(pause(self.failures)).await;
@@ -76,10 +77,10 @@ impl Effort {
     }
 
     /// Waits while a test holds. Returns whether it did wait.
-    async fn wait_while(
+    async fn wait_while<O: Send>(
         &mut self,
-        replicas: &Replicas,
-        test: impl Fn(&State, Duration) -> bool,
+        replicas: &Replicas<O>,
+        test: impl Fn(&State<O>, Duration) -> bool,
     ) -> bool {
         let handle = &replicas.handle;
         let holds = || handle.lock(|exchange, state| test(state, exchange.now));
@@ -97,7 +98,10 @@ impl Effort {
 }
 
 /// Waits until one of some services answers, or its time is up. This doesn't count as a failure.
-pub(in crate::run) async fn wait_for_services(replicas: &Replicas, services: &Peers) {
+pub(in crate::run) async fn wait_for_services(
+    replicas: &Replicas<impl Send + 'static>,
+    services: &Peers,
+) {
     let handle = &replicas.handle;
     let are_awaited = || {
         handle.lock(|exchange, state| services.iter().all(|it| state.is_awaited(it, exchange.now)))

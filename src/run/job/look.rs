@@ -2,23 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use super::directory::{self, Entry};
+use super::directory::{Directory, Entry};
+use super::replicas::{Properties, Replicas};
 use crate::plan::Peers;
 use crate::run::database::{
     Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only,
 };
-use crate::run::replicas::{Properties, Replicas};
 use crate::run::report::Hindrance;
 
 /// Asks services for their files. This changes nothing.
 pub(super) async fn look(
-    replicas: &Replicas,
+    directory: &impl Directory,
     services: &Peers,
     memory: &mut Memory,
 ) -> Result<Facts, Hindrance> {
-    let Replicas { handle, id } = replicas;
+    let replicas @ Replicas { handle, id } = directory.replicas();
     let present = presences(replicas, services).await?;
-    let Entry { row, silent } = directory::look(replicas, memory).await?;
+    let Entry { row, silent } = directory.look(memory).await?;
     Ok(handle.with(|state| Facts {
         row,
         silent_directory: silent,
@@ -31,7 +31,7 @@ pub(super) async fn look(
 }
 
 async fn presences(
-    replicas: &Replicas,
+    replicas: &Replicas<impl Send + 'static>,
     services: &Peers,
 ) -> Result<BTreeMap<String, Replica>, Hindrance> {
     let files = replicas.files(services).await?;
@@ -44,16 +44,16 @@ async fn presences(
     Ok(services.iter().map(|service| (service.clone(), Replica::new(presence(service)))).collect())
 }
 
-fn silence(replicas: &Replicas, service: &str) -> Presence {
+fn silence(replicas: &Replicas<impl Send + 'static>, service: &str) -> Presence {
     replicas.handle.lock(|exchange, state| Presence::Silent {
         is_awaited: state.is_awaited(service, exchange.now),
-        is_dead: state.dead.contains(service),
+        is_dead: state.services.dead.contains(service),
     })
 }
 
 /// Adds the answers of an inspection to the facts.
 pub(super) async fn inspect(
-    replicas: &Replicas,
+    replicas: &Replicas<impl Send + 'static>,
     facts: &mut Facts,
     inspection: Inspection,
 ) -> Result<(), Hindrance> {
@@ -92,7 +92,7 @@ pub(super) async fn inspect(
 }
 
 async fn add_elections(
-    replicas: &Replicas,
+    replicas: &Replicas<impl Send + 'static>,
     facts: &mut Facts,
     services: &Peers,
 ) -> Result<(), Hindrance> {
@@ -112,7 +112,7 @@ async fn add_elections(
 
 /// Adds the services that the database names, and that the job did not expect.
 async fn add_services(
-    replicas: &Replicas,
+    replicas: &Replicas<impl Send + 'static>,
     facts: &mut Facts,
     mut services: Peers,
 ) -> Result<(), Hindrance> {
@@ -124,7 +124,7 @@ async fn add_services(
 /// Reads the copies of the master, of its cached peers and of the row. Any other service would join
 /// the election for this, and so lose a kept copy.
 async fn add_copies(
-    replicas: &Replicas,
+    replicas: &Replicas<impl Send + 'static>,
     facts: &mut Facts,
     master: String,
 ) -> Result<(), Hindrance> {

@@ -7,22 +7,23 @@ mod act;
 mod directory;
 mod effort;
 mod look;
+mod replicas;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use self::act::act;
+pub(super) use self::directory::{Directory, Entry};
 use self::effort::Effort;
 pub(super) use self::effort::wait_for_services;
 use self::look::{inspect, look};
+pub(super) use self::replicas::{Files, Replicas};
 use super::database::{
     Action, Fact, Facts, Goal, Kind, Memory, Step, Then, decide, earlier_effects,
 };
-use super::replicas::Replicas;
-use super::report::Hindrance;
-use super::state::{GRACE, Handle, Outcome};
+use super::engine::{GRACE, Handle};
+use super::report::{Hindrance, Retention};
 use crate::plan::{Course, CoursePoint, Peers};
-use crate::proxy::DatabaseId;
 
 /// The parts of a change in the progress of a run: before each of its two links, and after them.
 pub(super) const PARTS: usize = 3;
@@ -39,8 +40,8 @@ enum Aim {
 }
 
 /// The work on one database, until it has reached its aim or is stuck.
-pub(super) struct Job {
-    replicas: Replicas,
+pub(super) struct Job<D> {
+    directory: D,
     /// The course in the direction of the run.
     course: Course,
     kind: Kind,
@@ -59,6 +60,22 @@ pub(super) struct Job {
     outcome: Outcome,
 }
 
+/// The result of a job, for the report.
+#[derive(Default)]
+pub(super) struct Outcome {
+    pub(super) hindrance: Option<Hindrance>,
+    pub(super) is_half_changed: bool,
+    /// Whether the job saw at last that all lists of the master were the row.
+    pub(super) is_settled: bool,
+    /// The number of changes of its course that the database has.
+    pub(super) done: usize,
+    pub(super) old_copies: Vec<(String, Retention)>,
+    /// The services of the base that did not answer.
+    pub(super) lacked: Peers,
+    /// See [`StuckBase::restart`](super::StuckBase::restart).
+    pub(super) restart: Peers,
+}
+
 /// What follows a step.
 enum AfterStep {
     Again,
@@ -67,20 +84,20 @@ enum AfterStep {
     Skipped,
 }
 
-impl Job {
+impl<D: Directory> Job<D> {
     /// A job that makes the first `changes` of a course. `parts` is its share in the progress.
     pub(super) fn new(
-        replicas: Replicas,
+        directory: D,
         course: Course,
         kind: Kind,
         changes: usize,
         parts: usize,
     ) -> Self {
-        let can_raise = replicas.handle.with(|state| state.has_vacuum);
-        let kept = directory::kept(&replicas);
+        let can_raise = directory.replicas().handle.with(|state| !state.services.lack_vacuum);
+        let kept = directory.kept();
         let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
         Self {
-            replicas,
+            directory,
             course,
             kind,
             aim: Aim::Forward(changes),
@@ -96,10 +113,10 @@ impl Job {
 
     /// Gives the services of a database their missing files, and removes those of `strays`. Returns
     /// `None` if the run stops before the job has begun.
-    pub(super) async fn repair(replicas: Replicas, strays: Peers) -> Option<Outcome> {
-        let row = directory::row(&replicas);
-        let patience = replicas.handle.with(|state| state.options.patience);
-        let mut job = Self::new(replicas, Course::staying(row), Kind::Repair, 0, 0);
+    pub(super) async fn repair(directory: D, strays: Peers) -> Option<Outcome> {
+        let row = directory.row();
+        let patience = directory.replicas().handle.with(|state| state.options.patience);
+        let mut job = Self::new(directory, Course::staying(row), Kind::Repair, 0, 0);
         (job.aim, job.strays) = (Aim::Stay, strays);
         let hindrance = match job.reach(patience.min(GRACE)).await {
             Ok(AfterStep::Skipped) => return None,
@@ -108,12 +125,12 @@ impl Job {
         Some(Outcome { hindrance, old_copies: job.outcome.old_copies, ..Outcome::default() })
     }
 
-    const fn handle(&self) -> &Handle {
-        &self.replicas.handle
+    fn handle(&self) -> &Handle<D::Own> {
+        &self.directory.replicas().handle
     }
 
     fn row(&self) -> Peers {
-        directory::row(&self.replicas)
+        self.directory.row()
     }
 
     fn has_reached(&self, aim: Aim) -> bool {
@@ -132,7 +149,7 @@ impl Job {
             Err(hindrance) => {
                 let (has_failed, is_known) = self
                     .handle()
-                    .with(|state| (state.report.failure.is_some(), state.is_mapping_known));
+                    .with(|state| (state.report.failure.is_some(), D::is_readable(state)));
                 let may_settle = hindrance != Hindrance::Foreign && is_known;
                 self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
                 // If the row was right already, this last attempt can complete the change.
@@ -143,19 +160,17 @@ impl Job {
             }
         }
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
-        let (row, id) = (self.row(), self.replicas.id);
+        let row = self.row();
         let done = self.course.point(&row).unwrap_or_default().done;
         if self.outcome.hindrance == Some(Hindrance::NoMaster) {
             let members: Peers =
                 self.course.rows.iter().take(done + 2).flatten().cloned().collect();
             self.outcome.restart = self.handle().with(|state| {
-                &(&(&members - &row) - &state.silent()) | &(&members & &state.hanging)
+                &(&(&members - &row) - &state.silent()) | &(&members & &state.services.hanging)
             });
         }
+        self.outcome.done = done;
         self.outcome.lacked = self.handle().with(|state| {
-            if let (None, DatabaseId::Base(base)) = (&self.outcome.hindrance, id) {
-                state.made.entry(base).and_modify(|made| *made = done);
-            }
             state.progress.begun += usize::from(self.parts == PARTS);
             state.progress.done += usize::from(is_change && is_done);
             state.progress.parts_done += self.parts;
@@ -178,7 +193,7 @@ impl Job {
                 Err(hindrance) => hindrance,
             };
             self.memory.attempts += 1;
-            if !effort.outwait(&self.replicas, &hindrance, &self.awaited, patience).await {
+            if !effort.outwait(&self.directory, &hindrance, &self.awaited, patience).await {
                 return Err(hindrance);
             }
         }
@@ -188,7 +203,7 @@ impl Job {
     async fn step(&mut self) -> Result<AfterStep, Hindrance> {
         // A job waits for its turn in its first request.
         let services = &self.course.services() | &self.strays;
-        let facts = look(&self.replicas, &services, &mut self.memory).await;
+        let facts = look(&self.directory, &services, &mut self.memory).await;
         let is_joined = self.course.point(&self.row()).is_some_and(|point| point.is_joined);
         let is_first = !std::mem::replace(&mut self.has_looked, true);
         if is_first && !is_joined && self.handle().with(|state| state.stop.is_some()) {
@@ -200,20 +215,18 @@ impl Job {
             let Step { actions, then } = self.decide(&mut facts, is_joined);
             for action in actions {
                 self.count(&action);
-                act(&self.replicas, &mut self.memory, action).await?;
+                act(&self.directory, &mut self.memory, action).await?;
             }
             match then {
                 Then::Inspect(inspection) => {
-                    inspect(&self.replicas, &mut facts, inspection).await?;
+                    inspect(self.directory.replicas(), &mut facts, inspection).await?;
                 }
                 Then::LookAgain => return Ok(AfterStep::Again),
                 Then::Hindered(hindrance) => return Err(hindrance),
                 Then::End(old_copies) => {
                     self.outcome.is_settled = facts.master != Fact::Unknown;
-                    if let (true, DatabaseId::Base(base)) =
-                        (self.outcome.is_settled, self.replicas.id)
-                    {
-                        self.handle().with(|state| state.marks.settle(base));
+                    if self.outcome.is_settled {
+                        self.directory.settle();
                     }
                     (self.outcome.old_copies, self.outcome.is_half_changed) =
                         (old_copies, is_joined);
@@ -224,7 +237,7 @@ impl Job {
     }
 
     fn decide(&mut self, facts: &mut Facts, is_joined: bool) -> Step {
-        let Replicas { handle, id } = &self.replicas;
+        let Replicas { handle, id } = self.directory.replicas();
         if let Fact::Known(is_changing) = facts.is_changing() {
             self.outcome.is_half_changed = is_changing || is_joined;
         }
@@ -236,8 +249,9 @@ impl Job {
         let goal = self.goal(facts);
         facts.memory.kept.clone_from(&self.memory.kept);
         if !self.has_acted {
+            let announced = self.directory.announced();
             facts.late = handle.with(|state| {
-                for effect in earlier_effects(facts, &goal, &state.marks.earlier_receivers()) {
+                for effect in earlier_effects(facts, &goal, &announced) {
                     state.late.add_earlier(*id, effect);
                 }
                 state.late.of(*id)
@@ -266,7 +280,7 @@ impl Job {
     }
 
     fn goal(&self, facts: &Facts) -> Goal<'_> {
-        let (course, id) = (&self.course, self.replicas.id);
+        let (course, may_abandon) = (&self.course, self.directory.may_abandon());
         let row = facts.row.known().cloned().unwrap_or_default();
         let CoursePoint { done, is_joined } = course.point(&row).unwrap_or_default();
         self.handle().with(|state| {
@@ -289,9 +303,8 @@ impl Job {
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former: former.chain(&self.strays).cloned().collect(),
                 is_advancing: matches!(self.aim, Aim::Forward(_)),
-                may_abandon: matches!(id, DatabaseId::Base(it) if state.may_abandon(it))
-                    && may_begin,
-                is_lazy: matches!(id, DatabaseId::Base(_)),
+                may_abandon: may_abandon && may_begin,
+                is_lazy: D::IS_LAZY,
                 remove_kept: state.options.remove_kept,
                 clients_stopped: state.options.clients_stopped,
             }

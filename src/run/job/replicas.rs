@@ -2,9 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use super::hanging;
-use super::report::Hindrance;
-use super::state::Handle;
 use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
@@ -12,23 +9,28 @@ use crate::proxy::{
     Answer, DatabaseId, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, names_in,
     version_in,
 };
+use crate::run::engine::{Handle, hanging};
+use crate::run::report::Hindrance;
+
+/// The maximum number of services in one request. A proxy asks them one after the other.
+const SERVICES: usize = 50;
 
 /// The services that answer, and those of them that have a file of the base.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Files {
-    pub(super) up: Peers,
-    pub(super) held: Peers,
+pub(in crate::run) struct Files {
+    pub(in crate::run) up: Peers,
+    pub(in crate::run) held: Peers,
 }
 
 /// What one copy of a base stores about itself.
 #[derive(Debug, Clone)]
-pub(super) struct Properties {
+pub(in crate::run) struct Properties {
     /// `None` if the base has never had more than one replica.
-    pub(super) peers: Option<Peers>,
+    pub(in crate::run) peers: Option<Peers>,
     /// The services whose old copies are kept.
-    pub(super) kept: Peers,
+    pub(in crate::run) kept: Peers,
     /// The receiver of the latest copy.
-    pub(super) receiver: Option<String>,
+    pub(in crate::run) receiver: Option<String>,
     /// The number of writes to each table.
     versions: BTreeMap<String, u64>,
 }
@@ -49,20 +51,20 @@ impl Properties {
     }
 
     /// Whether no table has a higher version in the other copy.
-    pub(super) fn has_all_of(&self, other: &Self) -> bool {
+    pub(in crate::run) fn has_all_of(&self, other: &Self) -> bool {
         let has = |(table, version)| self.versions.get(table).is_some_and(|own| own >= version);
         other.versions.iter().all(has)
     }
 }
 
-pub(super) struct Replicas {
-    pub(super) handle: Handle,
-    pub(super) id: DatabaseId,
+pub(in crate::run) struct Replicas<O> {
+    pub(in crate::run) handle: Handle<O>,
+    pub(in crate::run) id: DatabaseId,
 }
 
-impl Replicas {
+impl<O: Send + 'static> Replicas<O> {
     /// A request about the database.
-    pub(super) fn request(&self, for_base: impl FnOnce(Base) -> Request) -> Request {
+    pub(in crate::run) fn request(&self, for_base: impl FnOnce(Base) -> Request) -> Request {
         Request::about(self.id, for_base)
     }
 
@@ -109,7 +111,7 @@ impl Replicas {
         }
     }
 
-    pub(super) async fn files(&self, services: &Peers) -> Result<Files, Hindrance> {
+    pub(in crate::run) async fn files(&self, services: &Peers) -> Result<Files, Hindrance> {
         let request = self.request(|base| Request::Has { base, services: self.askable(services) });
         let peers = self.ask_for(request, &[status::OK, status::NO_BASE]).await?;
         let held = peers.iter().filter(|(_, peer)| peer.status == status::OK);
@@ -119,8 +121,19 @@ impl Replicas {
         })
     }
 
+    /// The same for any number of services.
+    pub(in crate::run) async fn all_files(&self, services: &Peers) -> Result<Files, Hindrance> {
+        let (mut all, services) = (Files::default(), Vec::from_iter(services));
+        for some in services.chunks(SERVICES) {
+            let files = self.files(&some.iter().copied().cloned().collect()).await?;
+            all.up.extend(files.up);
+            all.held.extend(files.held);
+        }
+        Ok(all)
+    }
+
     /// The services that the proxy asks if none is named.
-    pub(super) async fn row(&self) -> Result<Peers, Hindrance> {
+    pub(in crate::run) async fn row(&self) -> Result<Peers, Hindrance> {
         let request = self.request(|base| Request::Has { base, services: Vec::new() });
         match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => Ok(peers.into_keys().collect()),
@@ -129,7 +142,7 @@ impl Replicas {
     }
 
     /// Makes services join the election. Returns the masters that they name.
-    pub(super) async fn masters(&self, services: &Peers) -> Result<Peers, Hindrance> {
+    pub(in crate::run) async fn masters(&self, services: &Peers) -> Result<Peers, Hindrance> {
         let peers = self
             .ask(self.request(|base| Request::Status { base, services: self.askable(services) }))
             .await?;
@@ -148,7 +161,7 @@ impl Replicas {
     }
 
     /// For each service that answers: the peers of its election, itself included, if it is in one.
-    pub(super) async fn elections(
+    pub(in crate::run) async fn elections(
         &self,
         services: &Peers,
     ) -> Result<BTreeMap<String, Option<Peers>>, Hindrance> {
@@ -163,14 +176,14 @@ impl Replicas {
     }
 
     /// The next look shows whether the services have left, so their answers don't matter.
-    pub(super) async fn leave(&self, services: &Peers) {
+    pub(in crate::run) async fn leave(&self, services: &Peers) {
         _ = self
             .ask(self.request(|base| Request::Leave { base, services: self.askable(services) }))
             .await;
     }
 
     /// The system properties of one copy. There are none if its service can't open it.
-    pub(super) async fn system(
+    pub(in crate::run) async fn system(
         &self,
         service: &str,
     ) -> Result<BTreeMap<String, String>, Hindrance> {
@@ -182,7 +195,7 @@ impl Replicas {
         }
     }
 
-    pub(super) async fn properties(&self, service: &str) -> Result<Properties, Hindrance> {
+    pub(in crate::run) async fn properties(&self, service: &str) -> Result<Properties, Hindrance> {
         Properties::new(&self.system(service).await?).ok_or_else(|| Hindrance::Failed {
             message: format!("admin/get_properties failed: {service} has no copy, or is down"),
         })

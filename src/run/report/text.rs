@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use super::late::LATE_TIME;
-use super::report::{Audit, Preview, RunProgress, RunReport};
+use super::preview::{Audit, Preview};
+use super::result::{RunProgress, RunReport};
 use crate::cluster::Base;
+use crate::run::options::LATE_TIME;
 use crate::util::{Shown, first_few, grouped, plural};
 
 /// The number of bases or services that a line names.

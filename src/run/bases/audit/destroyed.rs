@@ -3,10 +3,10 @@
 //! Container IDs are hashes. If bases have had `n` containers each, the chance that one has had none
 //! is `e^-n`. The version of a base rises with each container, so a sample of them gives `n`.
 
-use super::database::Fact;
-use super::state::Handle;
 use crate::cluster::Base;
 use crate::proxy::{Answer, Request, version_in};
+use crate::run::bases::state::Handle;
+use crate::run::database::Fact;
 
 /// The version of the table that has the containers. It begins at 1.
 const VERSION_KEY: &str = "version:main.users";

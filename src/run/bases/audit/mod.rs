@@ -4,24 +4,22 @@
 //! the election, and fetches the base as any slave that is behind. A stray file is removed as the
 //! old copy of a move is.
 
+mod destroyed;
+
 use std::collections::BTreeMap;
 
-use super::batches::{record, with_outcomes};
+use self::destroyed::are_destroyed;
 use super::checks::check_cluster;
-use super::database::Fact;
-use super::destroyed::are_destroyed;
-use super::exchange::Task;
-use super::job::Job;
-use super::replicas::{Files, Replicas};
-use super::report::{Audit, Hindrance, Preview, RunError, RunReport};
-use super::state::{Handle, Outcome, confirm, pause};
+use super::directory::InMeta0;
+use super::outcomes::{record, with_outcomes};
+use super::state::{Bases, Handle, confirm};
 use super::{link, meta0};
 use crate::cluster::Base;
 use crate::plan::{Peers, has_quorum};
-use crate::proxy::DatabaseId;
-
-/// The maximum number of services in one request. A proxy asks them one after the other.
-const SERVICES: usize = 50;
+use crate::run::database::Fact;
+use crate::run::engine::{Task, pause};
+use crate::run::job::{Directory, Files, Job, Outcome, Replicas};
+use crate::run::report::{Audit, Preview, RunError, RunReport};
 
 /// The number of looks at a base, after which a difference or a failure counts.
 const LOOKS: u32 = 2;
@@ -75,19 +73,19 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
     let changes = strays.len();
     let down = handle.with(|state| state.silent().into_iter().collect());
     confirm(handle, Preview { changes, down, audit: Some(audit), ..checked }).await;
-    if !handle.with(|state| state.is_mapping_known || state.stop.is_some()) {
+    if !handle.with(|state| state.own.meta0.is_known || state.stop.is_some()) {
         _ = meta0::list(handle).await;
     }
     if handle.with(|state| state.stop.is_none()) {
         // Each job asks a proxy to confirm its row.
         link::flush(handle).await;
     }
-    for_each(handle, strays.keys().copied().collect(), |replicas, base| {
-        Box::pin(Job::repair(replicas, strays[&base].clone()))
+    for_each(handle, strays.keys().copied().collect(), |directory, base| {
+        Box::pin(Job::repair(directory, strays[&base].clone()))
     })
     .await;
     Ok(handle.with(|state| {
-        let done = state.progress.done - state.outcomes.len();
+        let done = state.progress.done - state.own.jobs.outcomes.len();
         with_outcomes(RunReport { done, left: changes - done, ..state.report.clone() }, state)
     }))
 }
@@ -101,8 +99,8 @@ fn whole_bases(handle: &Handle, audit: &Audit) -> Vec<Base> {
 
 fn mapped_bases(handle: &Handle) -> Vec<Base> {
     handle.with(|state| {
-        let bases = state.mapping.digits().bases();
-        bases.filter(|&base| state.mapping.services_of(base).len() > 0).collect()
+        let bases = state.own.mapping.digits().bases();
+        bases.filter(|&base| state.own.mapping.services_of(base).len() > 0).collect()
     })
 }
 
@@ -110,7 +108,7 @@ fn mapped_bases(handle: &Handle) -> Vec<Base> {
 async fn for_each(
     handle: &Handle,
     bases: Vec<Base>,
-    task: impl Fn(Replicas, Base) -> Task<Option<Outcome>> + Send,
+    task: impl Fn(InMeta0, Base) -> Task<Option<Outcome>> + Send,
 ) {
     handle.with(|state| {
         let progress = &mut state.progress;
@@ -124,11 +122,11 @@ async fn for_each(
             break;
         }
         handle.with(|state| {
-            state.active.insert(base);
+            state.own.jobs.active.insert(base);
             state.progress.begun += 1;
         });
         handle.start(0, |handle| {
-            let task = task(Replicas { handle: handle.copy(), id: DatabaseId::Base(base) }, base);
+            let task = task(InMeta0::new(&handle, base), base);
             Box::pin(async move {
                 let outcome = task.await;
                 let done = usize::from(outcome.is_some());
@@ -147,7 +145,7 @@ async fn for_each(
 async fn wait_for_tasks(handle: &Handle, most: usize) {
     loop {
         let is_done = handle.until(|exchange, state| {
-            let is_done = state.active.len() <= most;
+            let is_done = state.own.jobs.active.len() <= most;
             (is_done || state.is_list_due(exchange.now)).then_some(is_done)
         });
         let is_done = is_done.await;
@@ -161,53 +159,43 @@ async fn wait_for_tasks(handle: &Handle, most: usize) {
 /// Asks all services for their files. This changes nothing, and starts no election.
 async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
     let bases = mapped_bases(handle);
-    for_each(handle, bases.clone(), |replicas, base| {
-        let services = replicas.handle.lock(|exchange, state| {
+    for_each(handle, bases.clone(), |directory, base| {
+        let services = handle.lock(|exchange, state| {
             let is_asked =
                 |it: &&String| !state.is_silent(it) || state.is_awaited(it, exchange.now);
             services.iter().filter(is_asked).cloned().collect()
         });
-        Box::pin(async move { Some(look(&replicas, base, &services).await) })
+        Box::pin(async move { Some(look(directory.replicas(), base, &services).await) })
     })
     .await;
     handle.with(|state| {
         if let Some(message) = state.report.failure.take() {
             return Err(RunError::Proxy { proxy: 0, message });
         }
-        let mut audit = std::mem::take(&mut state.audit);
+        let mut audit = std::mem::take(&mut state.own.audit);
         audit.bases = bases.len();
         audit.unseen.extend(&bases[state.progress.begun..]);
         audit.sort();
-        state.outcomes.clear();
+        state.own.jobs.outcomes.clear();
         Ok(audit)
     })
 }
 
 /// Adds one base to the audit.
-async fn look(replicas: &Replicas, base: Base, services: &Peers) -> Outcome {
+async fn look(replicas: &Replicas<Bases>, base: Base, services: &Peers) -> Outcome {
     let handle = &replicas.handle;
     let row = handle.with(|state| state.row(base));
-    let mut files = all_files(replicas, services).await;
+    let mut files = replicas.all_files(services).await;
     for failures in 1..LOOKS {
         // A client may be creating the base, so that only some services have it yet.
         let is_settled =
             |it: &Files| row.is_disjoint(&it.held) || (&row & &it.up).is_subset(&it.held);
         if !files.as_ref().is_ok_and(is_settled) {
             handle.sleep(pause(failures - 1)).await;
-            files = all_files(replicas, services).await;
+            files = replicas.all_files(services).await;
         }
     }
-    handle.with(|state| state.audit.add(base, &row, files.as_ref().unwrap_or(&Files::default())));
+    handle
+        .with(|state| state.own.audit.add(base, &row, files.as_ref().unwrap_or(&Files::default())));
     Outcome { hindrance: files.err(), ..Outcome::default() }
-}
-
-/// The files of any number of services.
-pub(super) async fn all_files(replicas: &Replicas, services: &Peers) -> Result<Files, Hindrance> {
-    let (mut all, services) = (Files::default(), Vec::from_iter(services));
-    for some in services.chunks(SERVICES) {
-        let files = replicas.files(&some.iter().copied().cloned().collect()).await?;
-        all.up.extend(files.up);
-        all.held.extend(files.held);
-    }
-    Ok(all)
 }

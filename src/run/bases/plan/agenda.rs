@@ -3,14 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 
-use super::database::Kind;
-use super::database::permit::Link;
-use super::link::NewRow;
-use super::report::{Preview, RunError};
-use super::state::State;
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan, has_quorum};
+use crate::run::bases::link::NewRow;
+use crate::run::bases::state::State;
+use crate::run::database::Kind;
+use crate::run::database::permit::Link;
+use crate::run::report::{Preview, RunError};
 
 /// A job that has not begun.
 #[derive(Debug, Clone, Copy)]
@@ -49,7 +49,7 @@ struct Standing {
 impl Agenda {
     /// Fails if the plan doesn't fit the mapping.
     pub(super) fn new(plan: Plan, state: &State) -> Result<Self, RunError> {
-        let State { mapping, options, dead, .. } = state;
+        let (mapping, options, dead) = (&state.own.mapping, &state.options, &state.services.dead);
         let (progress, waves) = (plan.progress(mapping), plan.waves().len());
         let foreign = progress.foreign().to_vec();
         if !(progress.is_on_the_way()
@@ -168,7 +168,7 @@ impl Agenda {
     /// The rows of all missing bases. meta0 accepts no link while others are missing.
     pub(super) fn missing(&self, state: &State) -> Vec<(Base, Link)> {
         let open = self
-            .standings(&state.mapping)
+            .standings(&state.own.mapping)
             .filter(|it| !it.course.last().is_empty() && !self.is_settling);
         let link = |it: Standing| {
             Some((it.base, Link::first(&state.known_row(it.base), it.course.last())?))
@@ -182,9 +182,9 @@ impl Agenda {
             !self.starts_empty(it.base)
                 && it.course.has_copies
                 && state.may_abandon(it.base)
-                && !has_quorum(&it.row, |service| !state.dead.contains(service))
+                && !has_quorum(&it.row, |service| !state.services.dead.contains(service))
         };
-        let restored = self.standings(&state.mapping).filter(is_restored);
+        let restored = self.standings(&state.own.mapping).filter(is_restored);
         restored.flat_map(|it| &it.course.services() - &it.row).collect()
     }
 
@@ -218,14 +218,15 @@ impl Agenda {
     /// What the run is about to do. Fails if another wave has to come first.
     pub(super) fn preview(&self, state: &State) -> Result<Preview, RunError> {
         let mut preview = Preview {
-            down: state.dead.iter().cloned().collect(),
+            down: state.services.dead.iter().cloned().collect(),
             foreign: self.left_out.clone(),
             ..Preview::default()
         };
         let mut earlier: Option<usize> = None;
-        for standing in self.standings(&state.mapping) {
+        for standing in self.standings(&state.own.mapping) {
             let Standing { base, ref row, ref course, point } = standing;
-            let method = course.method(row, point.done, |service| !state.dead.contains(service));
+            let method =
+                course.method(row, point.done, |service| !state.services.dead.contains(service));
             let next = course.waves.get(point.done).copied();
             if method.is_ok() && !self.is_settling && next.is_some() && next < self.wave {
                 earlier = next.into_iter().chain(earlier).min();
@@ -237,8 +238,9 @@ impl Agenda {
                 continue;
             }
             // A receiver that is down may return during the run.
-            let later =
-                course.method(row, point.done, |it| !row.contains(it) || !state.dead.contains(it));
+            let later = course.method(row, point.done, |it| {
+                !row.contains(it) || !state.services.dead.contains(it)
+            });
             let is_dead = method == Ok(Method::StartEmpty);
             match (&later, self.starts_empty(base)) {
                 (_, true) if self.is_back => preview.returning.push(base),
@@ -247,7 +249,7 @@ impl Agenda {
                 _ => {}
             }
             let is_single = |rows: &[Peers]| rows[0].len() == 1 && !rows[1].is_subset(&rows[0]);
-            if !state.has_vacuum
+            if state.services.lack_vacuum
                 && later == Ok(Method::Move)
                 && self.kind(base) == Kind::Move
                 && course.rows[point.done..].windows(2).any(is_single)

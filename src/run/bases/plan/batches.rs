@@ -4,18 +4,18 @@
 //! while a link is under way. So each link adds the services of one batch, and drops those of the
 //! batch before.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::agenda::{Agenda, PendingJob};
-use super::exchange::MAIN;
-use super::job::{Job, PARTS};
-use super::replicas::Replicas;
-use super::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
-use super::state::{Handle, Outcome, State};
-use super::{hanging, link, meta0, running};
 use crate::cluster::Base;
-use crate::proxy::DatabaseId;
+use crate::run::bases::directory::InMeta0;
+use crate::run::bases::outcomes::{record, with_outcomes};
+use crate::run::bases::state::{Handle, State};
+use crate::run::bases::{link, meta0, running};
+use crate::run::engine::{MAIN, hanging};
+use crate::run::job::{Job, Outcome, PARTS};
+use crate::run::report::{Hindrance, RunReport};
 
 /// The number of batches that can be under way: adding, dropping, and removing.
 const OPEN_BATCHES: usize = 3;
@@ -31,8 +31,8 @@ const RETURNS: usize = 2;
 
 /// Carries out an agenda on a namespace that has passed the checks.
 pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
-    let changes = handle.with(|state| agenda.changes(&state.mapping));
-    handle.with(|state| (state.progress.changes, state.may_link) = (changes.len(), true));
+    let changes = handle.with(|state| agenda.changes(&state.own.mapping));
+    handle.with(|state| (state.progress.changes, state.own.may_link) = (changes.len(), true));
     if prepare(handle, agenda).await.is_ok() {
         let mut only = None;
         for _ in 0..=RETURNS {
@@ -46,9 +46,9 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
     if handle.with(|state| state.needs_flush || !state.report.unflushed.is_empty()) {
         link::flush(handle).await;
     }
-    let obsolete = handle.with(|State { marks, late, .. }| {
-        let earlier = marks.earlier_receivers();
-        marks.obsolete(|service| late.is_quiet(service, earlier.contains(service)))
+    let obsolete = handle.with(|State { own, late, .. }| {
+        let earlier = own.masterless.earlier_receivers();
+        own.masterless.obsolete(|service| late.is_quiet(service, earlier.contains(service)))
     });
     if !obsolete.is_empty() {
         // If they stay, a later run waits or keeps too much, and deletes them.
@@ -65,20 +65,20 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     }
     if agenda.is_resumed {
         // The last link of the earlier run would overlap with ours.
-        if handle.with(|state| state.listed < link::LINK_TIME) {
+        if handle.with(|state| state.own.meta0.listed < link::LINK_TIME) {
             handle.sleep(link::LINK_TIME.saturating_sub(handle.now())).await;
             meta0::list(handle).await?;
         }
-        link::announce(handle, &handle.with(|state| agenda.last_links(&state.mapping))).await;
+        link::announce(handle, &handle.with(|state| agenda.last_links(&state.own.mapping))).await;
     }
     if handle.with(|state| state.stop.is_some()) {
         return Ok(());
     }
     let receivers = handle.with(|state| {
         let receivers = agenda.restoring_receivers(state);
-        state.marks.add_receivers(&receivers)
+        state.own.masterless.add_receivers(&receivers)
     });
-    meta0::mark(handle, receivers.into_iter().collect()).await?;
+    meta0::record(handle, receivers.into_iter().collect()).await?;
     let missing = handle.with(|state| agenda.missing(state));
     if missing.is_empty() {
         return Ok(());
@@ -92,7 +92,7 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
 async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
     let items = handle.with(|state| {
         let mut items =
-            agenda.items(&state.mapping, state.options.batch.saturating_mul(OPEN_BATCHES));
+            agenda.items(&state.own.mapping, state.options.batch.saturating_mul(OPEN_BATCHES));
         items.retain(|item| only.is_none_or(|bases| bases.contains(&item.base)));
         state.progress.parts += items.iter().map(parts).sum::<usize>();
         if only.is_none() {
@@ -109,7 +109,7 @@ async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
         if handle.with(|state| state.is_renewal_due()) {
             link::renew(handle).await;
         }
-        let links = handle.with(|state| std::mem::take(&mut state.links));
+        let links = handle.with(|state| std::mem::take(&mut state.own.jobs.links));
         if links.is_empty() {
             _ = meta0::refresh(handle).await;
         }
@@ -119,13 +119,13 @@ async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
             let links = links.into_iter().map(|link| (link.base, link.permit)).collect();
             let result = link::link(handle, links).await;
             handle.lock(|exchange, state| {
-                state.linked.extend(tasks.iter().map(|&task| (task, result.clone())));
+                state.own.jobs.linked.extend(tasks.iter().map(|&task| (task, result.clone())));
                 exchange.woken.extend(tasks);
-                state.last_event = exchange.now;
+                state.own.jobs.last_event = exchange.now;
             });
         }
         if handle.with(|state| {
-            state.active.is_empty() && (queue.items.is_empty() || state.stop.is_some())
+            state.own.jobs.active.is_empty() && (queue.items.is_empty() || state.stop.is_some())
         }) {
             return handle.with(|state| state.report.stopped |= !queue.items.is_empty());
         }
@@ -143,17 +143,21 @@ async fn wait_for_jobs(handle: &Handle) {
     handle
         .until(|exchange, state| {
             let now = exchange.now;
-            let is_lull =
-                !exchange.has_unsent() && now >= state.last_event.max(start).saturating_add(LULL);
-            let is_overdue =
-                !state.links.is_empty() && now >= state.first_link.saturating_add(MAX_WAIT);
+            let is_lull = !exchange.has_unsent()
+                && now >= state.own.jobs.last_event.max(start).saturating_add(LULL);
+            let is_overdue = !state.own.jobs.links.is_empty()
+                && now >= state.own.jobs.first_link.saturating_add(MAX_WAIT);
             if now >= alarm {
                 alarm = now.saturating_add(LULL / 4);
                 exchange.set_alarm(alarm, MAIN);
             }
-            let is_ready = state.links.len() == state.active.len() || state.is_renewal_due();
-            (is_ready || is_lull || is_overdue || state.links.is_empty() && state.is_list_due(now))
-                .then_some(())
+            let is_ready =
+                state.own.jobs.links.len() == state.own.jobs.active.len() || state.is_renewal_due();
+            (is_ready
+                || is_lull
+                || is_overdue
+                || state.own.jobs.links.is_empty() && state.is_list_due(now))
+            .then_some(())
         })
         .await;
 }
@@ -177,15 +181,15 @@ impl Queue {
     fn start_batch(&mut self, handle: &Handle, agenda: &Agenda) {
         let mut room = handle.lock(|exchange, state| {
             let batch = state.options.batch;
-            let is_full =
-                exchange.has_unsent() || state.active.len() > batch.saturating_mul(OPEN_BATCHES);
+            let is_full = exchange.has_unsent()
+                || state.own.jobs.active.len() > batch.saturating_mul(OPEN_BATCHES);
             if is_full || state.stop.is_some() { 0 } else { self.size(batch) }
         });
         let (wave, mut waiting) = (self.items.front().map(|item| item.wave), Vec::new());
         while room > 0
             && let Some(item) = self.items.pop_front_if(|item| Some(item.wave) == wave)
         {
-            if handle.with(|state| state.active.contains(&item.base)) {
+            if handle.with(|state| state.own.jobs.active.contains(&item.base)) {
                 waiting.push(item);
             } else if self.start(handle, agenda, item) {
                 room -= 1;
@@ -199,7 +203,8 @@ impl Queue {
         let PendingJob { base, goal, wave } = item;
         let course = agenda.courses.get(base);
         let is_needed = handle.lock(|exchange, state| {
-            let is_stuck = state.outcomes.get(&base).is_some_and(|it| it.hindrance.is_some());
+            let is_stuck =
+                state.own.jobs.outcomes.get(&base).is_some_and(|it| it.hindrance.is_some());
             let is_done = course.point(&state.row(base)).is_some_and(|it| it.done >= goal);
             if self.begun.contains(&base) && (is_stuck || is_done) {
                 state.progress.parts_done += parts(&item);
@@ -207,35 +212,19 @@ impl Queue {
                 state.progress.done += usize::from(wave.is_some() && is_done);
                 return false;
             }
-            state.last_event = exchange.now;
-            state.active.insert(base)
+            state.own.jobs.last_event = exchange.now;
+            state.own.jobs.active.insert(base)
         });
         if is_needed {
             self.begun.extend(wave.map(|_| base));
             let kind = agenda.kind(base);
             handle.start(wave.unwrap_or(0), |handle| {
-                let replicas = Replicas { handle: handle.copy(), id: DatabaseId::Base(base) };
-                let job = Job::new(replicas, course, kind, goal, parts(&item));
+                let job = Job::new(InMeta0::new(&handle, base), course, kind, goal, parts(&item));
                 Box::pin(async move { record(&handle, base, job.carry_out().await) })
             });
         }
         is_needed
     }
-}
-
-/// Records the end of a job. It has no outcome if the run stopped before it began.
-pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
-    handle.lock(|exchange, state| {
-        state.active.remove(&base);
-        state.last_event = exchange.now;
-        let Some(outcome) = outcome else { return state.report.stopped = true };
-        state.count_failure(outcome.hindrance.as_ref(), "bases", exchange.now);
-        if outcome.hindrance.is_some() || !outcome.old_copies.is_empty() {
-            state.outcomes.insert(base, outcome);
-        } else {
-            state.outcomes.remove(&base);
-        }
-    });
 }
 
 /// The bases for which another attempt makes sense: a service that they lacked is back, or an
@@ -244,19 +233,23 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
     if handle.with(|state| state.stop.is_some()) {
         return None;
     }
-    if !handle.with(|state| state.outcomes.is_empty()) {
-        let silent = handle.with(|state| &state.silent() - &state.hanging);
+    if !handle.with(|state| state.own.jobs.outcomes.is_empty()) {
+        let silent = handle.with(|state| &state.silent() - &state.services.hanging);
         hanging::probe(handle, &Vec::from_iter(silent)).await;
     }
     meta0::list(handle).await.ok()?;
     let bases = handle.with(|state| {
         let silent = state.silent();
         let is_possible = |outcome: &Outcome| !outcome.lacked.is_subset(&silent);
-        let open = agenda.changes(&state.mapping).into_iter().map(|item| item.base);
+        let open = agenda.changes(&state.own.mapping).into_iter().map(|item| item.base);
         let mut bases: BTreeSet<_> = open
-            .filter(|base| state.outcomes.get(base).is_none_or(|it| it.hindrance.is_none()))
+            .filter(|base| {
+                state.own.jobs.outcomes.get(base).is_none_or(|it| it.hindrance.is_none())
+            })
             .collect();
-        bases.extend(state.outcomes.iter().filter(|(_, it)| is_possible(it)).map(|(base, _)| base));
+        bases.extend(
+            state.own.jobs.outcomes.iter().filter(|(_, it)| is_possible(it)).map(|(base, _)| base),
+        );
         bases
     });
     (!bases.is_empty()).then_some(bases)
@@ -267,15 +260,16 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
 fn report(handle: &Handle, agenda: &Agenda, changes: &[PendingJob]) -> RunReport {
     handle.with(|state| {
         for base in agenda.foreign(state) {
-            state.outcomes.insert(
+            state.own.jobs.outcomes.insert(
                 base,
                 Outcome { hindrance: Some(Hindrance::Foreign), ..Outcome::default() },
             );
         }
         let mut report = std::mem::take(&mut state.report);
-        report.left = agenda.changes(&state.mapping).len();
+        report.left = agenda.changes(&state.own.mapping).len();
         for &PendingJob { base, goal, .. } in changes {
-            match (agenda.courses.get(base).point(&state.row(base)), state.made.get(&base)) {
+            match (agenda.courses.get(base).point(&state.row(base)), state.own.jobs.made.get(&base))
+            {
                 (Some(point), _) if point.done < goal => {}
                 (Some(_), Some(&made)) if made >= goal => report.done += 1,
                 (Some(_), None) => {}
@@ -284,25 +278,4 @@ fn report(handle: &Handle, agenda: &Agenda, changes: &[PendingJob]) -> RunReport
         }
         with_outcomes(report, state)
     })
-}
-
-/// Adds the bases that are stuck or have old copies to a report.
-pub(super) fn with_outcomes(mut report: RunReport, state: &mut State) -> RunReport {
-    let mut old_copies = BTreeMap::<(String, Retention), Vec<Base>>::new();
-    for (base, outcome) in std::mem::take(&mut state.outcomes) {
-        let (half_changed, restart) = (outcome.is_half_changed, Vec::from_iter(outcome.restart));
-        report.stuck.extend(outcome.hindrance.map(|reason| StuckBase {
-            base,
-            reason,
-            half_changed,
-            restart,
-        }));
-        for key in outcome.old_copies {
-            old_copies.entry(key).or_default().push(base);
-        }
-    }
-    let old_copies = old_copies.into_iter();
-    report.old_copies =
-        old_copies.map(|((service, reason), bases)| OldCopies { service, reason, bases }).collect();
-    report
 }

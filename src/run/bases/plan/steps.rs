@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::agenda::Agenda;
-use super::meta0::VERSION_KEY;
-use super::{Next, Run, RunOptions, batches};
+use super::batches;
 use crate::cluster::{Base, Level, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError, has_quorum};
@@ -13,9 +12,13 @@ use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
 use crate::proxy::{
     AdminRequest, Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, Request, Step, percent_encode,
 };
+use crate::run::bases::meta0::VERSION_KEY;
+use crate::run::bases::state::Bases;
+use crate::run::engine::Machine;
+use crate::run::options::RunOptions;
 
 impl Plan {
-    /// Returns the requests that a [`Run`] sends after its checks, if all goes well and every base
+    /// Returns the requests that a [`Run`](crate::Run) sends after its checks, if all goes well and every base
     /// is in use. Its options are the defaults, with the [sites](RunOptions::sites) of `topology`.
     ///
     /// They are for review. **Don't send them as a list:** a run decides by the answers whether it
@@ -146,7 +149,7 @@ impl Plan {
 
 /// A run, and a namespace that answers it. Nothing fails, and no service starts or stops.
 pub(super) struct Rehearsal {
-    run: Run,
+    run: Machine<Bases>,
     now: Duration,
     /// Percent-encoded.
     namespace: String,
@@ -185,7 +188,7 @@ impl Rehearsal {
         let options = RunOptions { mark: None, ..options.clone() };
         let options = options.proxies(1).patience(Duration::ZERO);
         let own = agenda.clone();
-        let run = Run::with_main(&options, mapping.digits(), |handle| {
+        let run = Machine::new(&options, Bases::new(mapping.digits()), |handle| {
             handle.with(|state| {
                 state.set_mapping(mapping.clone(), Duration::ZERO);
                 state.set_dead(down.clone(), Duration::ZERO);
@@ -330,13 +333,14 @@ impl Iterator for Rehearsal {
 
     fn next(&mut self) -> Option<Step> {
         loop {
-            let call = match self.run.next(self.now) {
-                Next::Send(call) => call,
-                Next::Wait(time) => {
+            self.run.poll(self.now);
+            let call = match self.run.next_call() {
+                _ if self.run.ending.is_some() => return None,
+                Ok(call) => call,
+                Err(time) => {
                     self.now += time;
                     continue;
                 }
-                Next::Confirm(_) | Next::Done(_) => return None,
             };
             let request = call.request();
             let answer = self.answer(request);

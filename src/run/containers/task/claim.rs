@@ -1,28 +1,28 @@
-//! The marks of moves, in the properties of the reference of their container.
+//! The claims of moves, in the properties of the reference of their container.
 //!
 //! No plan says where a container goes. So a move stores its receiver before it begins, and a later
-//! run continues from that. Marks also keep runs from different services off one container: each
-//! stores its own mark, and then reads all.
+//! run continues from that. Claims also keep runs from different services off one container: each
+//! stores its own claim, and then reads all.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::event::ContainerOutcome as Outcome;
-use super::persist::persist;
 use super::subject::{Attempt, Subject};
 use crate::plan::{Course, Peers};
 use crate::proxy::{DatabaseId, names_in};
+use crate::run::containers::event::ContainerOutcome as Outcome;
+use crate::run::containers::persist::persist;
+use crate::run::containers::reference::{self, KEPT_KEY};
 use crate::run::database::{Effect, only};
-use crate::run::reference::{self, KEPT_KEY};
+use crate::run::engine::pause;
 use crate::run::report::Hindrance;
-use crate::run::state::pause;
 
-/// The start of the key of a mark. The service that the container leaves follows.
+/// The start of the key of a claim. The service that the container leaves follows.
 const KEY: &str = "meta0.move.";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Mark {
+pub(super) struct Claim {
     /// The row before the move.
     pub(super) peers: Peers,
     pub(super) to: Option<String>,
@@ -30,7 +30,7 @@ pub(super) struct Mark {
     has_ended: bool,
 }
 
-impl Mark {
+impl Claim {
     pub(super) const fn new(peers: Peers, to: Option<String>) -> Self {
         Self { peers, to, has_ended: false }
     }
@@ -47,42 +47,42 @@ impl Mark {
     }
 }
 
-/// The marks of a container, as a move from one service sees them.
-pub(super) struct Marks<'a> {
+/// The claims of a container, as a move from one service sees them.
+pub(super) struct Claims<'a> {
     from: &'a str,
-    pub(super) own: Option<Mark>,
+    pub(super) own: Option<Claim>,
     /// By the service that the container leaves.
-    others: BTreeMap<String, Mark>,
+    others: BTreeMap<String, Claim>,
 }
 
-impl<'a> Marks<'a> {
-    /// Reads the marks, and records the requests that their runs may have left on the way.
+impl<'a> Claims<'a> {
+    /// Reads the claims, and records the requests that their runs may have left on the way.
     pub(super) async fn read(subject: &Subject<'_>, from: &'a str) -> Attempt<Self> {
-        let marks = persist(subject.handle, || Self::read_once(subject, from)).await?;
+        let claims = persist(subject.handle, || Self::read_once(subject, from)).await?;
         let id = DatabaseId::Container(subject.id);
         subject.handle.lock(|exchange, state| {
             // A run from another service may have worked beside this one.
-            let own = marks.own.as_ref().map(|_| state.late.start);
-            let other = marks.others.values().next().map(|_| exchange.now);
+            let own = claims.own.as_ref().map(|_| state.late.start);
+            let other = claims.others.values().next().map(|_| exchange.now);
             own.max(other)
                 .into_iter()
                 .for_each(|until| state.late.add_foreign(id, Effect::Unknown, until));
         });
-        Ok(marks)
+        Ok(claims)
     }
 
     /// Also records the kept copies.
     async fn read_once(subject: &Subject<'_>, from: &'a str) -> Result<Self, Hindrance> {
         let properties = reference::properties(subject.handle, subject.id).await?;
         let kept = properties.get(KEPT_KEY).into_iter().flat_map(|names| names_in(names));
-        subject.handle.with(|state| state.containers.reference(subject.id).kept.extend(kept));
-        let mark = |(key, text): (&String, &String)| {
+        subject.handle.with(|state| state.own.reference(subject.id).kept.extend(kept));
+        let claim = |(key, text): (&String, &String)| {
             Some((
                 key.strip_prefix(KEY)?.to_owned(),
                 serde_json::from_str(text).unwrap_or_default(),
             ))
         };
-        let mut others: BTreeMap<_, _> = properties.iter().filter_map(mark).collect();
+        let mut others: BTreeMap<_, _> = properties.iter().filter_map(claim).collect();
         Ok(Self { from, own: others.remove(from), others })
     }
 
@@ -90,24 +90,24 @@ impl<'a> Marks<'a> {
         self.own.is_none() && self.others.is_empty()
     }
 
-    /// The own mark, if its move can continue from this row.
-    pub(super) fn begun(&self, row: &Peers) -> Option<Mark> {
-        self.own.clone().filter(|mark| mark.continues(self.from, row))
+    /// The own claim, if its move can continue from this row.
+    pub(super) fn begun(&self, row: &Peers) -> Option<Claim> {
+        self.own.clone().filter(|claim| claim.continues(self.from, row))
     }
 
     /// The service of another move that can continue from this row.
     pub(super) fn other_on(&self, row: &Peers) -> Option<String> {
         self.others
             .iter()
-            .find(|(from, mark)| mark.continues(from, row))
+            .find(|(from, claim)| claim.continues(from, row))
             .map(|(from, _)| from.clone())
     }
 
     /// Whether another move has left this row with a replica too many.
     pub(super) fn has_surplus(&self, row: &Peers) -> bool {
-        self.others.iter().any(|(from, mark)| {
-            let drops = mark.to.is_none() && mark.peers == *row;
-            drops || mark.course(from).point(row).is_some_and(|point| point.is_joined)
+        self.others.iter().any(|(from, claim)| {
+            let drops = claim.to.is_none() && claim.peers == *row;
+            drops || claim.course(from).point(row).is_some_and(|point| point.is_joined)
         })
     }
 
@@ -115,7 +115,7 @@ impl<'a> Marks<'a> {
     pub(super) async fn refuse_others(&self, subject: &Subject<'_>) -> Attempt<()> {
         for from in self.others.iter().filter(|(_, it)| !it.has_ended).map(|(from, _)| from) {
             // The removal of the file is the last request of a move. It also takes the entry out of
-            // the index, so that no repeat finds a mark which a kill has left then.
+            // the index, so that no repeat finds a claim which a kill has left then.
             let files = subject.files(&only(from)).await?;
             if subject.known().row().contains(from) || files.up.is_empty() || !files.held.is_empty()
             {
@@ -125,16 +125,16 @@ impl<'a> Marks<'a> {
         Ok(())
     }
 
-    /// Stores a mark, and goes on only if no other run has stored one since the marks were read.
-    pub(super) async fn claim(&mut self, subject: &Subject<'_>, mark: &Mark) -> Attempt<()> {
-        let (is_new, mark) = (self.own.is_none(), Mark { has_ended: false, ..mark.clone() });
-        self.store(subject, mark.clone()).await?;
+    /// Stores a claim, and goes on only if no other run has stored one since the claims were read.
+    pub(super) async fn take(&mut self, subject: &Subject<'_>, claim: &Claim) -> Attempt<()> {
+        let (is_new, claim) = (self.own.is_none(), Claim { has_ended: false, ..claim.clone() });
+        self.store(subject, claim.clone()).await?;
         let newcomer = persist(subject.handle, || async {
             let Self { own, mut others, .. } = Self::read_once(subject, self.from).await?;
-            others.retain(|from, mark| self.others.get(from) != Some(mark));
-            // A replica of the base that has this mark also has all earlier ones.
-            if others.is_empty() && own.as_ref() != Some(&mark) {
-                let message = "the reference of the container doesn't show its mark".to_owned();
+            others.retain(|from, claim| self.others.get(from) != Some(claim));
+            // A replica of the base that has this claim also has all earlier ones.
+            if others.is_empty() && own.as_ref() != Some(&claim) {
+                let message = "the reference of the container doesn't show its claim".to_owned();
                 return Err(Hindrance::Failed { message });
             }
             Ok(others.into_keys().next())
@@ -156,18 +156,18 @@ impl<'a> Marks<'a> {
         free
     }
 
-    /// Leaves the own mark to a later run, and lets others take it over.
+    /// Leaves the own claim to a later run, and lets others take it over.
     pub(super) async fn end(&mut self, subject: &Subject<'_>) -> Attempt<()> {
-        match self.own.clone().filter(|mark| !mark.has_ended) {
-            Some(mark) => self.store(subject, Mark { has_ended: true, ..mark }).await,
+        match self.own.clone().filter(|claim| !claim.has_ended) {
+            Some(claim) => self.store(subject, Claim { has_ended: true, ..claim }).await,
             None => Ok(()),
         }
     }
 
-    /// Deletes the own mark, unless it has to tell other runs of a request that may still arrive.
+    /// Deletes the own claim, unless it has to tell other runs of a request that may still arrive.
     pub(super) async fn release(&mut self, subject: &Subject<'_>) -> Attempt<()> {
         let (handle, id) = (subject.handle, DatabaseId::Container(subject.id));
-        let Some(Mark { to, .. }) = self.own.clone().filter(|_| !subject.is_dry()) else {
+        let Some(Claim { to, .. }) = self.own.clone().filter(|_| !subject.is_dry()) else {
             return Ok(());
         };
         while handle.lock(|exchange, state| state.late.is_ending(id, exchange.now)) {
@@ -183,13 +183,13 @@ impl<'a> Marks<'a> {
         if has_late() { self.end(subject).await } else { self.delete(subject).await }
     }
 
-    async fn store(&mut self, subject: &Subject<'_>, mark: Mark) -> Attempt<()> {
-        let (key, text) = (key(self.from), serde_json::to_string(&mark).unwrap_or_default());
+    async fn store(&mut self, subject: &Subject<'_>, claim: Claim) -> Attempt<()> {
+        let (key, text) = (key(self.from), serde_json::to_string(&claim).unwrap_or_default());
         if !subject.is_dry() {
             persist(subject.handle, || reference::store(subject.handle, subject.id, &key, &text))
                 .await?;
         }
-        self.own = Some(mark);
+        self.own = Some(claim);
         Ok(())
     }
 

@@ -1,20 +1,25 @@
 //! The task for one container: it reads the directory, and applies the operation.
 
+mod claim;
+mod moving;
+mod subject;
+
 use std::collections::BTreeMap;
 
+use self::moving::move_away;
+use self::subject::{Attempt, Subject};
 use super::container::Container;
 use super::event::{ContainerOutcome as Outcome, Handled};
-use super::moving::move_away;
 use super::operation::Operation;
 use super::persist::persist;
-use super::shared::Known;
-use super::subject::{Attempt, Subject};
+use super::reference;
+use super::state::Handle;
+use super::state::Known;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
+use crate::run::engine::pause;
 use crate::run::job::Job;
-use crate::run::reference;
 use crate::run::report::Hindrance;
-use crate::run::state::{Handle, pause};
 
 /// Returns `None` if the run stops before the operation has begun.
 pub(super) async fn visit(
@@ -44,7 +49,7 @@ pub(super) async fn visit(
     };
     let known = handle.with(|state| {
         state.late.forget_row(DatabaseId::Container(id));
-        state.containers.references.remove(&id)
+        state.own.references.remove(&id)
     });
     Some(Handled {
         container: id.to_string(),
@@ -61,8 +66,8 @@ async fn occupy(handle: &Handle, container: &Container) -> Attempt<ContainerId> 
         let show = || reference::show(handle, container.reference.clone(), "meta2");
         let deleted = container.id().map(|id| (id, Known::default()));
         let (id, known) = persist(handle, show).await?.or(deleted).ok_or(Outcome::Unknown)?;
-        if !handle.with(|state| state.containers.references.contains_key(&id)) {
-            handle.with(|state| state.containers.references.insert(id, known));
+        if !handle.with(|state| state.own.references.contains_key(&id)) {
+            handle.with(|state| state.own.references.insert(id, known));
             return Ok(id);
         }
         handle.sleep(pause(2)).await;
@@ -94,7 +99,7 @@ async fn rebuild(subject: &mut Subject<'_>, service: Option<&String>) -> Attempt
     }
     subject.admit(&row, &files).await?;
     if !subject.is_dry() {
-        let Some(result) = Job::repair(subject.replicas(), Peers::new()).await else {
+        let Some(result) = Job::repair(subject.directory(), Peers::new()).await else {
             return Ok(None);
         };
         subject.old_copies.extend(result.old_copies);
@@ -120,7 +125,7 @@ async fn index(subject: &mut Subject<'_>, service: &str, remove_stray: bool) -> 
     // The files of all sequence numbers share one entry.
     if remove_stray && !subject.is_dry() && !subject.known().row().contains(service) {
         if subject.entry().is_none() {
-            subject.handle.with(|state| state.containers.nameless.insert(subject.id));
+            subject.handle.with(|state| state.own.nameless.insert(subject.id));
         }
         subject.index(service, false).await;
     }

@@ -1,16 +1,16 @@
 //! Moves one container off a service. The move itself is a [`Job`], as that of a base.
 
-use super::event::ContainerOutcome as Outcome;
-use super::index;
-use super::mark::{self, Mark, Marks};
-use super::persist::persist;
+use super::claim::{self, Claim, Claims};
 use super::subject::{Attempt, Subject};
 use crate::plan::{Method, Peers};
 use crate::proxy::{Answer, Meta2Request, Request};
+use crate::run::containers::event::ContainerOutcome as Outcome;
+use crate::run::containers::index;
+use crate::run::containers::persist::persist;
+use crate::run::containers::reference::KEPT_KEY;
 use crate::run::database::{Kind, only};
-use crate::run::hanging;
+use crate::run::engine::hanging;
 use crate::run::job::Job;
-use crate::run::reference::KEPT_KEY;
 use crate::run::report::{Hindrance, Retention};
 
 /// The status with which the load balancer says that no service fits.
@@ -20,8 +20,8 @@ struct Move<'a, 'b> {
     subject: &'a mut Subject<'b>,
     from: &'a str,
     to: Option<&'a String>,
-    marks: Marks<'a>,
-    /// Whether the container had no mark.
+    claims: Claims<'a>,
+    /// Whether the container had no claim.
     is_new: bool,
 }
 
@@ -32,18 +32,18 @@ pub(super) async fn move_away(
     to: Option<&String>,
 ) -> Attempt<Option<Outcome>> {
     subject.refresh().await?;
-    let (row, mut marks) = (subject.row()?, Marks::read(subject, from).await?);
-    let (begun, is_new) = (marks.begun(&row), marks.is_empty());
+    let (row, mut claims) = (subject.row()?, Claims::read(subject, from).await?);
+    let (begun, is_new) = (claims.begun(&row), claims.is_empty());
     if begun.is_none() {
         // Otherwise two killed runs could wait for each other.
-        marks.end(subject).await?;
+        claims.end(subject).await?;
     }
-    let mut task = Move { subject, from, to, marks, is_new };
+    let mut task = Move { subject, from, to, claims, is_new };
     let outcome = match begun {
-        Some(mark) => task.carry_out(&mark, true).await?,
+        Some(claim) => task.carry_out(&claim, true).await?,
         None if row.contains(from) => {
-            let mark = task.prepare(&row).await?;
-            task.carry_out(&mark, false).await?
+            let claim = task.prepare(&row).await?;
+            task.carry_out(&claim, false).await?
         }
         None => task.clear(&row).await?,
     };
@@ -62,15 +62,15 @@ pub(super) async fn move_away(
 impl Move<'_, '_> {
     /// Whether the service to leave has not answered since the start.
     fn is_dead(&self) -> bool {
-        self.subject.handle.with(|state| state.dead.contains(self.from))
+        self.subject.handle.with(|state| state.services.dead.contains(self.from))
     }
 
     /// Checks that a move can begin, and chooses its receiver. This changes nothing.
-    async fn prepare(&mut self, row: &Peers) -> Attempt<Mark> {
-        self.marks.refuse_others(self.subject).await?;
+    async fn prepare(&mut self, row: &Peers) -> Attempt<Claim> {
+        self.claims.refuse_others(self.subject).await?;
         // A move is stuck with both its services in the row if another peer dies. That peer is
         // then replaced already.
-        let has_surplus = self.marks.has_surplus(row);
+        let has_surplus = self.claims.has_surplus(row);
         let to = self.to.filter(|_| !has_surplus);
         if to.is_some_and(|to| row.contains(to)) {
             return Err(Outcome::OnReceiver);
@@ -82,10 +82,10 @@ impl Move<'_, '_> {
             None if !has_surplus => Some(self.choose(row).await?),
             to => to.cloned(),
         };
-        let mark = Mark::new(row.clone(), to);
+        let claim = Claim::new(row.clone(), to);
         let is_up = |service: &str| files.up.contains(service) || !services.contains(service);
-        match mark.course(self.from).method(row, 0, is_up).map_err(Hindrance::from)? {
-            Method::Move => Ok(mark),
+        match claim.course(self.from).method(row, 0, is_up).map_err(Hindrance::from)? {
+            Method::Move => Ok(claim),
             _ => Err(Hindrance::NoQuorum.into()),
         }
     }
@@ -96,7 +96,7 @@ impl Move<'_, '_> {
         let poll = || async {
             // The conscience takes some time to notice that a service is down.
             let (namespace, silent) = handle.with(|state| {
-                let silent = &(&state.silent() & &state.containers.services) - row;
+                let silent = &(&state.silent() & &state.own.services) - row;
                 (state.options.namespace.clone(), silent)
             });
             let request = Meta2Request::poll(&namespace, &known, &(&silent | &only(self.from)));
@@ -123,60 +123,60 @@ impl Move<'_, '_> {
         persist(handle, poll).await?
     }
 
-    /// Makes the move of a mark. If its receiver fails, tries once more with another one.
-    async fn carry_out(&mut self, mark: &Mark, is_begun: bool) -> Attempt<Option<Outcome>> {
-        let outcome = self.attempt(mark, is_begun).await?;
+    /// Makes the move of a claim. If its receiver fails, tries once more with another one.
+    async fn carry_out(&mut self, claim: &Claim, is_begun: bool) -> Attempt<Option<Outcome>> {
+        let outcome = self.attempt(claim, is_begun).await?;
         let Some(Outcome::Stuck { reason, half_changed: false }) = &outcome else {
             return Ok(outcome);
         };
         let is_receiver = match reason {
             Hindrance::Down { service } | Hindrance::Kept { service } => {
-                mark.to.as_ref() == Some(service) && self.to != Some(service)
+                claim.to.as_ref() == Some(service) && self.to != Some(service)
             }
             _ => false,
         };
-        if !is_receiver || self.subject.row()? != mark.peers {
+        if !is_receiver || self.subject.row()? != claim.peers {
             return Ok(outcome);
         }
-        let mark = self.prepare(&mark.peers).await?;
-        self.attempt(&mark, false).await
+        let claim = self.prepare(&claim.peers).await?;
+        self.attempt(&claim, false).await
     }
 
-    /// Stores a mark, makes its move, and deletes the mark unless the container may be half changed.
-    async fn attempt(&mut self, mark: &Mark, is_begun: bool) -> Attempt<Option<Outcome>> {
-        let (course, to) = (mark.course(self.from), mark.to.clone());
+    /// Stores a claim, makes its move, and deletes the claim unless the container may be half changed.
+    async fn attempt(&mut self, claim: &Claim, is_begun: bool) -> Attempt<Option<Outcome>> {
+        let (course, to) = (claim.course(self.from), claim.to.clone());
         let is_peer = self.subject.known().row().contains(self.from);
         let moved = if is_peer || to.is_some() { Outcome::Moved { to } } else { Outcome::Cleared };
         if self.subject.is_dry() {
             return Ok(Some(moved));
         }
-        self.marks.claim(self.subject, mark).await?;
-        let job = Job::new(self.subject.replicas(), course.clone(), Kind::Move, 1, 0);
+        self.claims.take(self.subject, claim).await?;
+        let job = Job::new(self.subject.directory(), course.clone(), Kind::Move, 1, 0);
         let result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies);
         if !result.is_settled {
-            // A client may have deleted the container. If this fails, the mark stays.
+            // A client may have deleted the container. If this fails, the claim stays.
             _ = self.subject.read_again().await;
         } else if !self.subject.known().kept.is_empty() {
             // The container names its kept copies itself.
-            mark::delete(self.subject, vec![KEPT_KEY.to_owned()]).await?;
+            claim::delete(self.subject, vec![KEPT_KEY.to_owned()]).await?;
         }
         let row = self.subject.known().row();
         let is_moved = result.is_settled && row == *course.last();
         let half_changed = !result.is_settled && (is_begun || result.is_half_changed);
         if is_moved {
-            // Until this is done, the mark tells the next move that an index lacks the container.
-            self.enter_indexes(&if self.is_new { &row - &mark.peers } else { row.clone() }).await;
+            // Until this is done, the claim tells the next move that an index lacks the container.
+            self.enter_indexes(&if self.is_new { &row - &claim.peers } else { row.clone() }).await;
         }
-        // Without a receiver, only the mark says that the row has a replica too many.
-        if !is_moved && course.point(&row).is_some() && (half_changed || mark.to.is_none()) {
-            self.marks.end(self.subject).await?;
+        // Without a receiver, only the claim says that the row has a replica too many.
+        if !is_moved && course.point(&row).is_some() && (half_changed || claim.to.is_none()) {
+            self.claims.end(self.subject).await?;
         } else {
-            self.marks.release(self.subject).await?;
+            self.claims.release(self.subject).await?;
         }
         if row.is_empty() {
             // The receiver may have its copy, and may not have been a peer at the deletion.
-            self.subject.old_copies.extend(mark.to.clone().map(|to| (to, Retention::Kept)));
+            self.subject.old_copies.extend(claim.to.clone().map(|to| (to, Retention::Kept)));
             return Ok(Some(Outcome::Deleted));
         }
         if is_moved && moved == Outcome::Cleared && self.subject.old_copies.contains_key(self.from)
@@ -195,21 +195,21 @@ impl Move<'_, '_> {
             return Err(Hindrance::Down { service: self.from.to_owned() }.into());
         }
         if files.held.is_empty() || row.is_empty() {
-            self.marks.release(self.subject).await?;
+            self.claims.release(self.subject).await?;
             return Ok(Some(match (row.is_empty(), files.held.is_empty()) {
                 (true, true) => self.subject.gone(),
                 (true, false) => Outcome::Orphan,
                 (false, _) => Outcome::Elsewhere,
             }));
         }
-        // The service may be the receiver of another move. And a claim would drop the mark of that.
-        if let Some(from) = self.marks.other_on(row) {
+        // The service may be the receiver of another move. And a claim would drop the claim of that.
+        if let Some(from) = self.claims.other_on(row) {
             return Err(Outcome::Busy { from });
         }
         let files = self.subject.files(row).await?;
         self.subject.admit(row, &files).await?;
         // This is the end of a move, so the job also drops the service from lists that still have it.
-        self.attempt(&Mark::new(row | &service, None), false).await
+        self.attempt(&Claim::new(row | &service, None), false).await
     }
 
     async fn enter_indexes(&mut self, services: &Peers) {

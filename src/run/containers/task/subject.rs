@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use super::container::Container;
-use super::event::ContainerOutcome as Outcome;
-use super::index;
-use super::persist::persist;
-use super::shared::Known;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, IndexEntry};
-use crate::run::audit::all_files;
-use crate::run::job::wait_for_services;
-use crate::run::reference;
-use crate::run::replicas::{Files, Replicas};
+use crate::run::containers::container::Container;
+use crate::run::containers::directory::InMeta1;
+use crate::run::containers::event::ContainerOutcome as Outcome;
+use crate::run::containers::index;
+use crate::run::containers::persist::persist;
+use crate::run::containers::reference;
+use crate::run::containers::state::{Containers, Handle, Known};
+use crate::run::engine::pause;
+use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Hindrance, Retention};
-use crate::run::state::{Handle, pause};
 
 /// The outcome of an operation that ends early is its error.
 pub(super) type Attempt<T> = Result<T, Outcome>;
@@ -28,16 +27,20 @@ pub(super) struct Subject<'a> {
 }
 
 impl Subject<'_> {
-    pub(super) fn replicas(&self) -> Replicas {
+    pub(super) fn directory(&self) -> InMeta1 {
+        InMeta1::new(self.handle, self.id)
+    }
+
+    fn replicas(&self) -> Replicas<Containers> {
         Replicas { handle: self.handle.copy(), id: DatabaseId::Container(self.id) }
     }
 
     pub(super) fn known(&self) -> Known {
-        self.handle.with(|state| state.containers.reference(self.id).clone())
+        self.handle.with(|state| state.own.reference(self.id).clone())
     }
 
     pub(super) fn is_dry(&self) -> bool {
-        self.handle.with(|state| state.containers.is_dry)
+        self.handle.with(|state| state.own.is_dry)
     }
 
     /// The outcome if the directory has no services for the container.
@@ -56,7 +59,7 @@ impl Subject<'_> {
 
     /// The same, even if they were read a moment ago.
     pub(super) async fn read_again(&self) -> Attempt<()> {
-        self.handle.with(|state| state.containers.reference(self.id).read = None);
+        self.handle.with(|state| state.own.reference(self.id).read = None);
         self.refresh().await
     }
 
@@ -117,9 +120,8 @@ impl Subject<'_> {
         // A client may be creating or deleting it.
         self.handle.sleep(pause(3)).await;
         self.read_again().await?;
-        let (replicas, all) =
-            (self.replicas(), self.handle.with(|it| &it.containers.services | row));
-        let holders = persist(self.handle, || all_files(&replicas, &all)).await?.held;
+        let (replicas, all) = (self.replicas(), self.handle.with(|it| &it.own.services | row));
+        let holders = persist(self.handle, || replicas.all_files(&all)).await?.held;
         Ok(match self.row()? {
             now if now.is_empty() => self.gone(),
             now if now != *row => Hindrance::Foreign.into(),

@@ -59,7 +59,7 @@ fn check_decisions(step: usize) {
     });
     assert_eq!(requests.len(), 4, "{requests:?}");
     // These worlds are examined, and none has a slave whose version hides other peers.
-    situations.extend(["Unexamined", "Twin"].map(str::to_owned));
+    situations.extend(["Unexamined", "SameVersionOtherPeers"].map(str::to_owned));
     let rows = include_str!("../mod.rs").lines().filter_map(|line| line.strip_prefix("//! | `"));
     let documented: BTreeSet<_> =
         rows.map(|row| row.split('`').next().unwrap().to_owned()).collect();

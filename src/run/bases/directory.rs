@@ -1,0 +1,111 @@
+//! A base, as its job finds it in meta0.
+
+use super::meta0;
+use super::state::{Bases, Handle, State, WaitingLink};
+use crate::cluster::Base;
+use crate::plan::Peers;
+use crate::proxy::DatabaseId;
+use crate::run::database::Memory;
+use crate::run::database::permit::Link;
+use crate::run::job::{Directory, Entry, Replicas};
+use crate::run::report::Hindrance;
+
+pub(super) struct InMeta0 {
+    replicas: Replicas<Bases>,
+    base: Base,
+}
+
+impl InMeta0 {
+    pub(super) fn new(handle: &Handle, base: Base) -> Self {
+        Self { replicas: Replicas { handle: handle.copy(), id: DatabaseId::Base(base) }, base }
+    }
+}
+
+impl Directory for InMeta0 {
+    type Own = Bases;
+
+    const IS_LAZY: bool = true;
+
+    fn replicas(&self) -> &Replicas<Bases> {
+        &self.replicas
+    }
+
+    fn row(&self) -> Peers {
+        self.replicas.handle.with(|state| state.row(self.base))
+    }
+
+    async fn look(&self, memory: &mut Memory) -> Result<Entry, Hindrance> {
+        let handle = &self.replicas.handle;
+        let row = handle.with(|state| state.known_row(self.base));
+        let is_new = |row: &&Peers| !row.is_empty() && memory.confirmed.as_ref() != Some(row);
+        if let Some(row) = row.known().filter(is_new) {
+            confirm(&self.replicas, row).await?;
+            memory.confirmed = Some(row.clone());
+        }
+        Ok(Entry { row, silent: handle.with(|state| state.own.meta0.silent.clone()) })
+    }
+
+    /// Waits for the next link, which the main task sends for all bases that wait.
+    async fn link(&self, permit: Link) -> Result<(), Hindrance> {
+        let handle = &self.replicas.handle;
+        handle.lock(|exchange, state| {
+            let jobs = &mut state.own.jobs;
+            if jobs.links.is_empty() {
+                jobs.first_link = exchange.now;
+            }
+            jobs.links.push(WaitingLink { task: handle.task, base: self.base, permit });
+            jobs.last_event = exchange.now;
+        });
+        handle.until(|_, state| state.own.jobs.linked.remove(&handle.task)).await
+    }
+
+    fn kept(&self) -> Peers {
+        self.replicas.handle.with(|state| state.own.masterless.kept(self.base))
+    }
+
+    async fn keep(&self, services: &Peers) -> Result<(), Hindrance> {
+        let handle = &self.replicas.handle;
+        let property = handle.with(|state| state.own.masterless.add_kept(self.base, services));
+        meta0::record(handle, [property].into()).await
+    }
+
+    fn settle(&self) {
+        self.replicas.handle.with(|state| state.own.masterless.settle(self.base));
+    }
+
+    fn announced(&self) -> Peers {
+        self.replicas.handle.with(|state| state.own.masterless.earlier_receivers())
+    }
+
+    fn may_abandon(&self) -> bool {
+        self.replicas.handle.with(|state| state.may_abandon(self.base))
+    }
+
+    fn is_readable(state: &State) -> bool {
+        state.own.meta0.is_known
+    }
+
+    fn is_renewing(state: &State) -> bool {
+        state.is_renewal_due()
+    }
+}
+
+/// Fails unless the proxy has the same row. A meta0 caches its list apart from the single rows, and
+/// can serve an old one although its file is up to date.
+async fn confirm(replicas: &Replicas<Bases>, row: &Peers) -> Result<(), Hindrance> {
+    // The proxy asks each service of the row, so only a link can stand in while one hangs.
+    let is_renewed = replicas.handle.with(|state| {
+        let is_renewed = state.own.meta0.is_renewed && !state.own.meta0.is_doubted;
+        (state.own.may_link && !state.services.hanging.is_disjoint(row)).then_some(is_renewed)
+    });
+    let is_confirmed = match is_renewed {
+        Some(is_renewed) => is_renewed,
+        None => replicas.row().await? == *row,
+    };
+    if is_confirmed {
+        return Ok(());
+    }
+    replicas.handle.with(|state| state.own.meta0.is_doubted = true);
+    let message = "the proxy doesn't confirm the services that meta0 lists for the base";
+    Err(Hindrance::Failed { message: message.to_owned() })
+}

@@ -1,0 +1,138 @@
+//! What the tasks of a run on bases share: the mapping, the state of meta0, and the jobs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::masterless::Masterless;
+use crate::cluster::{Base, Digits};
+use crate::mapping::PrefixMapping;
+use crate::plan::Peers;
+use crate::run::database::Fact;
+use crate::run::database::permit::Link;
+use crate::run::engine;
+use crate::run::job::Outcome;
+use crate::run::mark::RunMark;
+use crate::run::report::{Audit, Hindrance, Preview};
+
+pub(super) type State = engine::State<Bases>;
+pub(super) type Handle = engine::Handle<Bases>;
+
+pub(super) struct Bases {
+    /// The mapping that meta0 listed last.
+    pub(super) mapping: PrefixMapping,
+    pub(super) meta0: Meta0,
+    pub(super) masterless: Masterless,
+    pub(super) jobs: Jobs,
+    /// Whether the run carries out a plan.
+    pub(super) may_link: bool,
+    /// Whether a proxy can make one particular service load its bases.
+    pub(super) has_direct_loads: bool,
+    /// The preview, until the caller takes it.
+    pub(super) preview: Option<Preview>,
+    pub(super) is_confirmed: bool,
+    /// The bases that the preview has named as restored or starting empty, ascending. Without a
+    /// preview, any base may be.
+    pub(super) abandoned: Option<Vec<Base>>,
+    /// What an audit has found so far.
+    pub(super) audit: Audit,
+}
+
+/// What a run knows of the meta0 services.
+#[derive(Default)]
+pub(super) struct Meta0 {
+    /// The time at which they were asked for the mapping.
+    pub(super) listed: Duration,
+    /// Whether they were up to date then, and have not failed since.
+    pub(super) is_known: bool,
+    /// Those that have named each other as peers.
+    pub(super) peers: Peers,
+    /// One that did not answer the latest comparison.
+    pub(super) silent: Option<String>,
+    /// Whether a proxy has contradicted the mapping.
+    pub(super) is_doubted: bool,
+    /// Whether each has dropped its cached list for a link, and has not been stale since.
+    pub(super) is_renewed: bool,
+    /// The mark of a run that they have shown last, and the time to renew that of this run.
+    pub(super) mark: Option<RunMark>,
+    pub(super) renew_mark_at: Duration,
+}
+
+/// The jobs that are under way, and the results of the others.
+#[derive(Default)]
+pub(super) struct Jobs {
+    pub(super) active: BTreeSet<Base>,
+    /// The jobs that wait for the next link, and the time since which the first one waits.
+    pub(super) links: Vec<WaitingLink>,
+    pub(super) first_link: Duration,
+    /// The results of links, by task.
+    pub(super) linked: BTreeMap<usize, Result<(), Hindrance>>,
+    /// The time at which a task last began, ended, or began to wait for a link.
+    pub(super) last_event: Duration,
+    /// For each base that the run has linked, the number of changes that its replicas were seen with.
+    pub(super) made: BTreeMap<Base, usize>,
+    /// The bases that are not as planned, or have old copies.
+    pub(super) outcomes: BTreeMap<Base, Outcome>,
+}
+
+/// The part of a link for one base, and the task that waits for it.
+pub(super) struct WaitingLink {
+    pub(super) task: usize,
+    pub(super) base: Base,
+    pub(super) permit: Link,
+}
+
+impl Bases {
+    pub(super) fn new(digits: Digits) -> Self {
+        Self {
+            mapping: PrefixMapping::new(digits),
+            meta0: Meta0::default(),
+            masterless: Masterless::default(),
+            jobs: Jobs::default(),
+            may_link: false,
+            has_direct_loads: true,
+            preview: None,
+            is_confirmed: false,
+            abandoned: None,
+            audit: Audit::default(),
+        }
+    }
+}
+
+impl State {
+    /// The services that meta0 names for a base.
+    pub(super) fn row(&self, base: Base) -> Peers {
+        self.own.mapping.services_of(base).map(str::to_owned).collect()
+    }
+
+    /// The same, if meta0 is known to be up to date.
+    pub(super) fn known_row(&self, base: Base) -> Fact<Peers> {
+        if self.own.meta0.is_known { Fact::Known(self.row(base)) } else { Fact::Unknown }
+    }
+
+    /// Records a mapping from meta0 services that are up to date.
+    pub(super) fn set_mapping(&mut self, mapping: PrefixMapping, asked: Duration) {
+        (self.own.mapping, self.own.meta0.listed, self.own.meta0.is_known) = (mapping, asked, true);
+        self.late.note_list(asked);
+    }
+
+    /// Whether jobs wait for the mapping to be read, since a late request has ended.
+    pub(super) fn is_list_due(&self, now: Duration) -> bool {
+        self.own.meta0.is_known && self.progress.waiting > 0 && self.late.is_list_due(now)
+    }
+
+    /// Whether the main task has to renew the list of meta0. An audit sends no link for this.
+    pub(super) const fn is_renewal_due(&self) -> bool {
+        self.own.meta0.is_doubted && self.own.may_link && self.report.failure.is_none()
+    }
+
+    pub(super) fn may_abandon(&self, base: Base) -> bool {
+        self.own.abandoned.as_ref().is_none_or(|bases| bases.binary_search(&base).is_ok())
+    }
+}
+
+/// Shows the caller a preview, and waits until it goes on.
+pub(super) async fn confirm(handle: &Handle, preview: Preview) {
+    handle.with(|state| state.own.preview = Some(preview));
+    handle.until(|_, state| state.own.preview.is_none().then_some(())).await;
+    handle.with(|state| state.own.is_confirmed = true);
+}

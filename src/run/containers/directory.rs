@@ -1,0 +1,77 @@
+//! A container, as its job finds it in meta1.
+
+use super::reference;
+use super::state::{Containers, Handle};
+use crate::plan::Peers;
+use crate::proxy::{ContainerId, DatabaseId};
+use crate::run::database::permit::Link;
+use crate::run::database::{Fact, Memory};
+use crate::run::engine::pause;
+use crate::run::job::{Directory, Entry, Replicas};
+use crate::run::report::Hindrance;
+
+pub(super) struct InMeta1 {
+    replicas: Replicas<Containers>,
+    id: ContainerId,
+}
+
+impl InMeta1 {
+    pub(super) fn new(handle: &Handle, id: ContainerId) -> Self {
+        Self { replicas: Replicas { handle: handle.copy(), id: DatabaseId::Container(id) }, id }
+    }
+
+    /// Waits for a flush of the proxies if the row is new and has one service. Returns whether it did.
+    /// A single peer takes writes without an election, so clients must reach no other.
+    async fn flush_single(&self) -> bool {
+        let (handle, id, row) = (&self.replicas.handle, self.id, self.row());
+        let must_wait = handle.with(|state| {
+            let is_new = state.own.reference(id).flushed_row != row;
+            is_new && row.len() == 1 && state.own.flushed.is_some()
+        });
+        if must_wait {
+            let seen = Some(handle.now());
+            while handle.with(|state| state.own.flushed <= seen) {
+                handle.with(|state| state.needs_flush = true);
+                handle.sleep(pause(2)).await;
+            }
+        }
+        handle.with(|state| state.own.reference(id).flushed_row = row);
+        must_wait
+    }
+}
+
+impl Directory for InMeta1 {
+    type Own = Containers;
+
+    const IS_LAZY: bool = false;
+
+    fn replicas(&self) -> &Replicas<Containers> {
+        &self.replicas
+    }
+
+    fn row(&self) -> Peers {
+        self.replicas.handle.with(|state| state.own.reference(self.id).row())
+    }
+
+    async fn look(&self, _: &mut Memory) -> Result<Entry, Hindrance> {
+        let (handle, id) = (&self.replicas.handle, self.id);
+        reference::refresh(handle, id).await?;
+        while self.flush_single().await {
+            reference::refresh(handle, id).await?;
+        }
+        let silent = handle.with(|state| state.own.reference(id).silent_meta1.clone());
+        Ok(Entry { row: Fact::Known(self.row()), silent })
+    }
+
+    async fn link(&self, permit: Link) -> Result<(), Hindrance> {
+        reference::link(&self.replicas.handle, self.id, permit).await
+    }
+
+    fn kept(&self) -> Peers {
+        self.replicas.handle.with(|state| state.own.reference(self.id).kept.clone())
+    }
+
+    async fn keep(&self, services: &Peers) -> Result<(), Hindrance> {
+        reference::keep(&self.replicas.handle, self.id, services).await
+    }
+}

@@ -1,0 +1,123 @@
+//! The checks of proxies and services that every run makes before its first change.
+
+use super::state::{Handle, pause};
+use crate::plan::Peers;
+use crate::proxy::status::{AVOIDED, BAD_REQUEST, is_hanging, is_silence};
+use crate::proxy::{Answer, Request};
+use crate::run::report::RunError;
+
+/// The number of times that a check is sent if it fails.
+pub(in crate::run) const ATTEMPTS: u32 = 3;
+
+/// Whether an answer says nothing about its request. It can be the page of a load balancer.
+fn is_inconclusive(answer: &Answer) -> bool {
+    !answer.is_from_proxy() || matches!(answer, Answer::Error { status: 500.., .. })
+}
+
+/// Sends a request to one proxy, and again if the answer is inconclusive.
+pub(in crate::run) async fn ask<O: Send>(
+    handle: &Handle<O>,
+    proxy: usize,
+    request: &Request,
+) -> Answer {
+    let mut failures = 0;
+    loop {
+        let answer = handle.send_to(proxy, request.clone()).await;
+        failures += 1;
+        if failures == ATTEMPTS || !is_inconclusive(&answer) {
+            return answer;
+        }
+        handle.sleep(pause(failures)).await;
+    }
+}
+
+/// Checks the replication and the version of each service that answers. Records and returns the
+/// others, and those of them for which the proxy has waited.
+pub(in crate::run) async fn check_services<O: Send>(
+    handle: &Handle<O>,
+    services: &Peers,
+) -> Result<(Peers, Vec<String>), RunError> {
+    let info = |service: &String| Request::Info { service: service.clone() };
+    let answers = handle.send_all(services.iter().map(|it| (Some(0), info(it))).collect()).await;
+    let (mut down, mut awaited) = (Peers::new(), Vec::new());
+    for (service, mut answer) in services.iter().cloned().zip(answers) {
+        if is_inconclusive(&answer) && !is_down(&answer) {
+            answer = ask(handle, 0, &info(&service)).await;
+        }
+        let version = match answer {
+            Answer::Info { replication: Some(mode), .. } if mode == "NONE" => {
+                return Err(RunError::NoReplication { service });
+            }
+            Answer::Info { replication: Some(_), version: Some(version) } => version,
+            Answer::Info { replication: Some(_), version: None } => {
+                read_version(handle, &service).await?
+            }
+            answer if is_down(&answer) => {
+                if answer.error().is_some_and(is_hanging) {
+                    handle.with(|state| state.services.hanging.insert(service.clone()));
+                }
+                if answer.error().is_some_and(|it| is_hanging(it) && it != AVOIDED) {
+                    awaited.push(service.clone());
+                }
+                down.insert(service);
+                continue;
+            }
+            answer => return Err(RunError::proxy(0, &info(&service), &answer)),
+        };
+        if is_old(&version) {
+            return Err(RunError::OldVersion { service, version });
+        }
+        handle.with(|state| {
+            state.services.lack_vacuum |= matches!(numbers(&version)[..], [4, _, ..]);
+        });
+    }
+    handle.lock(|exchange, state| state.set_dead(down.clone(), exchange.now));
+    Ok((down, awaited))
+}
+
+/// Whether a proxy says that it can't reach a service.
+fn is_down(answer: &Answer) -> bool {
+    let Answer::Error { status, message } = answer else { return false };
+    // A name that is no address gets one of the other two answers.
+    let is_unreachable =
+        is_silence(*status) || *status == BAD_REQUEST || message.contains("client creation");
+    is_unreachable && answer.is_from_proxy()
+}
+
+async fn read_version<O: Send>(handle: &Handle<O>, service: &str) -> Result<String, RunError> {
+    let request = Request::Version { service: service.to_owned() };
+    match ask(handle, 0, &request).await {
+        Answer::Info { version: Some(version), .. } => Ok(version),
+        answer => Err(RunError::proxy(0, &request, &answer)),
+    }
+}
+
+fn numbers(version: &str) -> Vec<u32> {
+    let number = version.rsplit('/').next().unwrap_or(version).trim_start_matches('v');
+    number.split(['.', '-']).map_while(|part| part.parse().ok()).collect()
+}
+
+/// Whether a version is certainly too old. It is a release such as `5.2.2`, or a branch such as
+/// `master/5.2`. The branch of 4.8.0 is `master/4.7`, so only the keys of the mapping tell there.
+fn is_old(version: &str) -> bool {
+    matches!(
+        numbers(version)[..],
+        [..=3, _, ..] | [4, ..=6, ..] | [4, 7, _, ..] | [5, ..=1, ..] | [5, 2, ..=2, ..]
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_old;
+
+    #[test]
+    fn only_versions_with_swapped_keys_are_old() {
+        for version in ["3.3.1", "master/4.2", "4.7.1", "5.0.0.0b1", "v5.1.0", "5.2.2-1"] {
+            assert!(is_old(version), "{version}");
+        }
+        for version in ["master/4.7", "4.8.0", "master/5.2", "5.2.3", "5.10.0", "6.0.0", "", "git"]
+        {
+            assert!(!is_old(version), "{version}");
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! What every run needs, on bases as on containers: tasks that send requests and wait, the services
+//! that don't answer, and the requests that may still take effect.
+
+pub(super) mod checks;
+mod exchange;
+pub(super) mod flush;
+pub(super) mod hanging;
+mod late;
+mod machine;
+mod state;
+
+pub use exchange::Call;
+pub(super) use exchange::{MAIN, Sent, Task};
+pub(super) use late::Wait;
+pub(super) use machine::{Ending, Machine};
+pub(super) use state::{GRACE, Handle, State, pause};

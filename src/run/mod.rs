@@ -1,0 +1,21 @@
+//! Carries out a plan on a running namespace, without I/O.
+//!
+//! A [`Run`] says which requests to send, and takes their answers. The
+//! [guide](crate::guide::carrying_out) has a complete program.
+
+mod bases;
+pub(crate) mod containers;
+mod database;
+mod engine;
+mod job;
+mod mark;
+mod options;
+mod report;
+
+pub use bases::{Next, Run};
+pub use engine::Call;
+pub use mark::RunMark;
+pub use options::RunOptions;
+pub use report::{
+    Audit, Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
+};

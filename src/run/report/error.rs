@@ -1,0 +1,120 @@
+//! The reasons why a run doesn't begin.
+
+use super::hindrance::Hindrance;
+use crate::cluster::{Base, Digits};
+use crate::proxy::{Answer, Request};
+use crate::run::mark::RunMark;
+use crate::util::{Shown, first_few, plural};
+
+/// The versions of OpenIO SDS with which a run works.
+const SUPPORTED: &str = "use OpenIO SDS 4.8, 5.2.3 or a later release of these, or 6 or later";
+
+/// The reason why a run did not begin. It has changed nothing.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum RunError {
+    /// A proxy doesn't answer, or doesn't serve the namespace.
+    #[error("proxy {proxy}: {}", Shown(.message))]
+    Proxy {
+        /// The proxy, counted from 0.
+        proxy: usize,
+        /// The request, and its answer.
+        message: String,
+    },
+    /// The namespace has other digits than the plan.
+    #[error(
+        "the plan has {}, but ns.meta1_digits is {}",
+        plural(.plan.get().into(), "digit"),
+        Shown(.namespace)
+    )]
+    OtherDigits {
+        /// The digits of the plan.
+        plan: Digits,
+        /// The setting `ns.meta1_digits` of the proxy.
+        namespace: String,
+    },
+    /// A service doesn't replicate its bases.
+    #[error("{} does not replicate its bases: it needs ZooKeeper", Shown(.service))]
+    NoReplication {
+        /// The service.
+        service: String,
+    },
+    /// A service is older than the supported versions.
+    #[error("{} runs version {}: {SUPPORTED}", Shown(.service), Shown(.version))]
+    OldVersion {
+        /// The service.
+        service: String,
+        /// Its version.
+        version: String,
+    },
+    /// The proxy lists the prefix `ABCD` as `CDAB`, as versions before 4.8.0 and 5.2.3 do.
+    #[error("meta0_list has swapped keys, so the plan names the wrong bases: {SUPPORTED}")]
+    SwappedKeys,
+    /// The mapping is not that of the plan at any point.
+    #[error("the plan does not fit the mapping: {}", misfit(.foreign))]
+    OtherMapping {
+        /// The bases of the plan that are in none of its states, ascending. If there are none,
+        /// other replicas have changed.
+        foreign: Vec<Base>,
+    },
+    /// The mapping doesn't fit the plan, but some meta0 services may serve an old one.
+    #[error("meta0 is out of date on {}", first_few(.services.iter().map(|it| Shown(it)), 4))]
+    StaleMeta0 {
+        /// These services.
+        services: Vec<String>,
+    },
+    /// The plan doesn't have the wave.
+    #[error("the plan has only {}", plural(*.waves as u64, "wave"))]
+    NoSuchWave {
+        /// The number of waves of the plan.
+        waves: usize,
+    },
+    /// Another wave has to come first.
+    #[error("wave {}, counted from 1, has to come first", .wave.saturating_add(1))]
+    WaveOrder {
+        /// This wave, counted from 0.
+        wave: usize,
+    },
+    /// Another run is under way.
+    #[error("another run is under way: {mark}")]
+    Running {
+        /// Its mark.
+        mark: RunMark,
+    },
+    /// The plan names another namespace than the options.
+    #[error("the plan is for the namespace {}, not {}", Shown(.plan), Shown(.namespace))]
+    OtherNamespace {
+        /// The namespace of the plan.
+        plan: String,
+        /// The namespace of the options.
+        namespace: String,
+    },
+    /// The namespace doesn't know a service that an [`Operation`](crate::meta2::Operation) names.
+    #[error("the conscience lists no meta2 service {}", Shown(.service))]
+    NoSuchService {
+        /// The service.
+        service: String,
+    },
+    /// An [`Operation`](crate::meta2::Operation) needs the index of a service, and can't use it.
+    #[error("{} has no usable index: {}", Shown(.service), Shown(.reason))]
+    NoIndex {
+        /// The service.
+        service: String,
+        /// The reason.
+        reason: String,
+    },
+}
+
+impl RunError {
+    pub(in crate::run) fn proxy(proxy: usize, request: &Request, answer: &Answer) -> Self {
+        Self::Proxy { proxy, message: Hindrance::failed(request, answer).to_string() }
+    }
+}
+
+fn misfit(foreign: &[Base]) -> String {
+    if foreign.is_empty() {
+        return "replicas outside the plan have changed".to_owned();
+    }
+    let first = first_few(foreign.iter().map(|base| base.first_prefix()), 4);
+    format!("somebody else changed {} of the plan ({first})", plural(foreign.len() as u64, "base"))
+}

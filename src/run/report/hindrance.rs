@@ -1,0 +1,140 @@
+//! The reasons why a base or a container is stuck.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use crate::plan::WithoutSteps;
+use crate::proxy::Request;
+use crate::util::Shown;
+
+/// The reason why a base is stuck. Prints as a sentence about the base. [`Run`](crate::Run) has an
+/// example.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Hindrance {
+    /// A service that the change needs doesn't answer.
+    Down {
+        /// The service.
+        service: String,
+    },
+    /// Too few replicas are up, before or after the change.
+    NoQuorum,
+    /// Enough replicas are up, but they elect no master with the right peers.
+    NoMaster,
+    /// A copy doesn't reach the version of the master.
+    Behind {
+        /// The service that has the copy.
+        service: String,
+    },
+    /// A copy took longer than the proxy allows, and did not arrive.
+    SlowCopy {
+        /// The receiver.
+        service: String,
+    },
+    /// A copy would overwrite one that is [kept](crate::RunOptions::remove_kept).
+    Kept {
+        /// The receiver.
+        service: String,
+    },
+    /// No replica is up, and the plan doesn't say that the base starts empty.
+    Dead,
+    /// The base was to start empty, but one of its replicas is up again.
+    Returned,
+    /// The base started empty, and none of its old services has a copy to return to.
+    NoOldCopy,
+    /// A service that was to have a new address still has the base at the old one.
+    OldAddress {
+        /// The old address.
+        service: String,
+    },
+    /// The base would lose its last replica, which meta0 doesn't allow.
+    LastReplica,
+    /// Somebody else has changed the base.
+    Foreign,
+    /// The base has other peers than the mapping, as in the middle of a plan.
+    OtherPeers,
+    /// A request failed each time.
+    Failed {
+        /// The request, and its last answer.
+        message: String,
+    },
+    /// A request has had no answer, and may still take effect.
+    Unanswered {
+        /// The request.
+        request: String,
+    },
+    /// Only services outside the mapping have a file of the base. No option removes these files.
+    Stranded,
+    /// The base has a single replica, and OpenIO can't move it safely while clients write: see
+    /// [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    SingleReplica,
+    /// The base started empty. While it returns to its old copies, the request of a client can
+    /// overwrite them: see [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    ClientsRunning,
+    /// No service that is up has a file of the container.
+    NoFile,
+}
+
+impl Hindrance {
+    pub(in crate::run) fn failed(request: &Request, answer: impl fmt::Display) -> Self {
+        Self::Failed { message: format!("{} failed: {answer}", request.action()) }
+    }
+}
+
+impl From<WithoutSteps> for Hindrance {
+    fn from(reason: WithoutSteps) -> Self {
+        match reason {
+            WithoutSteps::Down { service } | WithoutSteps::PeerDown { service } => {
+                Self::Down { service }
+            }
+            WithoutSteps::NoElection => Self::NoQuorum,
+            WithoutSteps::LastReplica => Self::LastReplica,
+        }
+    }
+}
+
+impl fmt::Display for Hindrance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Down { service } => write!(f, "{} is down", Shown(service)),
+            Self::NoQuorum => f.write_str("too few replicas are up"),
+            Self::NoMaster => f.write_str("the replicas elect no master with the right peers"),
+            Self::Behind { service } => {
+                write!(f, "the copy on {} stays behind the master", Shown(service))
+            }
+            Self::SlowCopy { service } => write!(
+                f,
+                "the copy to {} took longer than proxy.outgoing.timeout.common allows",
+                Shown(service)
+            ),
+            Self::Kept { service } => {
+                write!(f, "the old copy on {} may have data that the base lacks", Shown(service))
+            }
+            Self::Dead => f.write_str("no replica is up"),
+            Self::Returned => f.write_str("the plan starts the base empty, but a replica is up"),
+            Self::NoOldCopy => f.write_str("no old service has a copy to return to"),
+            Self::OldAddress { service } => {
+                write!(f, "the old address {} still has the base", Shown(service))
+            }
+            Self::LastReplica => f.write_str("meta0 can't remove the last replica of a base"),
+            Self::Foreign => f.write_str("somebody else changed the mapping there"),
+            Self::OtherPeers => f.write_str("the replicas have other peers than the mapping"),
+            Self::Failed { message } => Shown(message).fmt(f),
+            Self::Unanswered { request } => {
+                write!(f, "{} has had no answer, and may still take effect", Shown(request))
+            }
+            Self::Stranded => {
+                f.write_str("only services outside the mapping have a file of the base")
+            }
+            Self::SingleReplica => f.write_str(
+                "this version of OpenIO can lose writes while it moves a single replica",
+            ),
+            Self::NoFile => f.write_str("no service that is up has a file"),
+            Self::ClientsRunning => {
+                f.write_str("a client can make the old services lose their data on the way back")
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! What a run is about to do, and what an audit has found.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use crate::cluster::Base;
+use crate::run::mark::RunMark;
+
+/// What a [`Run`](crate::Run), which has an example, is about to do. Bases are ascending.
+///
+/// Prints as the number of changes, and a line for each [risk](Preview::has_risks). Serializes as an
+/// object with its fields.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Preview {
+    /// The number of changes to make.
+    pub changes: usize,
+    /// The number of changes of the plan that the mapping already shows.
+    pub done_before: usize,
+    /// The services of the plan that don't answer.
+    pub down: Vec<String>,
+    /// Those of them that hang, although the conscience doesn't list them as down. OpenIO then makes
+    /// each write to their bases wait, also those of the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hanging: Vec<String>,
+    /// The bases without a quorum. Each is restored from a replica that may lack the latest writes.
+    pub restored: Vec<Base>,
+    /// The dead bases that start empty.
+    pub starting_empty: Vec<Base>,
+    /// The bases that return to the data that they had before they started empty. They do so only
+    /// with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    pub returning: Vec<Base>,
+    /// The bases that can't change unless services return.
+    pub blocked: Vec<Base>,
+    /// The bases that somebody else has changed. They stay as they are.
+    pub foreign: Vec<Base>,
+    /// The bases with a single replica that OpenIO 4 can't move safely while clients write. They
+    /// move only with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub single: Vec<Base>,
+    /// The meta0 services that may serve an old mapping. The rest of the preview may then be out of
+    /// date too. If you go on, the run first brings them up to date, or gives up.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stale_meta0: Vec<String>,
+    /// The reason why the meta0 services could not be compared. If you go on, the run tries again,
+    /// and changes nothing until it has succeeded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub meta0_failure: Option<String>,
+    /// The mark of a run that is under way, or was interrupted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mark: Option<RunMark>,
+    /// The result of [`Run::audit`](crate::Run::audit). The changes are then the bases to repair.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
+}
+
+/// How the files on the services differ from the mapping. Bases are ascending.
+///
+/// Prints as one line. [`Run::audit`](crate::Run::audit) has an example.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Audit {
+    /// The number of bases in the mapping.
+    pub bases: usize,
+    /// For each service, the bases whose file it lacks although another of their services has one.
+    pub missing: BTreeMap<String, Vec<Base>>,
+    /// For each service, the bases of which it has a file although the mapping doesn't name it.
+    pub stray: BTreeMap<String, Vec<Base>>,
+    /// The bases with missing files, of which no majority of the services was seen with one.
+    pub endangered: Vec<Base>,
+    /// The bases that have only stray files. A repair leaves them alone.
+    pub stranded: Vec<Base>,
+    /// The bases without any file. A base gets its files with its first container.
+    pub unused: Vec<Base>,
+    /// The bases of which some service did not answer. Also those without a file, if the others could
+    /// not be read to tell whether these are destroyed.
+    pub unseen: Vec<Base>,
+    /// The bases without any file, if the others have so many containers that these can't all be
+    /// unused. [`Audit::unused`] is empty then.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub destroyed: Vec<Base>,
+}
+
+impl Audit {
+    /// The bases with a missing or a stray file, ascending.
+    #[must_use]
+    pub fn differing(&self) -> Vec<Base> {
+        let mut bases: Vec<_> =
+            self.missing.values().chain(self.stray.values()).flatten().copied().collect();
+        bases.sort_unstable();
+        bases.dedup();
+        bases
+    }
+}

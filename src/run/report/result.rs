@@ -1,0 +1,108 @@
+//! How far a run has come, and what it has left.
+
+use serde::Serialize;
+
+use super::hindrance::Hindrance;
+use crate::cluster::Base;
+
+/// How far a [`Run`](crate::Run), which has an example, has come.
+///
+/// Prints as one line. Serializes as an object with its fields.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct RunProgress {
+    /// The number of changes to make.
+    pub changes: usize,
+    /// The number of those that have begun.
+    pub begun: usize,
+    /// The number of those that are done.
+    pub done: usize,
+    /// All work, in parts that take about the same time.
+    pub parts: usize,
+    /// The number of parts that are done or left out.
+    pub parts_done: usize,
+    /// The number of bases that wait, for about a minute, until a request without an answer can't
+    /// take effect. It can be one of an earlier run.
+    pub waiting: usize,
+}
+
+/// The result of a [`Run`](crate::Run), which has an example.
+///
+/// Prints as the number of changes, and a line for each problem and for old copies. Serializes as
+/// an object with its fields.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct RunReport {
+    /// The number of changes that the run made, and that the replicas were seen with.
+    pub done: usize,
+    /// The number of changes that it was to make, and did not.
+    pub left: usize,
+    /// Whether it ended before it had looked at all bases.
+    pub stopped: bool,
+    /// The reason why it gave up, if it did.
+    pub failure: Option<String>,
+    /// The bases that did not reach their planned state, ascending.
+    pub stuck: Vec<StuckBase>,
+    /// The files that may still be on services outside the mapping.
+    pub old_copies: Vec<OldCopies>,
+    /// The proxies that missed the last flush, counted from 0.
+    pub unflushed: Vec<usize>,
+    /// The number of copies that ran into the time-out of the proxy.
+    pub slow_copies: usize,
+}
+
+impl RunReport {
+    /// Whether every base has its planned services, and every proxy knows them. Old copies can be
+    /// left.
+    #[must_use]
+    pub const fn is_complete(&self) -> bool {
+        self.left == 0 && !self.stopped && !self.has_problems()
+    }
+
+    /// Whether anything went wrong. A stop on request is no problem.
+    #[must_use]
+    pub const fn has_problems(&self) -> bool {
+        self.failure.is_some() || !self.stuck.is_empty() || !self.unflushed.is_empty()
+    }
+}
+
+/// A base that a [`Run`](crate::Run), which has an example, could not bring to its planned state.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct StuckBase {
+    /// The base.
+    pub base: Base,
+    /// The reason.
+    pub reason: Hindrance,
+    /// Whether it is left in the middle of a change. Only a run of the same plan can end that.
+    pub half_changed: bool,
+    /// If it has no master: its services that hang, and those that have left it. A service that hung
+    /// can block the election until it is restarted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub restart: Vec<String>,
+}
+
+/// Old copies that a [`Run`](crate::Run), which has an example, left on one service for one reason.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct OldCopies {
+    /// The service.
+    pub service: String,
+    /// The reason.
+    pub reason: Retention,
+    /// The bases, ascending.
+    pub bases: Vec<Base>,
+}
+
+/// The reason why an old copy was not removed. [`Run`](crate::Run) has an example.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Retention {
+    /// Its service is down. A later run removes it.
+    Down,
+    /// A service that holds the base is down. A later run removes it.
+    PeerDown,
+    /// It may have data that the base lacks: see [`RunOptions::remove_kept`](crate::RunOptions::remove_kept).
+    Kept,
+}
