@@ -295,6 +295,7 @@ mod tests {
     use super::*;
     use crate::cluster::{Level, Rules, Service, Topology};
     use crate::planner::tests::{caps_in, cluster, rules};
+    use crate::util::depth;
 
     /// The steps on services at these locations, which ascend. Higher numbers are unknown names.
     #[track_caller]
@@ -397,7 +398,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(2048))]
+        #![proptest_config(depth::config(2048))]
         #[test]
         fn no_step_undoes_the_gain_of_an_earlier_one(
             rules in rules(),

@@ -1,6 +1,8 @@
 //! Small tools that know nothing about clusters: typed indices, lists, and parts of messages and of
 //! JSON.
 
+#[cfg(test)]
+pub(crate) mod depth;
 mod index;
 mod json;
 mod lists;

@@ -15,6 +15,7 @@ use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
 
 use crate::bands::{self, Exact};
+use crate::depth;
 use crate::judge::{assert_valid_and_balanced, loads};
 use crate::notation;
 use crate::share::some_rules;
@@ -88,12 +89,7 @@ fn has_room(mapping: &PrefixMapping) -> bool {
 }
 
 fn config(cases: u32) -> ProptestConfig {
-    ProptestConfig {
-        cases,
-        failure_persistence: None,
-        max_global_rejects: 10 * cases,
-        ..ProptestConfig::default()
-    }
+    ProptestConfig { max_global_rejects: 10 * cases, ..depth::config(cases) }
 }
 
 proptest! {

@@ -220,7 +220,7 @@ fn both_verifiers_accept_honest_plans() {
     let refused = plans.filter(|(_, found)| found.is_err()).collect::<Vec<_>>();
     assert!(refused.is_empty(), "{refused:?}");
     let accepted = cases.compare(python());
-    assert!(accepted > 1_000, "{accepted}");
+    assert_if_deep!(accepted > 1_000, "{accepted}");
 }
 
 /// All ways to forge; the first two need a certificate.
@@ -242,7 +242,7 @@ fn both_verifiers_refuse_the_same_forged_plans() {
         });
     }
     let accepted = cases.compare(python());
-    assert!(accepted > 50 && accepted < cases.found.len() / 2, "{accepted}");
+    assert_if_deep!(accepted > 50 && accepted < cases.found.len() / 2, "{accepted}");
 }
 
 /// Likewise plans under limits, by a strategy, and of bases that lack room.

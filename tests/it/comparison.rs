@@ -40,7 +40,7 @@ fn an_answer_is_what_the_plans_are() {
         }
         compared += 1;
     });
-    assert!(compared > 500 && refused > 100, "{compared} compared, {refused} refused");
+    assert_if_deep!(compared > 500 && refused > 100, "{compared} compared, {refused} refused");
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn what_rules_make_sure_of_every_valid_mapping_has() {
             if sure == found { exact += 1 } else { more += 1 }
         }
     });
-    assert!(exact > 5_000 && more > 500, "{exact} exact, {more} with more");
+    assert_if_deep!(exact > 5_000 && more > 500, "{exact} exact, {more} with more");
 }
 
 #[test]

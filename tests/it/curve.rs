@@ -47,7 +47,7 @@ fn a_curve_is_proven_and_ends_where_the_whole_plan_does() {
             proven += 1;
         }
     });
-    assert!(proven > 4_000, "{proven}");
+    assert_if_deep!(proven > 4_000, "{proven}");
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn no_mapping_beats_a_curve() {
         }
         tried += 1;
     });
-    assert!(tried > 300, "{tried}");
+    assert_if_deep!(tried > 300, "{tried}");
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn before_any_move_as_many_are_misplaced_as_the_loads_say() {
         assert_eq!(curve.points()[0].misplaced(), misplaced);
         (tried, broken) = (tried + 1, broken + usize::from(curve.points()[0].to_mend() > 0));
     });
-    assert!(tried > 200 && broken > 80, "{tried}, {broken}");
+    assert_if_deep!(tried > 200 && broken > 80, "{tried}, {broken}");
 }
 
 /// Two bases are on one host each, and all loads are in their bands.

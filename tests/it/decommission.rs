@@ -125,7 +125,7 @@ fn the_loads_are_as_close_as_the_oracles() {
             }
         });
     }
-    assert!(planned > 1_000, "{planned}");
+    assert_if_deep!(planned > 1_000, "{planned}");
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn a_second_drain_never_refills_the_first() {
         assert_eq!(after.managed_bases(second).count(), 0);
         planned += u32::from(!plan.is_empty());
     });
-    assert!(planned > 200, "{planned}");
+    assert_if_deep!(planned > 200, "{planned}");
 }
 
 #[test]
@@ -249,7 +249,7 @@ fn strategies_choose_what_a_scan_of_all_services_does() {
             planned += usize::from(plan.is_ok_and(|plan| !plan.is_empty()));
         }
     });
-    assert!(planned > 1_000, "{planned}");
+    assert_if_deep!(planned > 1_000, "{planned}");
 }
 
 #[test]
@@ -309,7 +309,7 @@ fn a_choice_sees_who_leaves_who_stays_and_who_may_take() {
             assert!(taken.iter().all(|name| after.services_of(base).contains(&**name)), "{base}");
         }
     });
-    assert!(asked > 500, "{asked}");
+    assert_if_deep!(asked > 500, "{asked}");
 }
 
 #[test]

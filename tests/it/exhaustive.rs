@@ -293,7 +293,7 @@ mod tests {
             assert_eq!(moves, all.3);
             tried += 1;
         });
-        assert!(tried > 500, "{tried}");
+        assert_if_deep!(tried > 500, "{tried}");
     }
 
     #[test]
@@ -315,7 +315,7 @@ mod tests {
             assert!(least.overloads || found == all, "{found:?}, {all:?} by {restrictions:?}");
             tried += 1;
         });
-        assert!(tried > 300, "{tried}");
+        assert_if_deep!(tried > 300, "{tried}");
     }
 
     #[test]
@@ -364,7 +364,7 @@ mod tests {
             assert_eq!(found, all);
             tried += 1;
         });
-        assert!(tried > 500, "{tried}");
+        assert_if_deep!(tried > 500, "{tried}");
     }
 
     #[test]
@@ -381,6 +381,6 @@ mod tests {
             unsatisfiable += u32::from(!instance.is_satisfiable());
             assert!(mapping.num_bases() <= 16);
         });
-        assert!(unsatisfiable > 300, "{unsatisfiable}");
+        assert_if_deep!(unsatisfiable > 300, "{unsatisfiable}");
     }
 }

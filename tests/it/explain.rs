@@ -64,7 +64,7 @@ fn one_move_is_what_it_takes_to_force_a_base_there() {
             }
         }
     });
-    assert!(ones > 500 && more > 500, "{ones} and {more}");
+    assert_if_deep!(ones > 500 && more > 500, "{ones} and {more}");
 }
 
 /// How far each load is from its band, of services and of domains.
@@ -227,7 +227,7 @@ fn the_load_of_a_domain_is_that_of_a_check() {
             }
         }
     });
-    assert!(unavailable > 50, "{unavailable}");
+    assert_if_deep!(unavailable > 50, "{unavailable}");
 }
 
 #[test]

@@ -137,5 +137,5 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
         assert!(plan.is_minimal(), "{:?}", plan.lower_bound());
         plan.verify(mapping, whole).unwrap();
     });
-    assert!(broken > 10_000 && without_room > 200, "{broken} {without_room}");
+    assert_if_deep!(broken > 10_000 && without_room > 200, "{broken} {without_room}");
 }

@@ -11,6 +11,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::subsequence;
 
+use crate::depth;
 use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::{digits, topology};
 
@@ -238,7 +239,7 @@ fn rows() -> impl Strategy<Value = Vec<Vec<usize>>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(120))]
+    #![proptest_config(depth::config(120))]
 
     /// In a random mapping, the first losses that the search tries are seldom the worst. So a bound that
     /// is too low would hide it.

@@ -14,6 +14,7 @@ use proptest::prelude::*;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::Value;
 
+use crate::depth;
 use crate::mapping::matching;
 
 const D: Digits = Digits::MAX;
@@ -329,7 +330,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(2000))]
+    #![proptest_config(depth::config(2000))]
 
     #[test]
     fn key_order_and_case_make_no_difference(

@@ -2,6 +2,15 @@
 //! judges them.
 #![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
 
+/// Asserts how often a kind of case has occurred. A quick run has too few cases for that.
+macro_rules! assert_if_deep {
+    ($($assertion:tt)+) => {
+        if crate::depth::is_deep() {
+            assert!($($assertion)+);
+        }
+    };
+}
+
 mod architecture;
 mod attacks;
 mod bands;
@@ -16,6 +25,8 @@ mod clients;
 mod comparison;
 mod curve;
 mod decommission;
+#[path = "../../src/util/depth.rs"]
+mod depth;
 mod exhaustive;
 mod explain;
 mod fewest_broken;

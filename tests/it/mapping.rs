@@ -7,6 +7,7 @@ use meta0::{AssignError, Base, Digits, Prefix, PrefixMapping};
 use proptest::prelude::*;
 use proptest::string::{RegexGeneratorStrategy, string_regex};
 
+use crate::depth;
 use crate::notation::{self, mapping};
 
 const D: Digits = Digits::new(1).unwrap();
@@ -72,7 +73,7 @@ fn by_ref(rows: &[(Base, Vec<String>)]) -> impl Iterator<Item = (Base, &[String]
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(2000))]
+    #![proptest_config(depth::config(2000))]
 
     #[test]
     fn a_mapping_of_rows_is_that_of_assignments(rows in rows()) {
@@ -136,7 +137,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(depth::config(24))]
 
     #[test]
     fn serde_writes_what_meta0_takes(rows in rows(), of in 0..=2_u8) {

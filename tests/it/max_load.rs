@@ -42,7 +42,7 @@ fn shares_that_do_not_fit_name_the_smallest_maximum() {
             refused += 1;
         }
     });
-    assert!(refused > 20, "{refused}");
+    assert_if_deep!(refused > 20, "{refused}");
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
         });
         refused += 1;
     });
-    assert!(refused > 30, "{refused}");
+    assert_if_deep!(refused > 30, "{refused}");
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
             }
         }
     });
-    assert!(planned > 100 && refused > 30, "{planned} planned, {refused} refused");
+    assert_if_deep!(planned > 100 && refused > 30, "{planned} planned, {refused} refused");
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn a_limited_plan_keeps_the_maximum_loads_whatever_is_held() {
             }
         }
     });
-    assert!(planned > 1_000, "{planned}");
+    assert_if_deep!(planned > 1_000, "{planned}");
 }
 
 /// Without `a`, the shares fit under 6. But `b` is held and empty, so `c` and `d` need 8.

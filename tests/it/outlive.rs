@@ -48,7 +48,10 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
             found += 1;
         }
     });
-    assert!(found + excused > 1_000 && grown > 200, "{found} ways, {grown} with more services");
+    assert_if_deep!(
+        found + excused > 1_000 && grown > 200,
+        "{found} ways, {grown} with more services"
+    );
     assert!(excused < 150, "{excused}");
 }
 
@@ -147,7 +150,7 @@ fn no_number_of_replicas_is_cheaper_than_the_first_way() {
             tried += 1;
         }
     });
-    assert!(tried > 500 && raised > 100, "{tried}, {raised}");
+    assert_if_deep!(tried > 500 && raised > 100, "{tried}, {raised}");
 }
 
 #[test]

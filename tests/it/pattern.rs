@@ -4,6 +4,8 @@ use itertools::Itertools;
 use meta0::Location;
 use proptest::prelude::*;
 
+use crate::depth;
+
 #[track_caller]
 fn refusal(pattern: &str) -> String {
     let reason = Location::expand(pattern).map(|all| all.len()).unwrap_err().reason;
@@ -56,7 +58,7 @@ fn long_lists_and_large_clusters_are_expanded() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(20_000))]
+    #![proptest_config(depth::config(20_000))]
 
     #[test]
     fn no_pattern_panics(

@@ -137,7 +137,7 @@ fn bases_that_do_not_work_begin_before_all_others() {
             }
         }
     });
-    assert!(waited > 100, "{waited}");
+    assert_if_deep!(waited > 100, "{waited}");
 }
 
 /// The last replica of each base has to move too, but only after the first new copy.

@@ -8,6 +8,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Map, Value, json};
 
+use crate::depth;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, mapping, topology};
 
@@ -66,7 +67,7 @@ fn what_is_written_is_read_back() {
             read += 1;
         }
     });
-    assert!(read > 10_000, "{read}");
+    assert_if_deep!(read > 10_000, "{read}");
 }
 
 #[test]
@@ -141,7 +142,7 @@ fn keys_stand_in_their_order() {
             seen.extend(keys);
         }
     });
-    assert_eq!(seen.len(), order.len());
+    assert_if_deep!(seen.len() == order.len(), "{seen:?}");
 }
 
 #[test]
@@ -486,7 +487,7 @@ fn a_mutated_text_is_refused_or_read_and_nothing_else() {
     let text = rebalance().into_bytes();
     let mut rng = StdRng::seed_from_u64(1);
     let before = PrefixMapping::new(Digits::MAX);
-    for _ in 0..20_000 {
+    for _ in 0..depth::cases(20_000) {
         let mut text = text.clone();
         for _ in 0..rng.random_range(1..4) {
             let (at, from) = (rng.random_range(0..text.len()), rng.random_range(0..text.len()));

@@ -31,5 +31,5 @@ fn plans_from_a_prepared_mapping_are_the_same() {
             }
         }
     });
-    assert!(planned > 10_000, "{planned}");
+    assert_if_deep!(planned > 10_000, "{planned}");
 }

@@ -90,7 +90,7 @@ fn halves(
             }
         }
     });
-    assert!(seen > cases.into(), "{seen}");
+    assert_if_deep!(seen > cases.into(), "{seen}");
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn a_base_that_named_a_service_twice_is_told_after_each_wave() {
             }
         }
     });
-    assert!(seen > 1_000, "{seen}");
+    assert_if_deep!(seen > 1_000, "{seen}");
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn a_rebalance_holds_them_unless_they_are_drained_by_name() {
         }
         holding += u32::from(!held.is_empty());
     });
-    assert!(holding > 500, "{holding}");
+    assert_if_deep!(holding > 500, "{holding}");
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn a_decommission_gives_them_nothing() {
             planned += 1;
         }
     });
-    assert!(planned > 500, "{planned}");
+    assert_if_deep!(planned > 500, "{planned}");
 }
 
 #[test]

@@ -79,7 +79,7 @@ fn each_remedy_works_and_nothing_less_of_its_kind_does() {
             found += 1;
         }
     });
-    assert!(found > 1_000, "{found}");
+    assert_if_deep!(found > 1_000, "{found}");
 }
 
 #[test]

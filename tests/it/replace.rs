@@ -40,7 +40,7 @@ fn the_outcome_is_valid_and_balanced_and_no_base_is_worse_between() {
         planned += 1;
         minimal += u32::from(plan.is_minimal());
     });
-    assert!(planned > 2_000 && minimal > planned / 2, "{minimal} of {planned}");
+    assert_if_deep!(planned > 2_000 && minimal > planned / 2, "{minimal} of {planned}");
 }
 
 /// In base 0, `b` shares a host with `c`, which is down. So `b` takes the place of `c` there, not of `a`.
@@ -86,7 +86,7 @@ fn a_replacement_beside_held_services_is_what_it_says() {
         judge::assert_max_loads_kept(&instance.mapping, &after, &topology);
         planned += 1;
     });
-    assert!(planned > 1_000, "{planned}");
+    assert_if_deep!(planned > 1_000, "{planned}");
 }
 
 #[test]
@@ -174,7 +174,7 @@ fn only_the_replicas_of_old_services_move_on_request() {
         assert!(read.verify(&before, &topology).unwrap().is_minimal());
         planned += 1;
     });
-    assert!(planned > 1_000, "{planned}");
+    assert_if_deep!(planned > 1_000, "{planned}");
 }
 
 #[test]

@@ -85,7 +85,7 @@ fn hundreds_of_random_rounds_keep_every_guarantee() {
             }
         }
     });
-    assert!(played > 300 && refused > 0, "{played} played, {refused} refused");
+    assert_if_deep!(played > 300 && refused > 0, "{played} played, {refused} refused");
 }
 
 /// Six hosts in two racks, each base on three of them.

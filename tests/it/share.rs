@@ -5,6 +5,7 @@ use meta0::{Band, Digits, Level, Rules, Service, Shares, Topology};
 use proptest::prelude::*;
 
 use crate::bands::{self, Exact};
+use crate::depth;
 use crate::judge::cap;
 use crate::notation;
 use crate::vectors::{Vector, vectors};
@@ -78,7 +79,7 @@ fn assert_limits(topology: &Topology, shares: &Shares, digits: Digits, rules: Ru
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 1500, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(depth::config(1500))]
 
     #[test]
     fn progressive_filling_gives_the_same(

@@ -17,6 +17,7 @@ use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 
 use crate::bands::{self, Exact};
+use crate::depth;
 use crate::judge;
 use crate::oracle::{self, Least, Restrictions};
 
@@ -178,10 +179,8 @@ fn cases(most_held: usize) -> impl Strategy<Value = Case> {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 2500,
         rng_seed: RngSeed::Fixed(0),
-        failure_persistence: None,
-        ..ProptestConfig::default()
+        ..depth::config(2500)
     })]
 
     #[test]

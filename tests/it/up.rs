@@ -7,6 +7,7 @@ use itertools::Itertools;
 use meta0::{Base, CheckOptions, Digits, PrefixMapping, Service, Topology};
 use proptest::prelude::*;
 
+use crate::depth;
 use crate::instance::{Instance, Size, for_all, instances};
 
 /// How many services a base names, and how many of them are up.
@@ -39,7 +40,7 @@ fn bases_are_dead_or_without_quorum_by_a_recount() {
         assert_eq!(mapping.dead_bases(topology), dead);
         assert_eq!(mapping.bases_without_quorum(topology), without);
     });
-    assert!(found[0] > 100 && found[1] > 2 * found[0], "{found:?}");
+    assert_if_deep!(found[0] > 100 && found[1] > 2 * found[0], "{found:?}");
 }
 
 /// The fewest digits at which no base has prefixes that differ, each compared.
@@ -56,7 +57,7 @@ fn fewest_digits(mapping: &PrefixMapping) -> Digits {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(200))]
+    #![proptest_config(depth::config(200))]
 
     #[test]
     fn a_mapping_is_coarser_where_siblings_agree(

@@ -52,7 +52,7 @@ fn a_restricted_rebalance_is_what_it_says() {
         let plan = instance.mapping.rebalance(&instance.topology, &limited).unwrap();
         verified(&instance, &plan);
     });
-    assert!(compared > 3_000, "{compared}");
+    assert_if_deep!(compared > 3_000, "{compared}");
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn a_decommission_is_what_it_says() {
             assert_eq!(plan.certificate().is_some(), strategy == Strategy::Optimal);
         }
     });
-    assert!(compared > 3_000, "{compared}");
+    assert_if_deep!(compared > 3_000, "{compared}");
 }
 
 /// Where racks may hold two replicas of a base and do, two is what the planner has to

@@ -9,6 +9,9 @@
 
 mod args;
 mod commands;
+#[cfg(test)]
+#[path = "../../util/depth.rs"]
+mod depth;
 mod failure;
 mod help;
 mod hints;

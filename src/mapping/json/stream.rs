@@ -73,6 +73,7 @@ mod tests {
     use super::*;
     use crate::cluster::Digits;
     use crate::mapping::PrefixMapping;
+    use crate::util::depth;
 
     /// An input that returns at most this number of bytes at a time.
     struct Slow<'a>(Cursor<&'a [u8]>, usize);
@@ -129,7 +130,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(4000))]
+        #![proptest_config(depth::config(4000))]
 
         #[test]
         fn a_piece_of_any_size_makes_no_difference(

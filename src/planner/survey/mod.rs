@@ -178,6 +178,7 @@ mod tests {
     use crate::planner::Task;
     use crate::proof::{Goal, Role};
     use crate::util::Id;
+    use crate::util::depth;
 
     /// The number of services that may receive a replica of a base beside `held`.
     fn room(caps: &Caps, held: &[Place]) -> usize {
@@ -253,7 +254,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(1024))]
+        #![proptest_config(depth::config(1024))]
         #[test]
         fn a_survey_agrees_with_a_naive_one(instance in instance()) {
             let Instance { topology, mapping, .. } = &instance;

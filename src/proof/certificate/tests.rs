@@ -10,6 +10,7 @@ use super::*;
 use crate::placement::Band;
 use crate::planner::tests::{Instance, capped, cluster, instance};
 use crate::util::Place;
+use crate::util::depth;
 
 const PLACES: usize = 9;
 
@@ -113,7 +114,7 @@ fn prices() -> impl Strategy<Value = Vec<i64>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(2048))]
+    #![proptest_config(depth::config(2048))]
     #[test]
     fn savings_give_the_same_minimum_as_the_greedy_choice(
         instance in instance(),

@@ -106,8 +106,8 @@ fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it
             by_loads += usize::from(it.to_string().contains("without making a load worse"));
         }
     });
-    assert!(all > 2_000 && exact * 100 >= all * 99, "{exact} of {all}");
-    assert!(by_loads > 10, "{by_loads}");
+    assert_if_deep!(all > 2_000 && exact * 100 >= all * 99, "{exact} of {all}");
+    assert_if_deep!(by_loads > 10, "{by_loads}");
 }
 
 /// Four bases have two replicas on one host. The loads are in their bands, so each repair takes a
@@ -165,5 +165,5 @@ fn holding_a_base_that_needs_no_move_changes_no_count() {
         budget(&instance, &holding);
         compared += 1;
     });
-    assert!(compared > 200, "{compared}");
+    assert_if_deep!(compared > 200, "{compared}");
 }

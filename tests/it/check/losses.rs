@@ -67,7 +67,7 @@ fn rules_that_tolerate_losses_make_mappings_that_do() {
             made += 1;
         }
     });
-    assert!(made > 200, "{made}");
+    assert_if_deep!(made > 200, "{made}");
 }
 
 /// No larger cap will do for one loss: a base with one replica more in a domain stops with it.

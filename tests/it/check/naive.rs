@@ -13,6 +13,7 @@ use rand::rngs::StdRng;
 use rand::seq::index::sample;
 
 use crate::bands::{Bands, cut};
+use crate::depth;
 
 use crate::instance::{Size, for_all, instances};
 use crate::judge::{Caps, Standing};
@@ -270,7 +271,7 @@ fn row() -> impl Strategy<Value = (Vec<u16>, i32)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 2000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(depth::config(2000))]
 
     #[test]
     fn agrees_with_the_plain_check(

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::{answer, complaint, folder_with, meta0};
+use crate::depth;
 use crate::notation::{digits, filled, topology};
 
 /// Whether every base keeps its quorum whichever domain of a level is lost, were all services up.
@@ -29,7 +30,7 @@ fn service(site: usize, host: usize) -> Service {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(depth::config(48))]
 
     /// Three replicas on three sites; then services join, one goes down, and nobody gives the rules.
     #[test]

@@ -104,5 +104,5 @@ fn text_and_json_and_status_agree() {
             }
         }
     });
-    assert!(verdicts.len() > 5, "{verdicts:?}");
+    assert_if_deep!(verdicts.len() > 5, "{verdicts:?}");
 }

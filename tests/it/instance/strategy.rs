@@ -12,10 +12,11 @@ use proptest::test_runner::{TestError, TestRunner};
 
 use super::draw::Draw;
 use super::{Instance, Size};
+use crate::depth;
 use crate::notation;
 
 /// Runs a test on instances, and panics with the smallest one that fails. The test also gets a seed
-/// for its own choices.
+/// for its own choices. `cases` is their number in a deep run.
 #[track_caller]
 #[expect(clippy::needless_pass_by_value, reason = "it uses up the seeds")]
 pub(crate) fn for_all(cases: u32, instances: Instances, test: impl FnMut(Instance, u64)) {
@@ -29,8 +30,7 @@ pub(super) fn run(
     instances: &Instances,
     test: impl FnMut(Instance, u64),
 ) -> Result<(), TestError<Box<Case>>> {
-    let config = ProptestConfig::with_cases(cases);
-    let config = ProptestConfig { failure_persistence: None, max_shrink_iters: 5000, ..config };
+    let config = ProptestConfig { max_shrink_iters: 5000, ..depth::config(cases) };
     let test = RefCell::new(test);
     TestRunner::new(config).run(instances, |case| {
         test.borrow_mut()(case.instance, case.seed);

@@ -31,7 +31,7 @@ fn every_kind_of_fault_comes_up() {
         "unavailable",
         "unknown",
     ];
-    assert!(found.iter().eq(&kinds), "{found:?}");
+    assert_if_deep!(found.iter().eq(&kinds), "{found:?}");
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn spread_named_caps_and_maximum_loads_come_up_and_bind() {
         counts[1] += usize::from(shares(topology) != shares(&unnamed));
         counts[2] += usize::from(shares(topology) != shares(&unlimited));
     });
-    assert!(counts.into_iter().all(|count| count >= 3), "{counts:?}");
+    assert_if_deep!(counts.into_iter().all(|count| count >= 3), "{counts:?}");
 }
 
 #[test]

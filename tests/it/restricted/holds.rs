@@ -25,7 +25,7 @@ fn held_and_drained_services_cost_what_the_oracle_says() {
         let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
         compared += u32::from(costs_what_the_oracle_says(&instance, &options, restrictions));
     });
-    assert!(compared > 1_500, "{compared}");
+    assert_if_deep!(compared > 1_500, "{compared}");
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn held_bases_cost_what_the_oracle_says() {
         let restrictions = Restrictions { held, drained, held_bases: &held_bases };
         compared += u32::from(costs_what_the_oracle_says(&instance, &options, restrictions));
     });
-    assert!(compared > 1_500, "{compared}");
+    assert_if_deep!(compared > 1_500, "{compared}");
 }
 
 #[test]

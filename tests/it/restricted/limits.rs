@@ -30,7 +30,7 @@ fn most_moves_at_once_are_kept_to_and_nearly_all_are_made() {
             }
         }
     });
-    assert!(made * 1000 >= allowed * 995, "{made} of {allowed}");
+    assert_if_deep!(made * 1000 >= allowed * 995, "{made} of {allowed}");
 }
 
 #[test]
@@ -86,8 +86,8 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             }
         }
     });
-    assert!(large > 24, "{large}");
-    assert!(exceptions == 1 || std::env::var_os("META0_SEED").is_some());
+    assert_if_deep!(large > 24, "{large}");
+    assert_if_deep!(exceptions == 1 || std::env::var_os("META0_SEED").is_some());
 }
 
 /// In these clusters, an early path takes a domain out of its band, and no later one corrects this.

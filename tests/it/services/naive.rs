@@ -7,6 +7,8 @@ use meta0::{Location, MissingLocation, Service, ServiceList, ServiceListError, r
 use proptest::prelude::*;
 use serde_json::{Map, Value};
 
+use crate::depth;
+
 /// All that a list says.
 #[derive(Debug, Default, PartialEq)]
 struct Naive {
@@ -251,7 +253,7 @@ fn entry() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(20_000))]
+    #![proptest_config(depth::config(20_000))]
 
     #[test]
     fn fields_are_read_as_they_pass(

@@ -361,7 +361,7 @@ fn forge(forgery: Forgery) -> (usize, usize) {
             accepted += 1;
         }
     });
-    assert!(all > 500, "{all}");
+    assert_if_deep!(all > 500, "{all}");
     (accepted, all)
 }
 
@@ -389,7 +389,7 @@ fn what_is_not_true_is_never_verified() {
     for (place, (forgery, is_always_a_lie)) in FORGERIES.into_iter().enumerate() {
         let (accepted, all) = forge(forgery);
         assert!(!is_always_a_lie || accepted == 0, "{place}: {accepted} of {all}");
-        assert!(accepted < all, "{place}: {accepted} of {all}");
+        assert_if_deep!(accepted < all, "{place}: {accepted} of {all}");
     }
 }
 
@@ -398,7 +398,7 @@ fn what_is_not_true_is_never_verified() {
 #[test]
 fn changes_in_another_order_are_refused_where_a_base_is_worse_off_between() {
     let (accepted, all) = forge(other_waves);
-    assert!(accepted > 0 && accepted < all, "{accepted} of {all}");
+    assert_if_deep!(accepted > 0 && accepted < all, "{accepted} of {all}");
 }
 
 /// Two bases exchange a replica each at the end, so that loads stay as they are.
@@ -443,7 +443,7 @@ fn a_plan_two_moves_too_long_is_refused() {
         assert!(it.verify().is_none());
         forged += 1;
     });
-    assert!(forged > 2_000 && valid > 300, "{valid} of {forged}");
+    assert_if_deep!(forged > 2_000 && valid > 300, "{valid} of {forged}");
 }
 
 /// A plan for a mapping in which a dead name is taken for a service.
@@ -473,5 +473,5 @@ fn a_name_is_not_what_a_plan_says_that_it_is() {
         assert!(plan.verify(&instance.mapping, &instance.topology).is_err());
         forged += 1;
     });
-    assert!(forged > 500, "{forged}");
+    assert_if_deep!(forged > 500, "{forged}");
 }

@@ -278,6 +278,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::depth;
 
     fn found(text: &str) -> String {
         recognize(text).map(|mistake| mistake.what).unwrap_or_default()
@@ -347,7 +348,7 @@ mod tests {
     ];
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(20_000))]
+        #![proptest_config(depth::config(20_000))]
 
         #[test]
         fn no_object_and_no_array_is_taken_for_anything_else(
