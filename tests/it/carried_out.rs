@@ -35,6 +35,7 @@ use self::operator::Operator;
 use self::schedule::{Schedule, State, dead, drains, schedules};
 use self::tally::Tally;
 use self::watch::Excuse;
+use crate::depth;
 use crate::namespace::{Flaw, ForkKind};
 
 /// Panics with the trace if a schedule breaks a guarantee.
@@ -86,7 +87,8 @@ fn runner(cases: u32, part: usize) -> TestRunner {
     })
 }
 
-/// The guarantees hold for random schedules, and few of these need excuses.
+/// The guarantees hold for random schedules, and few of these need excuses. A deep run plays
+/// `cases` schedules.
 #[track_caller]
 fn holds(cases: u32, bounds: fn(Excuse) -> u32, schedules: impl Strategy<Value = Schedule>) {
     let tally = RefCell::new(Tally::default());
@@ -95,7 +97,8 @@ fn holds(cases: u32, bounds: fn(Excuse) -> u32, schedules: impl Strategy<Value =
         tally.borrow_mut().add(&played);
         played.verdict.map_err(|breach| TestCaseError::fail(breach.rule))
     };
-    match runner(number_in("META0_SCHEDULES").unwrap_or(cases), 0).run(&schedules, test) {
+    let cases = number_in("META0_SCHEDULES").unwrap_or_else(|| depth::cases(cases));
+    match runner(cases, 0).run(&schedules, test) {
         Ok(()) => tally.borrow().assert_within(bounds),
         Err(TestError::Fail(reason, schedule)) => {
             // If the run panics again, the message below still names the schedule.

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::RngSeed;
 
+use crate::depth;
 use crate::namespace::{Faults, Namespace, Release, Request, Settings};
 use crate::notation::{digits, filled};
 
@@ -76,10 +77,8 @@ fn a_base_without_files_is_destroyed_if_all_others_have_many_containers() {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 1000,
         rng_seed: RngSeed::Fixed(0),
-        failure_persistence: None,
-        ..ProptestConfig::default()
+        ..depth::config(1000)
     })]
 
     #[test]

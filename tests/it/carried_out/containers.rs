@@ -12,6 +12,7 @@ use super::examples::options;
 use super::player::Player;
 use super::schedule::{Drain, Incident, Schedule, Shape};
 use super::stage::{Stage, Subject};
+use crate::depth;
 use crate::namespace::{Namespace, RDIRS, Request, Set, container_url};
 use crate::notation::digits;
 
@@ -339,7 +340,7 @@ fn a_service_whose_old_file_is_being_removed_receives_no_copy() {
 
 #[test]
 fn a_stale_replica_of_the_base_hides_no_service_of_a_container() {
-    for seed in 0..20 {
+    for seed in 0..depth::pick(4, 20) {
         let mut player = player(1);
         player.stage.namespace.drop_a_push(1);
         let path = &format!("/v3.0/NS/reference/force?cid={}&type=meta2&replace=1", base(0).cid());
@@ -357,7 +358,7 @@ fn a_stale_replica_of_the_base_hides_no_service_of_a_container() {
 
 #[test]
 fn a_stop_at_any_request_reports_no_repair_that_was_not_made() {
-    for requests in 0..60 {
+    for requests in (0..60).step_by(depth::pick(7, 1)) {
         let mut player = player(2);
         let namespace = &mut player.stage.namespace;
         send(namespace, "copy", base(0), r#"{"from":"a:1","to":"d:1"}"#);

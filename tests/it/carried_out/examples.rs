@@ -12,6 +12,7 @@ use super::judge::{self, Way};
 use super::player::{Outcome, Player};
 use super::schedule::{Incident, Schedule, Shape, State};
 use super::stage::{ADDRESSES, Stage, topology};
+use crate::depth;
 use crate::namespace::{Faults, Namespace, PROXIES, Release, Set, Settings};
 use crate::notation::filled;
 
@@ -125,7 +126,7 @@ fn a_namespace_without_replication_is_refused() {
 fn an_error_page_passes_no_check() {
     let old = Settings { release: Release::V5_2_2, ..Settings::default() };
     for settings in [Settings { has_replication: false, ..Settings::default() }, old] {
-        for (first, pages) in (0..20).cartesian_product(1..5) {
+        for (first, pages) in (0..20).cartesian_product(1..5).step_by(depth::pick(7, 1)) {
             let gaps = std::iter::once(first).chain([1; 4]).take(pages);
             let incidents = gaps.map(|gap| (gap, Incident::PageInstead(502))).collect_vec();
             let outcome = moving("12: b c d", settings).play(&options(), &incidents);
@@ -255,7 +256,7 @@ fn a_plan_made_from_the_empty_list_of_a_damaged_meta0_is_refused() {
 
 #[test]
 fn a_run_that_is_asked_to_stop_leaves_no_base_half_changed() {
-    for requests in 0..100 {
+    for requests in (0..100).step_by(depth::pick(13, 1)) {
         let mut player = moving("12: b c d | 34: b c e | 56: b c f", Settings::default());
         player.play(&options().batch(1), &[(requests, Incident::Stop)]).unwrap().unwrap().unwrap();
         let Stage { namespace, subjects, .. } = &mut player.stage;

@@ -5,6 +5,7 @@ use itertools::{Itertools, iproduct};
 
 use super::schedule::{Incident, Leg, Past, Schedule, Scope, Sequel, Shape, State};
 use super::tally::Tally;
+use crate::depth;
 use crate::namespace::Release;
 
 /// One base with three replicas moves, while a client writes before each request.
@@ -31,10 +32,14 @@ fn leg(incidents: &[(usize, Incident)]) -> Leg {
     Leg { incidents: incidents.to_vec(), ..Leg::default() }
 }
 
+/// A quick run plays about four schedules, at equal distances.
 #[track_caller]
 fn assert_all_hold(schedules: impl Iterator<Item = Schedule>) {
     let schedules = schedules.collect_vec();
-    let tally = Tally::of_parts(schedules.len(), |part, play| drop(play(&schedules[part])));
+    // An odd step doesn't always meet the same one of two alternating values.
+    let step = depth::pick((schedules.len() / 4) | 1, 1);
+    let schedules = schedules.iter().step_by(step).collect_vec();
+    let tally = Tally::of_parts(schedules.len(), |part, play| drop(play(schedules[part])));
     // Each restoration needs its excuse.
     tally.assert_within(|excuse| if excuse.is_flaw() { 0 } else { 1000 });
 }

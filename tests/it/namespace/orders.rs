@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::{Faults, Namespace, Release, Reply, Request, Settings};
+use crate::depth;
 use crate::notation::{base, digits, filled, mapping};
 
 /// A namespace whose base 00 is on `a`, `b` and `c`, and has three writes. Each letter of a text
@@ -167,10 +168,8 @@ fn calm() -> impl Strategy<Value = Settings> {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 64,
-        failure_persistence: None,
         rng_seed: prop::test_runner::RngSeed::Fixed(0),
-        ..ProptestConfig::default()
+        ..depth::config(64)
     })]
 
     #[test]

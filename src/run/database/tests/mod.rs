@@ -12,6 +12,10 @@ use super::situation::situation;
 use super::{Action, decide};
 use crate::cluster::Digits;
 use crate::proxy::{DatabaseId, Request};
+use crate::util::depth;
+
+/// The largest step between worlds at which the sample has each kind of case.
+const DEEP_STEP: usize = 211;
 
 /// Panics unless the request of an action meets its condition. Returns its route, if it needs a permit.
 fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
@@ -46,7 +50,8 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
     Some(request.action())
 }
 
-/// Judges the decision in every `step`th world. Each request and each situation has to occur.
+/// Judges the decision in every `step`th world. Each request and each situation has to occur,
+/// unless the sample is that of a quick run.
 fn check_decisions(step: usize) {
     let (mut requests, mut situations) = (BTreeSet::new(), BTreeSet::new());
     for_each_world(step, |world| {
@@ -57,6 +62,9 @@ fn check_decisions(step: usize) {
         let situation = format!("{:?}", situation(&facts, &goal, &peers(world.row)));
         situations.insert(situation.split('(').next().unwrap().to_owned());
     });
+    if step > DEEP_STEP {
+        return;
+    }
     assert_eq!(requests.len(), 4, "{requests:?}");
     // These worlds are examined, and none has a slave whose version hides other peers.
     situations.extend(["Unexamined", "SameVersionOtherPeers"].map(str::to_owned));
@@ -93,17 +101,17 @@ fn check_permits(step: usize) {
         grant(10, StorePeers::after_link(facts, goal).map(Action::StorePeers));
         grant(11, StorePeers::back_to_data(facts, goal).map(Action::StorePeers));
     });
-    assert!(!granted.contains(&0), "{granted:?}");
+    assert!(step > DEEP_STEP || !granted.contains(&0), "{granted:?}");
 }
 
 #[test]
 fn decisions_meet_the_conditions() {
-    check_decisions(101);
+    check_decisions(depth::pick(10_007, 101));
 }
 
 #[test]
 fn permits_meet_the_conditions() {
-    check_permits(211);
+    check_permits(depth::pick(20_011, DEEP_STEP));
 }
 
 #[test]
