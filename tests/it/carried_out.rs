@@ -55,24 +55,36 @@ fn number_in(variable: &str) -> Option<u32> {
     env::var(variable).ok().map(|text| text.parse().expect("a number"))
 }
 
-/// The bounds of the excuses, in schedules of 1,000, where services only restart. A base with few
-/// replicas can then lack its quorum when a run begins.
-fn with_restarts(excuse: Excuse) -> u32 {
+/// How many of a million schedules need each excuse, as `a_million_schedules_lose_nothing` measures it.
+fn measured(excuse: Excuse) -> u32 {
     match excuse {
-        Excuse::Fork(ForkKind::Restored) | Excuse::Flaw(_) => 3,
-        Excuse::Fork(ForkKind::StartedEmpty | ForkKind::WayBack) => 0,
+        Excuse::Fork(ForkKind::Restored) => 2_875,
+        Excuse::Fork(ForkKind::StartedEmpty) => 28_691,
+        Excuse::Fork(ForkKind::WayBack) => 7_214,
+        Excuse::Flaw(Flaw::RolledBack) => 710,
+        Excuse::Flaw(Flaw::ReturnedPeer) => 35,
+        // The million has none, but `rare.rs` has such a schedule.
+        Excuse::Flaw(Flaw::StaleRow) => 1,
     }
 }
 
-/// The bounds where services are dead.
-fn with_deaths(excuse: Excuse) -> u32 {
-    match excuse {
-        Excuse::Fork(ForkKind::Restored) => 40,
-        Excuse::Fork(ForkKind::StartedEmpty) => 200,
-        Excuse::Fork(ForkKind::WayBack) => 70,
-        Excuse::Flaw(Flaw::RolledBack | Flaw::StaleRow) => 3,
-        Excuse::Flaw(Flaw::ReturnedPeer) => 10,
-    }
+/// Bounds the excuses where services only restart.
+fn with_restarts(tally: &Tally) {
+    tally.assert_near(|excuse| match excuse {
+        // A base with few replicas can lack its quorum when a run begins.
+        Excuse::Fork(ForkKind::Restored) => 700,
+        Excuse::Fork(ForkKind::StartedEmpty | ForkKind::WayBack) => 0,
+        Excuse::Flaw(_) => measured(excuse),
+    });
+}
+
+/// Bounds the excuses where services are dead. These schedules are a fifth of the million, and have
+/// almost all of its forks.
+fn with_deaths(tally: &Tally) {
+    tally.assert_near(|excuse| match excuse {
+        Excuse::Fork(_) | Excuse::Flaw(Flaw::ReturnedPeer) => 5 * measured(excuse),
+        Excuse::Flaw(Flaw::RolledBack | Flaw::StaleRow) => measured(excuse),
+    });
 }
 
 /// `part` tells apart the runners of one seed.
@@ -90,7 +102,7 @@ fn runner(cases: u32, part: usize) -> TestRunner {
 /// The guarantees hold for random schedules, and few of these need excuses. A deep run plays
 /// `cases` schedules.
 #[track_caller]
-fn holds(cases: u32, bounds: fn(Excuse) -> u32, schedules: impl Strategy<Value = Schedule>) {
+fn holds(cases: u32, assert_bounds: fn(&Tally), schedules: impl Strategy<Value = Schedule>) {
     let tally = RefCell::new(Tally::default());
     let test = |schedule| {
         let played = tally::play(&schedule);
@@ -99,7 +111,7 @@ fn holds(cases: u32, bounds: fn(Excuse) -> u32, schedules: impl Strategy<Value =
     };
     let cases = number_in("META0_SCHEDULES").unwrap_or_else(|| depth::cases(cases));
     match runner(cases, 0).run(&schedules, test) {
-        Ok(()) => tally.borrow().assert_within(bounds),
+        Ok(()) => assert_bounds(&tally.borrow()),
         Err(TestError::Fail(reason, schedule)) => {
             // If the run panics again, the message below still names the schedule.
             drop(panic::catch_unwind(|| assert_holds(&schedule)));
@@ -178,8 +190,8 @@ fn containers_with_dead_services() -> impl Strategy<Value = Schedule> {
 }
 
 /// No container continues without a majority of its peers.
-fn without_forks(excuse: Excuse) -> u32 {
-    if excuse.is_flaw() { 3 } else { 0 }
+fn without_forks(tally: &Tally) {
+    tally.assert_within(|excuse| if excuse.is_flaw() { 3 } else { 0 });
 }
 
 #[test]
@@ -218,15 +230,14 @@ fn a_million_schedules_lose_nothing() {
             1 => halfway(),
         ]
     });
-    // A fifth of the schedules has dead services.
-    tally.assert_within(|excuse| with_restarts(excuse).max(with_deaths(excuse) / 5));
+    tally.assert_near(measured);
 }
 
 #[test]
 #[ignore = "takes many minutes"]
 fn many_schedules_of_containers_lose_nothing() {
     let all = || prop_oneof![3 => healthy_containers(), 1 => containers_with_dead_services()];
-    play_many(100_000, all).assert_within(without_forks);
+    without_forks(&play_many(100_000, all));
 }
 
 #[test]

@@ -95,10 +95,31 @@ impl Tally {
     /// No schedule has failed. Of 1,000 schedules, at most `most` need each excuse.
     #[track_caller]
     pub(super) fn assert_within(&self, most: impl Fn(Excuse) -> u32) {
+        let schedules = u64::from(self.schedules);
+        self.assert_at_most(|excuse| (u64::from(most(excuse)) * schedules).div_ceil(1000));
+    }
+
+    /// No schedule has failed. Each excuse is at most three standard deviations above its `rate`,
+    /// which is in schedules of a million. One schedule may need any excuse whose rate is not 0.
+    #[track_caller]
+    pub(super) fn assert_near(&self, rate: impl Fn(Excuse) -> u32) {
+        const MILLION: u64 = 1_000_000;
+        self.assert_at_most(|excuse| {
+            // Both are in millionths. The variance of a count of rare events equals its mean.
+            let mean = u64::from(rate(excuse)) * u64::from(self.schedules);
+            let deviation = mean.isqrt() * MILLION.isqrt();
+            ((mean + 3 * deviation + MILLION / 2) / MILLION).max(mean.min(1))
+        });
+    }
+
+    #[track_caller]
+    fn assert_at_most(&self, allowed: impl Fn(Excuse) -> u64) {
         assert!(self.failures.is_empty(), "{self}");
         for (excuse, excused) in &self.excuses {
-            let allowed = (u64::from(most(*excuse)) * u64::from(self.schedules)).div_ceil(1000);
-            assert!(u64::from(excused.schedules) <= allowed, "too many {excuse:?}: {self}");
+            assert!(
+                u64::from(excused.schedules) <= allowed(*excuse),
+                "too many {excuse:?}: {self}"
+            );
         }
     }
 
