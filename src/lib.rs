@@ -3,22 +3,35 @@
 //!
 //! # Example
 //!
-//! How many moves does it take to drain the rack `gra1.r03`?
-//!
 //! ```
-//! use meta0::{Digits, MinDist, MissingLocation, PrefixMapping, RebalanceOptions, Rules, Topology};
+//! use meta0::{BootstrapOptions, CheckOptions, DecommissionOptions, RebalanceOptions};
+//! use meta0::{Digits, Level, Location, PrefixMapping, Rules, Service, Topology};
 //!
 //! fn main() -> Result<(), Box<dyn std::error::Error>> {
-//!     let services = std::fs::read("fixtures/services-1000-some-ids.conscience.json")?;
-//!     let topology = Topology::new(meta0::read_services(services, MissingLocation::Refuse)?)?;
-//!     let json = std::fs::read("fixtures/mapping-1000-too-close.digits3.json")?;
-//!     let mapping = PrefixMapping::from_json(json, Digits::try_from(3)?)?;
-//!     let options = RebalanceOptions::new(Rules::new(3)?.min_dist(MinDist::SITE)).drain(["gra1.r03"]);
-//!     assert_eq!(mapping.mistakes(&topology, &options), []);
+//!     let cluster = |pattern| -> Result<Topology, Box<dyn std::error::Error>> {
+//!         let services = Location::expand(pattern)?.into_iter().zip(1..);
+//!         Ok(Topology::new(services.map(|(at, n)| Service::new(format!("10.0.0.{n}:6110"), at)))?)
+//!     };
 //!
-//!     let plan = mapping.rebalance(&topology, &options)?;
-//!     assert_eq!((plan.moves(), plan.is_minimal()), (860, true));
-//!     assert!(plan.safety(&mapping, &topology, &options)?.is_kept());
+//!     // 65,536 bases with 3 replicas. Each keeps its quorum if one rack fails.
+//!     let rules = Rules::new(3)?.level(Level::Rack).degradation(1)?;
+//!     let three_racks = cluster("rack{1..3}.host{1..4}.disk")?;
+//!     let mapping = PrefixMapping::bootstrap(&three_racks, Digits::MAX, &BootstrapOptions::new(rules))?;
+//!     assert!(mapping.check(&three_racks, &CheckOptions::new(rules)).is_clean());
+//!
+//!     // A fourth rack joins, and gets a quarter of the replicas.
+//!     let four_racks = cluster("rack{1..4}.host{1..4}.disk")?;
+//!     let plan = mapping.rebalance(&four_racks, &RebalanceOptions::new(rules))?;
+//!     assert_eq!((plan.moves(), plan.is_minimal()), (49_152, true));
+//!     let mapping = mapping.apply(&plan)?;
+//!
+//!     // One service leaves, and nothing else moves.
+//!     let plan = mapping.decommission(&four_racks, ["10.0.0.1:6110"], &DecommissionOptions::new(rules))?;
+//!     assert_eq!(plan.moves(), 12_288);
+//!
+//!     // The JSON that `meta0_force` takes.
+//!     let json = mapping.apply(&plan)?.to_json();
+//!     assert!(json.starts_with(r#"{"0000":["10.0.0."#));
 //!     Ok(())
 //! }
 //! ```

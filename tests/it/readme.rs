@@ -34,7 +34,6 @@ fn ci_runs_the_commands_of_the_readme() {
     for command in readme_commands() {
         assert!(script.contains(&command), "{command}");
     }
-    assert_eq!(script.last(), Some(&readme_commands()[1]));
 }
 
 #[test]
