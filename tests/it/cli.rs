@@ -15,6 +15,8 @@ mod guidance;
 mod help;
 #[cfg(unix)]
 mod hints;
+#[cfg(all(feature = "tls", target_os = "linux"))]
+mod https;
 mod ids;
 mod input;
 mod json_errors;

@@ -107,9 +107,16 @@ impl Namespace {
         let reasons: Vec<_> =
             self.silent.iter().map(|it| format!("{}: {}", it.proxy, it.reason)).collect();
         let name = escaped(&self.name);
+        let hint = if reasons.iter().any(|it| it.contains("invalid peer certificate")) {
+            "the certificate has to name this host, and this machine has to trust its issuer. On \
+             Linux, SSL_CERT_FILE can name a file with the trusted certificates"
+                .to_owned()
+        } else {
+            format!("check that this is a proxy of the namespace {name}")
+        };
         Failure::new(format!("can't read the {what} of {name}: {}", reasons.join("; ")))
             .of_kind(Kind::Input)
-            .hint(format!("check that this is a proxy of the namespace {name}"))
+            .hint(hint)
     }
 
     /// The list of services. With `has_stats`, it has their statistics, such as `stat.space`.
