@@ -37,12 +37,14 @@ fn budget(instance: &Instance, plan: &Plan) -> Budget {
 }
 
 /// Quorums that come first, or loads that must not get worse, may leave more bases invalid than a curve
-/// says. Loads can only explain what the plan leaves too.
+/// says. Returns whether the loads are the reason. The budget then has to state this assumption, and
+/// the caller bounds how often it does. `within_loads` judges such bounds by trying every plan.
 #[track_caller]
-fn assert_least_to_mend(budget: &Budget, of_curve: usize) {
-    let least = budget.least_to_mend();
-    let has_reason = budget.to_revive_before() > 0 || least <= budget.to_mend();
-    assert!(least == of_curve || has_reason && least > of_curve, "{of_curve}: {budget:?}");
+fn assert_least_to_mend(budget: &Budget, of_curve: usize) -> bool {
+    assert!(budget.least_to_mend() >= of_curve, "{of_curve}: {budget:?}");
+    let is_by_loads = budget.least_to_mend() > of_curve && budget.to_revive_before() == 0;
+    assert!(!is_by_loads || budget.to_string().contains("a load worse"), "{of_curve}: {budget:?}");
+    is_by_loads
 }
 
 /// Whether some loads are no further from their bands than those of an instance.
@@ -90,13 +92,14 @@ fn no_plan_beats_a_budget_and_hardly_any_that_makes_nothing_worse_does() {
 #[test]
 fn a_budget_buys_what_the_curve_says() {
     let (mut all, mut best, mut to_revive, mut revived) = (0, 0, 0, 0);
+    let mut by_loads = 0;
     for_all(600, satisfiable(Size::SMALL).every(4, Size::MIDDLE), |instance, _| {
         let Instance { topology, mapping, .. } = &instance;
         let curve = mapping.rebalance_curve(topology, &options(&instance)).unwrap();
         for most in (0..curve.moves()).step_by(1 + curve.moves() / 7) {
             let budget = budget(&instance, &plan(&instance, most));
             let at = curve.after(most);
-            assert_least_to_mend(&budget, at.to_mend());
+            by_loads += usize::from(assert_least_to_mend(&budget, at.to_mend()));
             if budget.to_mend() == 0 {
                 assert_eq!(budget.least_misplaced(), at.misplaced(), "{most}");
             } else if budget.to_mend() == at.to_mend() {
@@ -112,6 +115,8 @@ fn a_budget_buys_what_the_curve_says() {
             }
         }
     });
+    // A deep run has 46 of 2,657.
+    assert!(by_loads <= 55, "{by_loads} of {all}");
     assert_if_deep!(all > 2_000 && best * 100 >= all * 85, "{best} of {all}");
     assert_if_deep!(to_revive > 200 && revived * 100 >= to_revive * 99, "{revived} of {to_revive}");
 }
@@ -172,6 +177,7 @@ fn the_best_move_is_not_made_where_it_makes_something_worse() {
 #[test]
 fn what_a_forged_budget_proves_is_true() {
     let (mut accepted, mut refused) = (0, 0);
+    let mut by_loads = 0;
     for_all(400, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         let honest = plan(&instance, 1 + instance.picks.max_moves % 9);
@@ -194,12 +200,14 @@ fn what_a_forged_budget_proves_is_true() {
             let Some(budget) = verified.budget().filter(|_| !is_held) else { continue };
             let best = mapping.rebalance_curve(topology, options).unwrap().after(budget.moves());
             assert!(plan.moves() <= budget.moves());
-            assert_least_to_mend(budget, best.to_mend());
+            by_loads += usize::from(assert_least_to_mend(budget, best.to_mend()));
             let is_true = best.to_mend() > 0 || budget.least_misplaced() <= best.misplaced();
             assert!(is_true, "{budget:?}, {best:?}");
             accepted += 1;
         }
     });
+    // A deep run has 10 of 1,134.
+    assert!(by_loads <= 15, "{by_loads} of {accepted}");
     assert_if_deep!(accepted > 300 && refused > 2 * accepted, "{accepted}, {refused}");
 }
 

@@ -48,11 +48,9 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
             found += 1;
         }
     });
-    assert_if_deep!(
-        found + excused > 1_000 && grown > 200,
-        "{found} ways, {grown} with more services"
-    );
-    assert!(excused < 150, "{excused}");
+    assert_if_deep!(found > 1_000 && grown > 200, "{found} ways, {grown} with more services");
+    // A deep run has 54.
+    assert!(excused < 70, "{excused}");
 }
 
 #[test]

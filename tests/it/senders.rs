@@ -66,7 +66,7 @@ fn a_copy_crosses_sites_only_if_no_peer_is_up_in_the_site_of_its_receiver() {
         }
         assert_eq!(plan.cross_site_copies(&before, cluster), crossing);
     });
-    assert_if_deep!(near > 30 && far > 30, "{near} and {far}");
+    assert_if_deep!(near > 100 && far > 100, "{near} and {far}");
 }
 
 #[test]

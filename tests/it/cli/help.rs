@@ -62,7 +62,8 @@ fn everyday_options_come_first_and_no_option_is_missing() {
         let [short, long] =
             ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
         let (short, long) = (options(&short), options(&long));
-        assert!(short.len() <= 21, "{command}: {short:?}");
+        // The short help has all options that the recipes of the manual use: 20 for `rebalance`.
+        assert!(short.len() <= 20, "{command}: {short:?}");
         assert!(long.starts_with(&short), "{command}: {short:?} {long:?}");
     }
     let all = answer(&mut meta0("rebalance --help"), 0);
