@@ -4,6 +4,9 @@
 
 #[path = "../benches/case/mod.rs"]
 mod case;
+#[expect(dead_code, reason = "there are no random cases here")]
+#[path = "../src/util/depth.rs"]
+mod depth;
 #[expect(dead_code, reason = "the cases choose their sizes themselves")]
 #[path = "../benches/fixture/mod.rs"]
 mod fixture;
@@ -12,6 +15,7 @@ use std::thread;
 use std::time::Duration;
 
 use case::Case;
+use itertools::Itertools;
 use meta0::meta2::{Event, Maintenance, Operation};
 use meta0::run::{Call, RunOptions};
 use meta0::{Digits, Plan};
@@ -77,11 +81,17 @@ const LIMITS: [(&str, Limit); 31] = [
 
 #[test]
 fn every_operation_stays_within_its_limit() {
+    let with_limit = |case: Case| {
+        let place = LIMITS.iter().position(|(name, _)| case.name.starts_with(name));
+        (case, place.expect("every operation has a limit"))
+    };
+    let cases = case::all().into_iter().map(with_limit);
+    // A quick run has one case for each limit.
+    let cases =
+        cases.unique_by(|&(case, limit)| depth::pick(LIMITS[limit].0, case.name)).collect_vec();
     let judge_some = |first| {
-        for case in case::all().into_iter().skip(first).step_by(THREADS) {
-            let name = |(name, _): &&(&str, Limit)| case.name.starts_with(name);
-            let (_, limit) = LIMITS.iter().find(name).expect("every operation has a limit");
-            judge(case, *limit);
+        for &(case, limit) in cases.iter().skip(first).step_by(THREADS) {
+            judge(case, LIMITS[limit].1);
         }
     };
     // Each thread counts its own allocations.
@@ -92,10 +102,11 @@ fn every_operation_stays_within_its_limit() {
     });
 }
 
-/// Runs an operation at all its sizes and holds its peak against its limit.
+/// Runs an operation at all its sizes and holds its peak against its limit. A quick run has only the
+/// first size.
 #[track_caller]
 fn judge(case: Case, limit: Limit) {
-    for (name, size) in case.inputs() {
+    for (name, size) in case.inputs().take(depth::pick(1, usize::MAX)) {
         let run = (case.make)(size);
         let mut output = None;
         let heap = allocation_counter::measure(|| output = Some(run()));
@@ -138,7 +149,7 @@ fn answer_about_containers(call: &Call, containers: usize) -> String {
 
 #[test]
 fn the_heap_of_a_run_on_containers_does_not_grow_with_their_number() {
-    let [few, many] = [3_000, 30_000].map(|containers| {
+    let [few, many] = depth::pick([2_000, 4_000], [3_000, 30_000]).map(|containers| {
         let heap = allocation_counter::measure(|| {
             let operation = Operation::Rebuild { service: Some("a".to_owned()) };
             let mut run = Maintenance::new(operation, &RunOptions::new("NS"), 0);

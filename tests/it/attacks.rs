@@ -6,6 +6,7 @@ use meta0::{
     Service, Topology,
 };
 
+use crate::depth;
 use crate::notation;
 
 /// `s1`, `s2`, … on hosts of their own, with the ids `id1`, `id2`, ….
@@ -52,7 +53,7 @@ fn a_replica_that_nothing_can_replace_stays() {
 #[test]
 fn a_base_may_gain_a_thousand_replicas() {
     let names = (0..1000).map(|n| format!("s{n:03}")).collect_vec();
-    let old = PrefixMapping::new(Digits::MAX);
+    let old = PrefixMapping::new(depth::pick(crate::notation::digits(1), Digits::MAX));
     let mut new = old.clone();
     let base = new.digits().base(7).unwrap();
     new.assign_services(base, names.iter().map(String::as_str)).unwrap();

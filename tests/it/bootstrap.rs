@@ -340,6 +340,9 @@ fn assert_mixed(
 
 #[test]
 fn services_have_as_many_partners_as_by_chance() {
+    if !depth::is_deep() {
+        return assert_mixed(96, &Shape::ALL, &[1, 2], &[3], &[2]);
+    }
     for services in [96, 200, 1000] {
         assert_mixed(services, &Shape::ALL, &[1, 2, 3], &[2, 3, 5], &[2, 3]);
     }
@@ -347,7 +350,8 @@ fn services_have_as_many_partners_as_by_chance() {
 
 #[test]
 fn they_have_with_all_digits() {
-    assert_mixed(1000, &[Shape::Hosts, Shape::UnevenSites], &[1], &[3], &[4]);
+    let shapes = [Shape::Hosts, Shape::UnevenSites];
+    assert_mixed(1000, &shapes[depth::pick(1, 0)..], &[1], &[3], &[4]);
 }
 
 /// The digests of some mappings, which no later version may change in silence.

@@ -320,6 +320,8 @@ fn document(rows: &[(u16, Vec<String>)], case: u32, space: &str) -> String {
 }
 
 proptest! {
+    #![proptest_config(depth::config(256))]
+
     #[test]
     fn json_round_trip(rows in rows(), of in 0..=4_u8) {
         let mapping = mapping_of(&rows, digits(of));

@@ -163,7 +163,7 @@ fn the_rest_is_what_it_says() {
         minimal += u32::from(whole.is_minimal());
         bounded += u32::from(whole.lower_bound().is_some());
     });
-    assert!(minimal > 5_000 && bounded > minimal, "{minimal}, {bounded}");
+    assert_if_deep!(minimal > 5_000 && bounded > minimal, "{minimal}, {bounded}");
 }
 
 #[test]
@@ -235,7 +235,7 @@ fn what_somebody_else_changed_is_told() {
             assert_eq!((progress.done(), progress.open()), (count(true), count(false)));
         }
     });
-    assert!(foreign > 500, "{foreign}");
+    assert_if_deep!(foreign > 500, "{foreign}");
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn a_rest_is_true_on_the_services_of_today() {
             *if rest.goal().is_some() { &mut kept } else { &mut dropped } += 1;
         }
     });
-    assert!(kept > 20 && dropped > 20, "{kept} {dropped}");
+    assert_if_deep!(kept > 20 && dropped > 20, "{kept} {dropped}");
 }
 
 /// Only the services that went down have the data, so no other one may start empty.

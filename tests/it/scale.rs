@@ -5,6 +5,7 @@ use meta0::{
     Rules, Service, ServiceIndex, Topology,
 };
 
+use crate::depth;
 use crate::notation;
 
 #[expect(dead_code, reason = "the benches have more clusters")]
@@ -65,7 +66,7 @@ fn as_many_services_as_fit_are_planned_for() {
     let is_clean = |mapping: &PrefixMapping, topology: &Topology| {
         mapping.check(topology, &CheckOptions::new(rules)).is_clean()
     };
-    for digits in [0, 1, 4].map(notation::digits) {
+    for digits in depth::pick(vec![1], vec![0, 1, 4]).into_iter().map(notation::digits) {
         let options = BootstrapOptions::new(rules);
         let mapping = PrefixMapping::bootstrap(&topology, digits, &options).unwrap();
         assert!(is_clean(&mapping, &topology));

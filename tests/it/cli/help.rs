@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use tempfile::TempDir;
+use walkdir::WalkDir;
 
 use super::{answer, complaint, meta0, names_in};
+use crate::depth;
 use crate::fixtures::fixture;
 use crate::namespace::{Namespace, Server, Settings};
 use crate::notation::filled;
@@ -168,6 +170,7 @@ fn help_takes_every_command_and_itself() {
 fn folder() -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let file = |name: &str| folder.path().join(name);
+    fs::write(file("small.json"), r#"{"digits": 2}"#).unwrap();
     fs::copy(fixture("services-1000-some-ids.conscience.json"), file("services.json")).unwrap();
     run(folder.path(), "bootstrap --services services.json --min-dist 2 -o mapping.json");
     run(
@@ -189,7 +192,11 @@ fn folder() -> TempDir {
 /// Runs a command as a shell would, and refuses one that is refused.
 fn run(folder: &Path, command: &str) {
     let (command, file) = command.split_once(" > ").unwrap_or((command, "~"));
-    let output = meta0(command).current_dir(folder).output().unwrap();
+    // A quick run has 256 bases in place of 65,536.
+    let mut program =
+        meta0(&command.replace("--digits 4", depth::pick("--digits 2", "--digits 4")));
+    program.env("META0_RULES", depth::pick("small.json", ""));
+    let output = program.current_dir(folder).output().unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(
         matches!(output.status.code(), Some(0 | 1)) && errors.is_empty(),
@@ -212,12 +219,26 @@ fn run_with_own_proxy(folder: &Path, command: &str) {
     assert!(text.contains("ns.meta1_digits is 0"), "{command}: {text}");
 }
 
+fn copy_of(folder: &Path) -> TempDir {
+    let copy = tempfile::tempdir().unwrap();
+    for entry in WalkDir::new(folder).min_depth(1) {
+        let from = entry.unwrap().into_path();
+        let to = copy.path().join(from.strip_prefix(folder).unwrap());
+        if from.is_dir() {
+            fs::create_dir(to).unwrap();
+        } else {
+            fs::copy(from, to).unwrap();
+        }
+    }
+    copy
+}
+
 #[test]
 fn every_example_runs() {
-    let mut count = 0;
+    let (files, mut count) = (folder(), 0);
     for command in &COMMANDS[..26] {
         let help = answer(&mut meta0(&format!("{command} --help")), 0).replace("\\\n", " ");
-        let folder = folder();
+        let folder = copy_of(files.path());
         for example in help.lines().filter_map(|line| line.strip_prefix("  meta0 ")) {
             if example.contains("--no-copy") {
                 let (file, new) = (folder.path().join("services.json"), "\"10.9.1.");

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{answer, folder_with, meta0};
+use crate::depth;
 
 /// Four hosts, of which two have an id.
 const SERVICES: &str = r#"[
@@ -30,12 +31,13 @@ fn a_plan_fits_the_file_that_it_was_made_from() {
     let given = "--services s.json --mapping m.json --digits 0 --replicas 2";
     // The base names one of them in two ways.
     let mapping = r#"{"0000": ["id-a", "id-b"], "7000": ["id-b", "a:1"]}"#;
-    for command in [
+    let commands = [
         format!("rebalance --drain id-a {given}"),
         format!("decommission id-a {given}"),
         format!("replace id-a c:1 {given}"),
         "diff m.json new.json --digits 0 --services s.json".to_owned(),
-    ] {
+    ];
+    for command in commands.iter().take(depth::pick(1, commands.len())) {
         let (folder, _) = folder_with("m.json", mapping);
         fs::write(folder.path().join("s.json"), SERVICES).unwrap();
         fs::write(folder.path().join("new.json"), r#"{"0000": ["id-b", "c:1"]}"#).unwrap();

@@ -6,6 +6,7 @@ use std::fs::{self, File};
 use tempfile::TempDir;
 
 use super::{THREE, answer, complaint, folder_with, meta0};
+use crate::depth;
 
 const MAPPING: &str = r#"{"0000": ["a:1", "c:1"], "8000": ["b:1", "c:1"]}"#;
 
@@ -51,7 +52,7 @@ fn every_encoding_and_line_end_gives_the_same_result() {
         let text = fs::read_to_string(folder.path().join(kind)).unwrap();
         let clean = run(&folder, command, text.as_bytes());
         assert!(matches!(clean.0, Some(0 | 1)) && !clean.1.contains("error"), "{clean:?}");
-        for end in ["\n", "\r\n", "\r"] {
+        for end in depth::pick(vec!["\r\n"], vec!["\n", "\r\n", "\r"]) {
             let lines = text.replace(", ", ",\n").replace('\n', end);
             let units = |to_bytes: fn(u16) -> [u8; 2]| {
                 lines.encode_utf16().flat_map(to_bytes).collect::<Vec<_>>()

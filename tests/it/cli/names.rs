@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{answer, complaint, folder_with, meta0, services};
+use crate::depth;
 
 /// A service in each of four sites; two have a service id.
 const SITES: &str = r#"[
@@ -94,7 +95,7 @@ fn services_are_named_as_an_alarm_names_them() {
         }
         (report, String::from_utf8(output.stderr).unwrap())
     };
-    for command in [
+    let commands = [
         "rebalance --drain @",
         "rebalance --drain h5 --hold @",
         "check --down @",
@@ -105,7 +106,8 @@ fn services_are_named_as_an_alarm_names_them() {
         "replace @ h9 --add par1.r09.h9.d{1,2}",
         "grow par1.r09.h9.d{1,2} --drain @",
         "outlive 1 host --down @",
-    ] {
+    ];
+    for command in commands.into_iter().step_by(depth::pick(4, 1)) {
         let (report, errors) = run(command, "gra1.r03.h3");
         assert!(report.is_object(), "{command}: {errors}");
         for name in ["10.0.0.3", "h3", "r03.h3"] {

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::nights::input::{circle, list};
 use super::{folder_with, meta0};
+use crate::depth;
 use crate::notation::{digits, topology};
 
 /// Two sites, on which every rule makes a difference.
@@ -76,6 +77,9 @@ fn every_option_makes_a_difference_where_it_can() {
         (report, String::from_utf8(output.stderr).unwrap())
     };
     let mut wrong = Vec::new();
+    // A quick run tries a quarter of the options with each command, and each option with two commands.
+    let step = depth::pick(4, 1);
+    let mut firsts = (0..step).cycle();
     for (command, unused) in [
         ("bootstrap", &["--tolerance", "--hold-base"][..]),
         ("check --mapping m.json", &["--hold", "--hold-base"]),
@@ -86,7 +90,7 @@ fn every_option_makes_a_difference_where_it_can() {
         ("explain 3 --mapping m.json", &[]),
         ("grow s3.r.h{1..9}.v --mapping m.json", &[]),
     ] {
-        for [option, others] in OPTIONS {
+        for [option, others] in OPTIONS.into_iter().skip(firsts.next().unwrap()).step_by(step) {
             let (plain, errors) = outcome(command, others);
             assert!(plain["verdict"].is_string(), "{command} {others}: {errors}");
             let is_unused = unused.contains(&option.split(' ').next().unwrap());

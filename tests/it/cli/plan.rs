@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{THREE, answer, complaint, folder_with, meta0, names_in};
+use crate::depth;
 use crate::notation::digits;
 
 /// A diff of three bases, which goes in two waves.
@@ -172,7 +173,9 @@ fn steps_in_a_plan_file_are_verified_with_it() {
         let text = text.strip_prefix("error: steps not verified: ").unwrap().to_owned();
         text.split_once(" at byte ").unwrap().0.to_owned()
     };
-    for key in ["wave", "base", "kind", "route", "query", "body"] {
+    for key in
+        ["body", "wave", "base", "kind", "route", "query"].into_iter().take(depth::pick(1, 6))
+    {
         assert_eq!(refusal(&|steps| steps[2][key] = json!("x")), format!("steps[2].{key}"));
     }
     assert_eq!(refusal(&|steps| steps[0]["route"] = json!("x")), "steps[0].route");

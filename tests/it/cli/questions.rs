@@ -9,6 +9,7 @@ use tempfile::TempDir;
 
 use super::nights::input::{circle, list};
 use super::{answer, complaint, folder_with, meta0, names_in};
+use crate::depth;
 
 /// A mistake: what its note is about, the services, the mapping, and the options that are given.
 struct Mistake {
@@ -53,7 +54,8 @@ fn folder_of(mistake: &Mistake) -> TempDir {
 
 #[test]
 fn every_command_asks_the_same_in_the_same_words() {
-    for mistake in mistakes() {
+    // Without --digits, the first mistake plans 65,536 bases.
+    for mistake in mistakes().into_iter().skip(depth::pick(1, 0)).step_by(depth::pick(3, 1)) {
         let (about, folder) = (mistake.about, folder_of(&mistake));
         let given = format!("--services s.json --mapping m.json {}", mistake.options);
         let files = names_in(folder.path());

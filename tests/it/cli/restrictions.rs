@@ -8,14 +8,26 @@ use serde_json::{Value, json};
 
 use super::nights::input::{circle, list};
 use super::{THREE, answer, complaint, folder_with, meta0, names_in, services};
+use crate::depth;
 use crate::notation::{digits, mapping, topology};
 
 const DAMAGED: &str = "rebalance --digits 2 --min-dist 2 --missing place --unknown evacuate \
     --services @services-12-one-down.conscience.json \
     --mapping @mapping-12-dead-and-unknown.digits2.json";
 
-const SLICES: &str = "--services @services-96-with-ids.openio.json \
-    --mapping @mapping-96-slices-proxy-order.digits4.json";
+/// The options of a cluster with a mapping of slices: 256 bases, or 65,536 in a deep run.
+fn cluster() -> &'static str {
+    depth::pick(
+        "--services @services-12.conscience.json --digits 2",
+        "--services @services-96-with-ids.openio.json",
+    )
+}
+
+/// The same with its mapping.
+fn slices() -> String {
+    let name = depth::pick("12-slices.digits2", "96-slices-proxy-order.digits4");
+    format!("{} --mapping @mapping-{name}.json", cluster())
+}
 
 /// The report of a run, as JSON.
 fn report_of(arguments: &str, status: i32) -> Value {
@@ -301,7 +313,7 @@ fn held_bases_keep_their_services() {
 #[test]
 fn a_tolerance_saves_moves() {
     let moves = |options: &str| {
-        let report = report_of(&format!("rebalance {SLICES} --drain par1.r01 {options}"), 0);
+        let report = report_of(&format!("rebalance {} --drain par1.r01 {options}", slices()), 0);
         assert_eq!(report["after"]["outside_band"], 0);
         report["moves"].as_u64().unwrap()
     };
@@ -335,7 +347,9 @@ fn a_wave_bears_on_no_service_more_than_it_may() {
 
 #[test]
 fn bases_come_one_by_one_or_by_commas() {
-    let decommission = format!("decommission par1.r01 {SLICES}");
+    let decommission = format!("decommission par1.r01 {}", slices());
+    let [first, second] = depth::pick(["00", "01"], ["0000", "0001"]);
+    let both = format!("{first},{second}");
     let moves = |bases: &[&str]| {
         let mut command = meta0(&format!("{decommission} --format json"));
         for base in bases {
@@ -344,23 +358,26 @@ fn bases_come_one_by_one_or_by_commas() {
         let report: Value = serde_json::from_str(&answer(&mut command, 0)).unwrap();
         (report["moves"].as_u64().unwrap(), report["moved_bases"].as_u64().unwrap())
     };
-    assert_eq!(moves(&["0000,0001"]), moves(&["0001", "0000"]));
-    assert_eq!(moves(&["0000,0001"]).1, 2);
+    assert_eq!(moves(&[&both]), moves(&[second, first]));
+    assert_eq!(moves(&[&both]).1, 2);
     assert_eq!(moves(&[""]), (0, 0), "an empty list is none");
-    assert_eq!(moves(&["", "0000"]), moves(&["0000"]));
-    let text = complaint(&mut meta0(&format!("{decommission} --base 0000,xyz")), 2);
-    let error = "error: --base: \"xyz\" is not a base of 4 digits: expected 4 hex digits\n";
-    assert!(text.starts_with(error), "{text}");
+    assert_eq!(moves(&["", first]), moves(&[first]));
+    let text = complaint(&mut meta0(&format!("{decommission} --base {first},xyz")), 2);
+    let rest = depth::pick(
+        "2 digits: expected 2 digits in hex, or 4 that end with zeros",
+        "4 digits: expected 4 hex digits",
+    );
+    let error = format!("error: --base: \"xyz\" is not a base of {rest}\n");
+    assert!(text.starts_with(&error), "{text}");
 }
 
 #[test]
 fn a_second_decommission_does_not_refill_the_first() {
     let folder = tempfile::tempdir().unwrap();
-    let cluster = "--services @services-96-with-ids.openio.json";
-    let first = format!("decommission par1.r01 {SLICES} -o new.json");
+    let first = format!("decommission par1.r01 {} -o new.json", slices());
     answer(meta0(&first).current_dir(&folder), 0);
     for drained in ["--drained", "--drain"] {
-        let second = format!("decommission par1.r02 {drained} par1.r01 {cluster}");
+        let second = format!("decommission par1.r02 {drained} par1.r01 {}", cluster());
         let mut command = meta0(&format!("{second} --mapping new.json --format json"));
         let report = answer(command.current_dir(&folder), 0);
         let report: Value = serde_json::from_str(&report).unwrap();
@@ -376,20 +393,22 @@ fn a_second_decommission_does_not_refill_the_first() {
 #[test]
 fn strategies_choose_the_takers() {
     for strategy in ["optimal", "fewest-bases", "most-availability"] {
-        let arguments = format!("decommission par1.r01 {SLICES} --strategy {strategy}");
+        let arguments = format!("decommission par1.r01 {} --strategy {strategy}", slices());
         let report = report_of(&arguments, 0);
-        assert_eq!(report["moves"], 24_576);
+        assert_eq!(report["moves"], depth::pick(256, 24_576));
         assert_eq!(report["lower_bound"].is_null(), strategy != "optimal");
     }
 }
 
 #[test]
 fn a_decommission_leaves_what_else_is_wrong() {
-    let arguments = format!("decommission par1.r01 --base 0000 {SLICES} --min-dist 2");
+    let (base, counts) =
+        depth::pick(("00", "256 bases before, 255"), ("0000", "65,536 bases before, 65,535"));
+    let arguments = format!("decommission par1.r01 --base {base} {} --min-dist 2", slices());
     let report = answer(&mut meta0(&arguments), 0);
     assert!(report.starts_with("DONE: after 3 moves of 1 base in 3 waves, "), "{report}");
     assert!(report.contains("\nhint: `meta0 rebalance` "), "{report}");
-    assert!(report.contains("\ntoo_close: 65,536 bases before, 65,535 after\n"), "{report}");
+    assert!(report.contains(&format!("\ntoo_close: {counts} after\n")), "{report}");
     answer(&mut meta0(&format!("{arguments} --strict")), 1);
 }
 

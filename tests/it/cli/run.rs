@@ -23,6 +23,7 @@ use tempfile::TempDir;
 
 use super::terminal::{read_until, terminal};
 use super::{answer, complaint, meta0, names_in};
+use crate::depth;
 use crate::namespace::{Fate, Namespace, PROXIES, Reply, Request, Server, Settings};
 use crate::notation::{base, digits, filled};
 
@@ -51,6 +52,8 @@ impl Lab {
     fn new() -> Self {
         let namespace = Namespace::new(["d:1", "e:1"], &before(), Settings::default());
         let server = Server::start(namespace, LINK_TIME);
+        // A run reads the list after each link, so a quick run lists one prefix of each base.
+        server.namespace().settings.lists_all_prefixes = depth::is_deep();
         let lab = Self { server, folder: tempfile::tempdir().unwrap() };
         lab.write_to_all_bases();
         lab.write("services.json", &lab.send("GET", "conscience/list?type=meta1", ""));

@@ -6,6 +6,7 @@ use std::{env, fs};
 use meta0::PrefixMapping;
 
 use super::{LINK_TIME, Lab};
+use crate::depth;
 use crate::namespace::{Namespace, Server, Settings};
 use crate::notation::digits;
 
@@ -39,6 +40,7 @@ fn the_daily_jobs_work_in_their_order() {
     namespace.stop("f:1");
     let lab =
         Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() };
+    lab.server.namespace().settings.lists_all_prefixes = depth::is_deep();
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/daily.md");
     let (mut exports, mut loads) = (String::new(), Vec::new());
     for section in fs::read_to_string(page).unwrap().split("\n## ").skip(1) {

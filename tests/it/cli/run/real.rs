@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! META0_TEST_PROXIES=HOST:PORT,HOST:PORT META0_TEST_NAMESPACE=NS \
-//!     cargo test --all-features --test it cli::run::real -- --ignored
+//!     cargo test --features cli --test it cli::run::real -- --ignored
 //! ```
 
 use std::sync::atomic::{AtomicBool, Ordering};
