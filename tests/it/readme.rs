@@ -53,7 +53,7 @@ fn the_package_has_what_its_examples_read() {
     let chapters = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/guide")).unwrap();
     let chapters = chapters.map(|chapter| fs::read_to_string(chapter.unwrap().path()).unwrap());
     let texts = [read("README.md"), read("src/lib.rs")].into_iter().chain(chapters).join("\n");
-    let files = texts.split("(\"fixtures/").skip(1).map(|rest| rest.split('"').next().unwrap());
+    let files = texts.split("fixtures/").skip(1).map(|rest| rest.split(['"', ' ']).next().unwrap());
     let files: Vec<_> = files.sorted().dedup().collect();
     assert!(files.len() > 2, "{files:?}");
     let manifest = read("Cargo.toml");
