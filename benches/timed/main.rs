@@ -14,7 +14,7 @@ mod write_json;
 
 use std::time::Duration;
 
-use criterion::{Criterion, criterion_group, criterion_main};
+use criterion::Criterion;
 
 /// Samples few and short enough for all benches to end within minutes.
 fn short_samples() -> Criterion {
@@ -25,9 +25,12 @@ fn short_samples() -> Criterion {
         .without_plots()
 }
 
-criterion_group! {
-    name = benches;
-    config = short_samples();
-    targets = operation::all, what_ifs::what_ifs, read_json::read, write_json::write, growth::growth
+fn main() {
+    let mut criterion = short_samples().configure_from_args();
+    for benches in
+        [operation::all, what_ifs::what_ifs, read_json::read, write_json::write, growth::growth]
+    {
+        benches(&mut criterion);
+    }
+    criterion.final_summary();
 }
-criterion_main!(benches);
