@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use assert_cmd::Command;
 use meta0::PrefixMapping;
+use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
@@ -40,7 +41,8 @@ impl Proxy {
     fn start(host: &str) -> Self {
         let certificate = CertificateDer::from_pem_file(file("proxy.pem")).unwrap();
         let key = PrivateKeyDer::from_pem_file(file("proxy.key")).unwrap();
-        let config = ServerConfig::builder().with_no_client_auth();
+        let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
+        let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         let config = Arc::new(config.with_single_cert(vec![certificate], key).unwrap());
         let listener = TcpListener::bind((host, 0)).unwrap();
         let (address, (sender, paths)) = (listener.local_addr().unwrap(), mpsc::channel());
