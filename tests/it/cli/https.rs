@@ -8,8 +8,8 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, Sender};
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 use assert_cmd::Command;
 use meta0::PrefixMapping;
@@ -17,6 +17,7 @@ use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
+use tempfile::TempDir;
 
 use super::{answer, complaint, meta0};
 use crate::namespace::{Namespace, Request, Settings};
@@ -35,6 +36,8 @@ struct Proxy {
     address: SocketAddr,
     /// The paths of the requests that have arrived.
     paths: Receiver<String>,
+    /// The folder for its dump.
+    folder: TempDir,
 }
 
 impl Proxy {
@@ -55,14 +58,14 @@ impl Proxy {
                 _ = serve(StreamOwned::new(connection, socket), &mut namespace, &sender);
             }
         });
-        Self { address, paths }
+        Self { address, paths, folder: tempfile::tempdir().unwrap() }
     }
 
-    /// Prints the mapping of this proxy, and trusts one certificate.
+    /// Dumps the namespace of this proxy, and trusts one certificate.
     fn dump(&self, trusted: &str) -> Command {
-        let mut command = meta0(&format!("dump --namespace NS --proxy https://{}", self.address));
+        let mut command = meta0(&format!("dump . --namespace NS --proxy https://{}", self.address));
         command.env("SSL_CERT_FILE", file(trusted)).env_remove("SSL_CERT_DIR");
-        command.timeout(Duration::from_mins(1));
+        command.current_dir(&self.folder).timeout(Duration::from_mins(1));
         command
     }
 
@@ -99,8 +102,9 @@ fn serve(
 #[test]
 fn a_proxy_with_a_trusted_certificate_is_read() {
     let proxy = Proxy::start("127.0.0.1");
-    let text = answer(&mut proxy.dump("proxy.pem"), 0);
-    assert_eq!(PrefixMapping::read_json(text.as_bytes(), digits(1)).unwrap(), mapping());
+    answer(&mut proxy.dump("proxy.pem"), 0);
+    let text = fs::read(proxy.folder.path().join("mapping.json")).unwrap();
+    assert_eq!(PrefixMapping::from_json(text, digits(1)).unwrap(), mapping());
     assert!(proxy.paths.try_iter().any(|path| path.contains("meta0_list")));
 }
 
