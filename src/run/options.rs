@@ -9,6 +9,9 @@ use crate::cluster::Topology;
 /// after 60 s, and a link then takes a few more. No option changes this time.
 pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
 
+/// The time after its last progress at which a database is given up, besides the patience.
+pub(super) const DEADLINE: Duration = Duration::from_mins(4);
+
 /// The options of a [`Run`](crate::Run), which has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
@@ -74,7 +77,9 @@ impl RunOptions {
     /// How long to wait for a service that stops answering, and to repeat a request that fails.
     /// The default is 60 s. A service that is down from the start gets a quarter of this time.
     ///
-    /// It never shortens the wait for a request that may still take effect.
+    /// It never shortens the wait for a request that may still take effect. A database without progress
+    /// gets no request after this time plus 4 minutes, and is stuck. Its first copy to a receiver and
+    /// each new row are progress. The time in which it waits for its turn doesn't count.
     #[must_use]
     pub fn patience(self, patience: Duration) -> Self {
         Self { patience, ..self }

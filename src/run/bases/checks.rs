@@ -1,5 +1,7 @@
 //! The checks of a namespace before the first change. They change nothing.
 
+use std::time::Duration;
+
 use super::meta0;
 use super::state::Handle;
 use crate::cluster::{Base, Digits, Prefix};
@@ -7,8 +9,8 @@ use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
 use crate::proxy::status::BAD_REQUEST;
 use crate::proxy::{Answer, Request};
-use crate::run::engine::checks::{ATTEMPTS, ask, check_services};
-use crate::run::engine::pause;
+use crate::run::engine::Retry;
+use crate::run::engine::checks::{ask, check_services};
 use crate::run::report::{Preview, RunError};
 
 /// The number of prefixes at which the keys of the mapping are tested.
@@ -86,13 +88,12 @@ async fn check_proxies(handle: &Handle) -> Result<Preview, RunError> {
 /// Compares the meta0 services. Returns the result, if there is one, and a preview with it.
 pub(super) async fn check_meta0(handle: &Handle) -> (Option<meta0::Comparison>, Preview) {
     let mut result = meta0::compare(handle).await;
-    for failures in 1..ATTEMPTS {
-        match &result {
-            Ok(comparison) if comparison.stale.is_empty() => break,
-            // During a link, the versions differ for a moment.
-            Ok(_) => handle.sleep(pause(failures + 1)).await,
-            Err(_) => {}
-        }
+    if result.is_err() {
+        result = meta0::compare(handle).await;
+    }
+    // During a link, the versions differ for a moment.
+    let mut retry = Retry::lasting(Duration::ZERO);
+    while result.as_ref().is_ok_and(|it| !it.stale.is_empty()) && retry.again(handle).await {
         result = meta0::compare(handle).await;
     }
     let stale_meta0 = result.iter().flat_map(|comparison| comparison.stale.clone()).collect();

@@ -11,15 +11,12 @@ use crate::plan::Peers;
 use crate::proxy::{Answer, DatabaseId, Request};
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Late};
-use crate::run::engine::{Sent, Wait, flush, pause};
+use crate::run::engine::{Retry, Sent, Wait, flush};
 use crate::run::report::Hindrance;
 
 /// The time after which a link without an answer has usually ended. Links that overlap lose
 /// updates, which the run then has to make again.
 pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
-
-/// The number of times that the mapping is read to see a link.
-const ATTEMPTS: u32 = 3;
 
 /// The number of loads for each service of a base, where a load reaches any of them. All of them
 /// miss a given service about once in a thousand times. It then loads its bases at the first read.
@@ -46,6 +43,7 @@ pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Resul
     });
     record(handle, kept).await?;
     let result = force(handle, &mut links).await;
+    handle.end_wait();
     result.inspect_err(|it| {
         handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now));
     })
@@ -66,7 +64,7 @@ pub(super) async fn renew(handle: &Handle) {
 
 /// Sends a link until the mapping shows it, and announces it.
 async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hindrance> {
-    let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
+    let mut sending = Retry::new(handle);
     loop {
         running::renew(handle).await;
         // A permit holds only for the row that it was made for.
@@ -84,18 +82,21 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
         } else {
             handle.sleep(LINK_TIME).await;
         }
-        for failures in 0..ATTEMPTS {
+        let mut reading = Retry::brief();
+        loop {
             list(handle).await?;
             if handle.with(|state| rows.iter().all(|row| state.row(row.base) == row.new)) {
                 let was_stale = handle.with(|state| state.needs_flush);
-                if answer != Answer::Done || failures > 0 || was_stale {
+                if answer != Answer::Done || reading.has_failed() || was_stale {
                     announce(handle, &rows).await;
                 }
                 return Ok(());
             }
-            handle.sleep(pause(failures)).await;
+            if !reading.again(handle).await {
+                break;
+            }
         }
-        if !handle.lock(|exchange, state| state.is_before(end, exchange.now)) {
+        if !sending.again(handle).await {
             return Err(match answer {
                 Answer::Done => Hindrance::failed(&request, "meta0 doesn't list the new services"),
                 answer => Hindrance::failed(&request, answer),
@@ -157,9 +158,13 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
             (!services.is_empty()).then_some((None, Request::Leave { base: link.base, services }))
         };
         let mut leaves: Vec<_> = links.iter().filter_map(leave).collect();
-        for _ in 0..ATTEMPTS {
+        let mut retry = Retry::brief();
+        loop {
             let mut answers = handle.send_all(leaves.clone()).await.into_iter();
             leaves.retain(|_| !matches!(answers.next(), Some(Answer::Peers(_))));
+            if leaves.is_empty() || !retry.again(handle).await {
+                break;
+            }
         }
     }
     // One load is enough for all bases of a service.

@@ -15,16 +15,13 @@ use crate::proxy::status::is_silence;
 use crate::proxy::{
     AdminRequest, Answer, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
-use crate::run::engine::pause;
+use crate::run::engine::{Retry, persist};
 use crate::run::mark;
 use crate::run::report::Hindrance;
 use crate::util::first_few;
 
 /// The age from which the mapping is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(30);
-
-/// The number of attempts that even a run without patience makes.
-const ATTEMPTS: u32 = 3;
 
 /// The version of the table that has the mapping.
 pub(super) const VERSION_KEY: &str = "version:main.meta1";
@@ -66,21 +63,12 @@ pub(super) async fn record(
     handle: &Handle,
     properties: BTreeMap<String, String>,
 ) -> Result<(), Hindrance> {
-    let end = handle.now().saturating_add(handle.with(|state| state.options.patience));
-    let mut failures = 0;
-    while !properties.is_empty()
-        && let Err(failure) = store(handle, properties.clone()).await
-    {
-        failures += 1;
-        if failures >= ATTEMPTS
-            && !handle.lock(|exchange, state| state.is_before(end, exchange.now))
-        {
-            handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
-            return Err(failure);
-        }
-        handle.sleep(pause(failures)).await;
+    if properties.is_empty() {
+        return Ok(());
     }
-    Ok(())
+    persist(handle, || store(handle, properties.clone())).await.inspect_err(|failure| {
+        handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
+    })
 }
 
 /// Makes the master of meta0 store system properties.
@@ -219,31 +207,26 @@ impl Comparison {
 
 /// Reads the mapping. The run gives up if that fails for too long.
 pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
-    let (digits, patience) =
-        handle.with(|state| (state.own.mapping.digits(), state.options.patience));
-    let (end, mut failures) = (handle.now().saturating_add(patience), 0);
+    let (digits, mut retry) = (handle.with(|state| state.own.mapping.digits()), Retry::new(handle));
     loop {
         let asked = handle.now();
         // During a link, the versions differ for a moment.
-        let may_update = failures > 0 && handle.with(|state| state.own.is_confirmed);
+        let may_update = retry.has_failed() && handle.with(|state| state.own.is_confirmed);
         let failure = match read(handle, digits, may_update).await {
             Ok(mapping) => {
                 handle.with(|state| state.set_mapping(mapping, asked));
+                handle.end_wait();
                 return Ok(());
             }
             Err(failure) => failure,
         };
-        failures += 1;
-        if failures >= ATTEMPTS
-            && !handle.lock(|exchange, state| state.is_before(end, exchange.now))
-        {
+        if !retry.again(handle).await {
             handle.lock(|exchange, state| {
                 state.own.meta0.is_known = false;
                 state.give_up(failure.to_string(), exchange.now);
             });
             return Err(failure);
         }
-        handle.sleep(pause(failures - 1)).await;
     }
 }
 

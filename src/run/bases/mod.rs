@@ -206,7 +206,7 @@ impl Run {
     /// How far the run has come.
     #[must_use]
     pub fn progress(&self) -> RunProgress {
-        self.machine.handle.with(|state| state.progress)
+        self.machine.progress()
     }
 
     /// The requests that the run sends when all goes well, as [`Plan::steps`] returns them. Call it

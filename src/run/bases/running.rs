@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::meta0;
 use super::state::Handle;
+use crate::run::engine::Retry;
 use crate::run::mark::{KEY, RunMark};
 use crate::run::report::{RunError, RunReport};
 
@@ -61,9 +62,8 @@ pub(super) async fn end(handle: &Handle, report: &RunReport, was_interrupted: bo
 async fn store(handle: &Handle, mark: Option<RunMark>) {
     let text = mark.and_then(|mark| serde_json::to_string(&mark).ok()).unwrap_or_default();
     // Another run may have begun while this one could not renew its mark.
-    for _ in (0..2).filter(|_| check(handle).is_ok()) {
-        if meta0::store(handle, [(KEY.to_owned(), text.clone())].into()).await.is_ok() {
-            return;
-        }
+    if check(handle).is_ok() {
+        let store = || meta0::store(handle, [(KEY.to_owned(), text.clone())].into());
+        _ = Retry::brief().run(handle, store).await;
     }
 }

@@ -9,7 +9,7 @@ use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
 use crate::run::database::Fact;
 use crate::run::database::permit::Link;
-use crate::run::engine;
+use crate::run::engine::{self, WaitFor};
 use crate::run::job::Outcome;
 use crate::run::mark::RunMark;
 use crate::run::report::{Audit, Hindrance, Preview};
@@ -117,7 +117,9 @@ impl State {
 
     /// Whether jobs wait for the mapping to be read, since a late request has ended.
     pub(super) fn is_list_due(&self, now: Duration) -> bool {
-        self.own.meta0.is_known && self.progress.waiting > 0 && self.late.is_list_due(now)
+        self.own.meta0.is_known
+            && self.late.is_list_due(now)
+            && self.waits.values().any(|(reason, _)| *reason == WaitFor::LateRequest)
     }
 
     /// Whether the main task has to renew the list of meta0. An audit sends no link for this.

@@ -6,7 +6,7 @@ use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};
-use crate::run::engine::pause;
+use crate::run::engine::POLL;
 use crate::run::job::{Directory, Entry, Replicas};
 use crate::run::report::Hindrance;
 
@@ -32,7 +32,7 @@ impl InMeta1 {
             let seen = Some(handle.now());
             while handle.with(|state| state.own.flushed <= seen) {
                 handle.with(|state| state.needs_flush = true);
-                handle.sleep(pause(2)).await;
+                handle.sleep(POLL).await;
             }
         }
         handle.with(|state| state.own.reference(id).flushed_row = row);

@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::container::Container;
-use super::persist::{ATTEMPTS, Patience, persist};
 use super::reference;
 use super::state::Handle;
 use crate::proxy::{Answer, Index, IndexEntry, Meta2Request, Reference, Request};
-use crate::run::engine::pause;
+use crate::run::engine::{Retry, persist};
 use crate::run::report::Hindrance;
 
 /// The time for which an rdir service that has failed isn't asked. Each container would wait for it.
@@ -46,20 +45,18 @@ async fn ask(
     if let Some((_, failure)) = failed.filter(|(end, _)| handle.now() < *end) {
         return Err(failure);
     }
-    let (request, mut failures) = (Request::Meta2(request), 0);
+    let (request, mut retry) = (Request::Meta2(request), Retry::brief());
     let answer = loop {
         let answer = handle.send(request.clone()).await;
         if accepts(&answer) {
             return Ok(answer);
         }
-        failures += 1;
-        if failures == ATTEMPTS {
+        if !retry.again(handle).await {
             break answer;
         }
-        handle.sleep(pause(failures)).await;
     };
     let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
-    if !answer.is_from_proxy() {
+    if !answer.is_from_proxy() && handle.has_time() {
         let rest = (handle.now().saturating_add(REST), failure.clone());
         handle.with(|state| state.own.failed_rdirs.insert(index.rdir.clone(), rest));
     }
@@ -144,10 +141,13 @@ impl Listing {
 
     pub(super) async fn next(&mut self, handle: &Handle) -> Result<Option<Container>, Hindrance> {
         for cursor in &mut self.0 {
-            let mut patience = Patience::new(handle);
+            let mut retry = Retry::new(handle);
             while let Err(failure) = cursor.fill(handle).await {
-                patience.wait(handle, failure).await?;
+                if !retry.again(handle).await {
+                    return Err(failure);
+                }
             }
+            handle.end_wait();
         }
         let first = self.0.iter().filter_map(|cursor| cursor.entries.front()).min().cloned();
         Ok(first.map(|(url, id)| {

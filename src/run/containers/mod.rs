@@ -6,7 +6,7 @@ mod directory;
 mod event;
 mod index;
 mod operation;
-mod persist;
+
 mod reference;
 mod start;
 mod state;
@@ -134,7 +134,7 @@ impl Maintenance {
     #[must_use]
     #[doc(alias = "report")]
     pub fn progress(&self) -> RunProgress {
-        self.0.handle.with(|state| state.progress)
+        self.0.progress()
     }
 }
 

@@ -15,7 +15,7 @@ use crate::proxy::{
 };
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Late, only};
-use crate::run::engine::{Sent, hanging, pause};
+use crate::run::engine::{Retry, Sent, hanging};
 use crate::run::job::{Files, Replicas};
 use crate::run::report::Hindrance;
 
@@ -24,9 +24,6 @@ pub(super) const KEPT_KEY: &str = "meta0.kept";
 
 /// The age from which a row is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(5);
-
-/// The number of times that a replica of the base is read again, before it counts as behind.
-const ATTEMPTS: u32 = 3;
 
 /// Sends a request about a reference. Returns `None` if the reference doesn't exist.
 async fn ask<T>(
@@ -132,16 +129,15 @@ async fn compare(base: &Replicas<Containers>, services: &Peers) -> Result<Files,
     }
     for (service, mut own) in holders.iter().zip(copies.clone()) {
         // Clients write meanwhile, so a copy that was read earlier is read again.
-        let mut failures = 0;
+        let (mut retry, mut is_reread) = (Retry::brief(), false);
         while !copies.iter().all(|other| own.has_all_of(other)) {
-            if failures == ATTEMPTS {
+            if is_reread && !retry.again(&base.handle).await {
                 // It fetches the base when it joins the election again.
                 base.leave(&only(service)).await;
                 base.masters(&only(service)).await?;
                 return Err(failure(format!("the meta1 service {service} stays out of date")));
             }
-            base.handle.sleep(pause(0) * failures).await;
-            (own, failures) = (base.properties(service).await?, failures + 1);
+            (own, is_reread) = (base.properties(service).await?, true);
         }
     }
     Ok(files)

@@ -1,13 +1,11 @@
 //! The checks of proxies and services that every run makes before its first change.
 
-use super::state::{Handle, pause};
+use super::deadline::Retry;
+use super::state::Handle;
 use crate::plan::Peers;
 use crate::proxy::status::{AVOIDED, BAD_REQUEST, is_hanging, is_silence};
 use crate::proxy::{Answer, Request};
 use crate::run::report::RunError;
-
-/// The number of times that a check is sent if it fails.
-pub(in crate::run) const ATTEMPTS: u32 = 3;
 
 /// Whether an answer says nothing about its request. It can be the page of a load balancer.
 fn is_inconclusive(answer: &Answer) -> bool {
@@ -20,14 +18,12 @@ pub(in crate::run) async fn ask<O: Send>(
     proxy: usize,
     request: &Request,
 ) -> Answer {
-    let mut failures = 0;
+    let mut retry = Retry::brief();
     loop {
         let answer = handle.send_to(proxy, request.clone()).await;
-        failures += 1;
-        if failures == ATTEMPTS || !is_inconclusive(&answer) {
+        if !is_inconclusive(&answer) || !retry.again(handle).await {
             return answer;
         }
-        handle.sleep(pause(failures)).await;
     }
 }
 

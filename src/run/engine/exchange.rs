@@ -19,6 +19,9 @@ pub(in crate::run) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 /// The number of the task that starts all others.
 pub(in crate::run) const MAIN: usize = 0;
 
+/// The answer to a request after the deadline of its task.
+const TIME_IS_UP: &str = "not sent, since earlier requests and waits have used up the time";
+
 /// A request that a [`Run`](crate::Run), which has an example, wants to have sent.
 ///
 /// Keep it until you have its answer. If you drop it and all its clones before, the run takes the
@@ -97,10 +100,23 @@ pub(in crate::run) struct Sent {
 }
 
 struct Unsent {
+    posted: Duration,
     request: Request,
     wave: usize,
     /// `None` if any proxy will do.
     proxy: Option<usize>,
+}
+
+/// The time of one task. It stands still while the requests of the task wait for their turn.
+#[derive(Default)]
+pub(super) struct Clock {
+    /// The total of these waits, and the end of the latest.
+    queued: Duration,
+    dequeued: Duration,
+    /// By this clock. Only the task of a database has one.
+    deadline: Option<Duration>,
+    /// The time that the task may use after `deadline`.
+    pub(super) reserve: Duration,
 }
 
 /// A request that is under way.
@@ -127,6 +143,7 @@ pub(in crate::run) struct Exchange {
     /// Each with the proxy that got its request.
     answers: BTreeMap<u64, (usize, Answer)>,
     alarms: BTreeSet<(Duration, usize)>,
+    pub(super) clocks: BTreeMap<usize, Clock>,
     pub(in crate::run) woken: BTreeSet<usize>,
     /// New tasks with their numbers, until the run takes them.
     pub(in crate::run) started: Vec<(usize, Task<()>)>,
@@ -146,6 +163,7 @@ impl Exchange {
             sent: BTreeMap::new(),
             answers: BTreeMap::new(),
             alarms: BTreeSet::new(),
+            clocks: BTreeMap::new(),
             woken: BTreeSet::new(),
             started: Vec::new(),
             tasks: MAIN,
@@ -159,6 +177,10 @@ impl Exchange {
             self.alarms.pop_first();
             self.woken.insert(task);
         }
+    }
+
+    pub(super) fn clock(&mut self, task: usize) -> &mut Clock {
+        self.clocks.entry(task).or_default()
     }
 
     pub(in crate::run) fn set_alarm(&mut self, time: Duration, task: usize) {
@@ -183,7 +205,10 @@ impl Exchange {
         if urgency > Urgency::Aside && busy >= self.jobs {
             return None;
         }
-        let Unsent { request, wave, proxy } = first.remove();
+        let Unsent { posted, request, wave, proxy } = first.remove();
+        let (now, clock) = (self.now, self.clock(task));
+        clock.queued += now.saturating_sub(posted.max(clock.dequeued));
+        clock.dequeued = now;
         let (proxy, token) = (proxy.unwrap_or(self.proxy), Arc::new(()));
         let tests_proxy = urgency != Urgency::Aside && request.rdir().is_none();
         let open = Open { urgency, task, proxy, tests_proxy, token: Arc::downgrade(&token) };
@@ -253,6 +278,28 @@ impl<S: Send> Handle<S> {
         self.lock(|exchange, _| exchange.now)
     }
 
+    /// The time by the [`Clock`] of this task.
+    pub(super) fn own_time(&self) -> Duration {
+        self.lock(|exchange, _| exchange.now.saturating_sub(exchange.clock(self.task).queued))
+    }
+
+    /// The time until this task may send nothing more.
+    pub(in crate::run) fn time_left(&self) -> Duration {
+        let end = self.lock(|exchange, _| {
+            let clock = exchange.clock(self.task);
+            Some(clock.deadline?.saturating_add(clock.reserve))
+        });
+        end.map_or(Duration::MAX, |end| end.saturating_sub(self.own_time()))
+    }
+
+    pub(in crate::run) fn set_time_left(&self, time: Duration) {
+        let deadline = Some(self.own_time().saturating_add(time));
+        self.lock(|exchange, _| {
+            let clock = exchange.clock(self.task);
+            (clock.deadline, clock.reserve) = (deadline, Duration::ZERO);
+        });
+    }
+
     /// Starts a task for a change of a wave.
     pub(in crate::run) fn start(&self, wave: usize, task: impl FnOnce(Self) -> Task<()>) {
         let number = self.lock(|exchange, _| {
@@ -312,6 +359,9 @@ impl<S: Send> Handle<S> {
     /// The only way to send a request that can destroy data.
     pub(in crate::run) async fn send_permitted(&self, request: Permitted) -> Sent {
         let (request, start) = (request.into_request(), self.now());
+        if self.time_left().is_zero() {
+            return Sent { request, answer: Answer::none(TIME_IS_UP), wait: None };
+        }
         let (proxy, answer) = self.receive(self.post(None, request.clone())).await;
         let now = self.now();
         // The time in the queue counts too, which can only make a run wait longer.
@@ -338,10 +388,17 @@ impl<S: Send> Handle<S> {
     }
 
     fn post_as(&self, urgency: Urgency, proxy: Option<usize>, request: Request) -> u64 {
+        let is_too_late = self.time_left().is_zero();
         self.lock(|exchange, _| {
             exchange.next_id += 1;
-            let unsent = Unsent { request, wave: self.wave, proxy };
-            exchange.unsent.insert((urgency, self.task, exchange.next_id), unsent);
+            if is_too_late {
+                exchange
+                    .answers
+                    .insert(exchange.next_id, (exchange.proxy, Answer::none(TIME_IS_UP)));
+            } else {
+                let unsent = Unsent { posted: exchange.now, request, wave: self.wave, proxy };
+                exchange.unsent.insert((urgency, self.task, exchange.next_id), unsent);
+            }
             exchange.next_id
         })
     }

@@ -1,10 +1,8 @@
 //! Clears a cache of each proxy.
 
-use super::state::{Handle, pause};
+use super::deadline::Retry;
+use super::state::Handle;
 use crate::proxy::{Answer, Request};
-
-/// The number of times that a flush is sent.
-const ATTEMPTS: u32 = 3;
 
 /// Sends the request for one cache to all proxies, and records those that fail.
 pub(in crate::run) async fn flush<O: Send>(handle: &Handle<O>, request: Request) {
@@ -12,16 +10,14 @@ pub(in crate::run) async fn flush<O: Send>(handle: &Handle<O>, request: Request)
     let mut proxies: Vec<_> = (0..handle.with(|state| state.options.proxies)).collect();
     // Each link would wait for a proxy that hangs, so one that failed before gets one attempt.
     let failed = handle.with(|state| state.report.unflushed.clone());
-    for failures in 0..ATTEMPTS {
-        if failures > 0 {
-            if proxies.iter().all(|proxy| failed.contains(proxy)) {
-                break;
-            }
-            handle.sleep(pause(failures)).await;
-        }
+    let mut retry = Retry::brief();
+    loop {
         let flushes = proxies.iter().map(|&proxy| (Some(proxy), request.clone()));
         let mut answers = handle.send_all(flushes.collect()).await.into_iter();
         proxies.retain(|_| answers.next() != Some(Answer::Done));
+        if proxies.iter().all(|proxy| failed.contains(proxy)) || !retry.again(handle).await {
+            break;
+        }
     }
     handle.with(|state| state.report.unflushed = proxies);
 }

@@ -174,11 +174,11 @@ impl LateRequests {
         self.entries(id).map(|(late, _)| late.clone()).collect()
     }
 
-    /// Whether one of these requests will end by itself. A base also waits for the main task to
-    /// read the mapping, whereas the job of a container reads its row itself.
-    pub(in crate::run) fn is_ending(&self, id: DatabaseId, now: Duration) -> bool {
-        let mut ends = self.entries(id).filter_map(|entry| self.end(entry));
-        ends.any(|end| matches!(id, DatabaseId::Base(_)) || now < end)
+    /// The time at which the last of these requests ends, of those that end by themselves. A base also
+    /// waits for the main task to read the mapping, whereas the job of a container reads its row itself.
+    pub(in crate::run) fn last_end(&self, id: DatabaseId, now: Duration) -> Option<Duration> {
+        let end = self.entries(id).filter_map(|entry| self.end(entry)).max();
+        end.filter(|&end| matches!(id, DatabaseId::Base(_)) || now < end)
     }
 
     /// Whether no copy can be on its way to a service. `is_earlier` says whether an earlier run may

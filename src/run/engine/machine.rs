@@ -5,10 +5,10 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use super::exchange::{Call, Exchange, Task};
-use super::state::{Handle, State};
+use super::state::{Handle, State, WaitFor};
 use crate::proxy::Answer;
 use crate::run::options::RunOptions;
-use crate::run::report::{RunError, RunReport};
+use crate::run::report::{RunError, RunProgress, RunReport};
 
 pub(in crate::run) type Ending = Result<RunReport, RunError>;
 
@@ -46,6 +46,10 @@ impl<O: Send> Machine<O> {
                 if self.jobs.get_mut(&task).is_some_and(|job| job.as_mut().poll(context).is_ready())
                 {
                     self.jobs.remove(&task);
+                    self.handle.lock(|exchange, state| {
+                        exchange.clocks.remove(&task);
+                        state.waits.remove(&task);
+                    });
                 }
             }
             if let Poll::Ready(ending) = self.main.as_mut().poll(context) {
@@ -75,6 +79,20 @@ impl<O: Send> Machine<O> {
             }
             exchange.answer(call, answer);
         });
+    }
+
+    pub(in crate::run) fn progress(&self) -> RunProgress {
+        self.handle.lock(|exchange, state| {
+            let count = |reason| state.waits.values().filter(|(it, _)| *it == reason).count();
+            let end = state.waits.values().max().map_or(Duration::ZERO, |(_, end)| *end);
+            RunProgress {
+                waiting: count(WaitFor::LateRequest),
+                waiting_for_services: count(WaitFor::Service),
+                retrying: count(WaitFor::Success),
+                wait_seconds: end.saturating_sub(exchange.now).as_secs(),
+                ..state.progress
+            }
+        })
     }
 
     pub(in crate::run) fn stop(&self) {

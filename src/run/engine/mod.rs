@@ -2,6 +2,7 @@
 //! that don't answer, and the requests that may still take effect.
 
 pub(super) mod checks;
+mod deadline;
 mod exchange;
 pub(super) mod flush;
 pub(super) mod hanging;
@@ -9,8 +10,9 @@ mod late;
 mod machine;
 mod state;
 
+pub(super) use deadline::{POLL, Retry, persist};
 pub use exchange::Call;
 pub(super) use exchange::{MAIN, Sent, Task};
 pub(super) use late::Wait;
 pub(super) use machine::{Ending, Machine};
-pub(super) use state::{GRACE, Handle, State, pause};
+pub(super) use state::{GRACE, Handle, State, WaitFor};

@@ -17,9 +17,12 @@ pub(in crate::run) const GRACE: Duration = Duration::from_secs(10);
 /// The number of databases in a row whose requests fail, after which a run gives up.
 const MAX_FAILURES: usize = 200;
 
-/// The pause before the next attempt, after this number of failures.
-pub(in crate::run) fn pause(failures: u32) -> Duration {
-    Duration::from_millis(125 << failures.min(4))
+/// The reason why a task waits. The progress shows the last one that a task has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::run) enum WaitFor {
+    Success,
+    Service,
+    LateRequest,
 }
 
 pub(in crate::run) struct State<O> {
@@ -33,6 +36,8 @@ pub(in crate::run) struct State<O> {
     /// The number of databases since the last success whose requests failed each time.
     failures: usize,
     pub(in crate::run) progress: RunProgress,
+    /// The tasks that wait, each with the reason and the expected end.
+    pub(in crate::run) waits: BTreeMap<usize, (WaitFor, Duration)>,
     pub(in crate::run) report: RunReport,
     /// What only a run on bases has, or only one on containers.
     pub(in crate::run) own: O,
@@ -63,6 +68,7 @@ impl<O> State<O> {
             stop: None,
             failures: 0,
             progress: RunProgress::default(),
+            waits: BTreeMap::new(),
             report: RunReport::default(),
             own,
         }
@@ -108,13 +114,17 @@ impl<O> State<O> {
 
     /// Whether the run still waits for a service that doesn't answer. A stop shortens this.
     pub(in crate::run) fn is_awaited(&self, service: &str, now: Duration) -> bool {
-        self.services.silent.get(service).is_some_and(|&end| now < end && self.is_in_grace(now))
+        self.awaited_until(service, now).is_some()
     }
 
-    /// Whether there is time left until `end`. A stop on request doesn't shorten it: an election on a
-    /// busy machine takes as long as without a stop.
-    pub(in crate::run) fn is_before(&self, end: Duration, now: Duration) -> bool {
-        now < end && (self.report.failure.is_none() || self.is_in_grace(now))
+    pub(in crate::run) fn awaited_until(&self, service: &str, now: Duration) -> Option<Duration> {
+        self.services.silent.get(service).copied().filter(|&end| now < end && self.is_in_grace(now))
+    }
+
+    /// Whether the run has given up, and its time of grace is over. A stop on request ends no attempts:
+    /// an election on a busy machine takes as long as without a stop.
+    pub(super) fn has_given_up(&self, now: Duration) -> bool {
+        self.report.failure.is_some() && !self.is_in_grace(now)
     }
 
     fn is_in_grace(&self, now: Duration) -> bool {

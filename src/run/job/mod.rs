@@ -5,23 +5,24 @@
 
 mod act;
 mod directory;
-mod effort;
+
 mod look;
 mod replicas;
+mod wait;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use self::act::act;
 pub(super) use self::directory::{Directory, Entry};
-use self::effort::Effort;
-pub(super) use self::effort::wait_for_services;
 use self::look::{inspect, look};
 pub(super) use self::replicas::{Files, Replicas};
+pub(super) use self::wait::wait_for_services;
+use self::wait::{may_pass, outwait};
 use super::database::{
-    Action, Fact, Facts, Goal, Kind, Memory, Step, Then, decide, earlier_effects,
+    Action, Copied, Fact, Facts, Goal, Kind, Memory, Step, Then, decide, earlier_effects,
 };
-use super::engine::{GRACE, Handle};
+use super::engine::{GRACE, Handle, Retry};
 use super::report::{Hindrance, Retention};
 use crate::plan::{Course, CoursePoint, Peers};
 
@@ -74,6 +75,8 @@ pub(super) struct Outcome {
     pub(super) lacked: Peers,
     /// See [`StuckBase::restart`](super::StuckBase::restart).
     pub(super) restart: Peers,
+    /// The time that was left for its aim. A later job for the same aim gets no more.
+    pub(super) time_left: Duration,
 }
 
 /// What follows a step.
@@ -143,7 +146,9 @@ impl<D: Directory> Job<D> {
     pub(super) async fn carry_out(mut self) -> Option<Outcome> {
         let (is_change, aim) = (self.parts == PARTS, self.aim);
         let patience = self.handle().with(|state| state.options.patience);
-        match self.reach(patience).await {
+        let result = self.reach(patience).await;
+        self.outcome.time_left = self.handle().time_left();
+        match result {
             Ok(AfterStep::Skipped) => return None,
             Ok(_) => {}
             Err(hindrance) => {
@@ -151,6 +156,7 @@ impl<D: Directory> Job<D> {
                     .handle()
                     .with(|state| (state.report.failure.is_some(), D::is_readable(state)));
                 let may_settle = hindrance != Hindrance::Foreign && is_known;
+                self.handle().use_reserve();
                 self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
                 // If the row was right already, this last attempt can complete the change.
                 let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
@@ -181,22 +187,44 @@ impl<D: Directory> Job<D> {
 
     /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.
     async fn reach(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
-        let (mut rows, mut effort) = (BTreeSet::new(), Effort::default());
+        let (mut retry, mut is_idling, mut cause) = (Retry::lasting(patience), false, None);
+        let mut reached = BTreeSet::from([self.milestone()]);
         loop {
-            if rows.insert(self.row()) {
-                effort = Effort::default();
+            let result = self.step().await;
+            let has_advanced = reached.insert(self.milestone());
+            if has_advanced {
+                self.handle().renew_deadline();
+                (retry, is_idling, cause) = (Retry::lasting(patience), false, None);
             }
-            let hindrance = match self.step().await {
-                Ok(AfterStep::Again) if effort.step() => continue,
-                Ok(AfterStep::Again) => Hindrance::NoMaster,
+            let hindrance = match result {
+                Ok(AfterStep::Again) if is_idling => Hindrance::NoMaster,
+                Ok(AfterStep::Again) => {
+                    is_idling = !has_advanced;
+                    continue;
+                }
                 Ok(end) => return Ok(end),
+                // The deadline has cut this step short, so the one before shows the cause.
+                Err(hindrance) if !self.handle().has_time() => {
+                    return Err(cause.unwrap_or(hindrance));
+                }
                 Err(hindrance) => hindrance,
             };
             self.memory.attempts += 1;
-            if !effort.outwait(&self.directory, &hindrance, &self.awaited, patience).await {
+            let is_readable = self.handle().with(|state| D::is_readable(state));
+            if outwait(&self.directory, &hindrance, &self.awaited).await {
+                retry = Retry::lasting(patience);
+            } else if !(may_pass(&hindrance) && is_readable && retry.again(self.handle()).await) {
                 return Err(hindrance);
             }
+            // A wait for a late request only follows from the failure of that request.
+            let is_wait = matches!(hindrance, Hindrance::Unanswered { .. });
+            (cause, is_idling) = (cause.filter(|_| is_wait).or(Some(hindrance)), false);
         }
+    }
+
+    /// The row, and the number of receivers that have their copy. A new value is progress.
+    fn milestone(&self) -> (Peers, usize) {
+        (self.row(), self.memory.copies.values().filter(|it| **it == Copied::Done).count())
     }
 
     /// Looks at the database, and takes the next step.

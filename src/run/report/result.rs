@@ -24,6 +24,12 @@ pub struct RunProgress {
     /// The number of bases that wait, for about a minute, until a request without an answer can't
     /// take effect. It can be one of an earlier run.
     pub waiting: usize,
+    /// The number of those that wait for a service which doesn't answer.
+    pub waiting_for_services: usize,
+    /// The number of those that repeat a failing request or election.
+    pub retrying: usize,
+    /// The seconds that are left of the first of these three waits that is not 0.
+    pub wait_seconds: u64,
 }
 
 /// The result of a [`Run`](crate::Run), which has an example.

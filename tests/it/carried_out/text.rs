@@ -63,6 +63,7 @@ fn progress_prints_and_serializes() {
     assert!(progress.to_string().contains("; 1 base waits up to 65 s "));
     assert_eq!(
         serde_json::to_value(progress).unwrap(),
-        json!({"changes": 2000, "begun": 80, "done": 10, "parts": 0, "parts_done": 0, "waiting": 1})
+        json!({"changes": 2000, "begun": 80, "done": 10, "parts": 0, "parts_done": 0, "waiting": 1,
+            "waiting_for_services": 0, "retrying": 0, "wait_seconds": 0})
     );
 }

@@ -17,12 +17,9 @@ use super::{link, meta0};
 use crate::cluster::Base;
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::Fact;
-use crate::run::engine::{Task, pause};
+use crate::run::engine::{Retry, Task};
 use crate::run::job::{Directory, Files, Job, Outcome, Replicas};
 use crate::run::report::{Audit, Preview, RunError, RunReport};
-
-/// The number of looks at a base, after which a difference or a failure counts.
-const LOOKS: u32 = 2;
 
 impl Audit {
     fn add(&mut self, base: Base, row: &Peers, files: &Files) {
@@ -126,6 +123,7 @@ async fn for_each(
             state.progress.begun += 1;
         });
         handle.start(0, |handle| {
+            handle.renew_deadline();
             let task = task(InMeta0::new(&handle, base), base);
             Box::pin(async move {
                 let outcome = task.await;
@@ -186,14 +184,10 @@ async fn look(replicas: &Replicas<Bases>, base: Base, services: &Peers) -> Outco
     let handle = &replicas.handle;
     let row = handle.with(|state| state.row(base));
     let mut files = replicas.all_files(services).await;
-    for failures in 1..LOOKS {
-        // A client may be creating the base, so that only some services have it yet.
-        let is_settled =
-            |it: &Files| row.is_disjoint(&it.held) || (&row & &it.up).is_subset(&it.held);
-        if !files.as_ref().is_ok_and(is_settled) {
-            handle.sleep(pause(failures - 1)).await;
-            files = replicas.all_files(services).await;
-        }
+    // A client may be creating the base, so that only some services have it yet.
+    let is_settled = |it: &Files| row.is_disjoint(&it.held) || (&row & &it.up).is_subset(&it.held);
+    if !files.as_ref().is_ok_and(is_settled) && Retry::brief().again(handle).await {
+        files = replicas.all_files(services).await;
     }
     handle
         .with(|state| state.own.audit.add(base, &row, files.as_ref().unwrap_or(&Files::default())));

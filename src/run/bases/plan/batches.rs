@@ -26,7 +26,7 @@ const LULL: Duration = Duration::from_secs(2);
 /// The maximum time that a base waits for the others of its link.
 const MAX_WAIT: Duration = Duration::from_secs(30);
 
-/// The number of times that a run returns to unfinished bases.
+/// The number of times that a run returns to unfinished bases. A return renews no deadline.
 const RETURNS: usize = 2;
 
 /// Carries out an agenda on a namespace that has passed the checks.
@@ -219,6 +219,15 @@ impl Queue {
             self.begun.extend(wave.map(|_| base));
             let kind = agenda.kind(base);
             handle.start(wave.unwrap_or(0), |handle| {
+                let left = handle.with(|state| {
+                    let stuck =
+                        state.own.jobs.outcomes.get(&base).filter(|it| it.hindrance.is_some());
+                    stuck.map(|it| it.time_left)
+                });
+                match left {
+                    Some(left) => handle.set_time_left(left),
+                    None => handle.renew_deadline(),
+                }
                 let job = Job::new(InMeta0::new(&handle, base), course, kind, goal, parts(&item));
                 Box::pin(async move { record(&handle, base, job.carry_out().await) })
             });
@@ -240,7 +249,7 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
     meta0::list(handle).await.ok()?;
     let bases = handle.with(|state| {
         let silent = state.silent();
-        let is_possible = |outcome: &Outcome| !outcome.lacked.is_subset(&silent);
+        let is_possible = |it: &Outcome| !it.lacked.is_subset(&silent) && !it.time_left.is_zero();
         let open = agenda.changes(&state.own.mapping).into_iter().map(|item| item.base);
         let mut bases: BTreeSet<_> = open
             .filter(|base| {

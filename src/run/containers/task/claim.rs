@@ -12,10 +12,9 @@ use super::subject::{Attempt, Subject};
 use crate::plan::{Course, Peers};
 use crate::proxy::{DatabaseId, names_in};
 use crate::run::containers::event::ContainerOutcome as Outcome;
-use crate::run::containers::persist::persist;
 use crate::run::containers::reference::{self, KEPT_KEY};
 use crate::run::database::{Effect, only};
-use crate::run::engine::pause;
+use crate::run::engine::{WaitFor, persist};
 use crate::run::report::Hindrance;
 
 /// The start of the key of a claim. The service that the container leaves follows.
@@ -170,9 +169,7 @@ impl<'a> Claims<'a> {
         let Some(Claim { to, .. }) = self.own.clone().filter(|_| !subject.is_dry()) else {
             return Ok(());
         };
-        while handle.lock(|exchange, state| state.late.is_ending(id, exchange.now)) {
-            handle.sleep(pause(2)).await;
-        }
+        handle.wait(WaitFor::LateRequest, |state, now| state.late.last_end(id, now)).await;
         // The container itself names an earlier receiver that hangs.
         let counts = |effect: &Effect| !matches!(effect, Effect::File(it) if it != self.from && Some(it) != to.as_ref());
         let has_late =

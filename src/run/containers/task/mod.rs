@@ -11,13 +11,12 @@ use self::subject::{Attempt, Subject};
 use super::container::Container;
 use super::event::{ContainerOutcome as Outcome, Handled};
 use super::operation::Operation;
-use super::persist::persist;
 use super::reference;
 use super::state::Handle;
 use super::state::Known;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
-use crate::run::engine::pause;
+use crate::run::engine::{POLL, persist};
 use crate::run::job::Job;
 use crate::run::report::Hindrance;
 
@@ -38,6 +37,7 @@ pub(super) async fn visit(
         Ok(id) => id,
         Err(outcome) => return Some(unseen(outcome)),
     };
+    handle.renew_deadline();
     let mut subject =
         Subject { handle, container, id, old_copies: BTreeMap::new(), index_failure: None };
     let outcome = match operation {
@@ -70,7 +70,7 @@ async fn occupy(handle: &Handle, container: &Container) -> Attempt<ContainerId> 
             handle.with(|state| state.own.references.insert(id, known));
             return Ok(id);
         }
-        handle.sleep(pause(2)).await;
+        handle.sleep(POLL).await;
     }
 }
 

@@ -6,10 +6,9 @@ use crate::plan::{Method, Peers};
 use crate::proxy::{Answer, Meta2Request, Request};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
-use crate::run::containers::persist::persist;
 use crate::run::containers::reference::KEPT_KEY;
 use crate::run::database::{Kind, only};
-use crate::run::engine::hanging;
+use crate::run::engine::{hanging, persist};
 use crate::run::job::Job;
 use crate::run::report::{Hindrance, Retention};
 

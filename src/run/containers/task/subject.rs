@@ -8,10 +8,9 @@ use crate::run::containers::container::Container;
 use crate::run::containers::directory::InMeta1;
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
-use crate::run::containers::persist::persist;
 use crate::run::containers::reference;
 use crate::run::containers::state::{Containers, Handle, Known};
-use crate::run::engine::pause;
+use crate::run::engine::{POLL, persist};
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Hindrance, Retention};
 
@@ -85,6 +84,9 @@ impl Subject<'_> {
                 return Ok(files);
             }
             wait_for_services(&replicas, &awaited).await;
+            if !self.handle.has_time() {
+                return Ok(files);
+            }
         }
     }
 
@@ -118,7 +120,7 @@ impl Subject<'_> {
     /// Looks on all services for a container of which those of the row have shown no file.
     async fn search(&mut self, row: &Peers) -> Attempt<Outcome> {
         // A client may be creating or deleting it.
-        self.handle.sleep(pause(3)).await;
+        self.handle.sleep(2 * POLL).await;
         self.read_again().await?;
         let (replicas, all) = (self.replicas(), self.handle.with(|it| &it.own.services | row));
         let holders = persist(self.handle, || replicas.all_files(&all)).await?.held;

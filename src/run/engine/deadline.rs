@@ -1,0 +1,153 @@
+//! How long a run tries. Two times bound all its loops:
+//!
+//! - A [`Retry`] repeats a failing attempt for the patience of the run.
+//! - The task of a database has one *deadline*, which only progress renews. After the deadline, the
+//!   task sends nothing and waits for nothing, whatever its loops are.
+//!
+//! Neither counts the time in which a request waits for its turn. The deadline grants no permit: a
+//! database whose time is up during a wait for late requests is stuck, and its files stay.
+
+use std::time::Duration;
+
+use super::state::{Handle, State, WaitFor};
+use crate::run::options::DEADLINE;
+use crate::run::report::Hindrance;
+
+/// The last part of the time until the deadline, which is kept for taking a change back. The rest
+/// is enough for a request that times out, and for the wait until it can't take effect.
+const RESERVE: Duration = Duration::from_secs(90);
+
+/// The minimum patience. An election needs some attempts even if nothing fails.
+const LEAST: Duration = Duration::from_secs(3);
+
+/// The patience for a request on which little depends, or for which a person waits.
+const BRIEF: Duration = Duration::from_millis(300);
+
+/// The pause between two attempts doubles from the first of these to the second.
+const PAUSES: [Duration; 2] = [Duration::from_millis(125), Duration::from_secs(2)];
+
+/// The pause between two looks at the state of the run.
+pub(in crate::run) const POLL: Duration = Duration::from_millis(500);
+
+/// The attempts at one thing.
+pub(in crate::run) struct Retry {
+    patience: Duration,
+    /// The time of the first failure, by the clock of the task.
+    since: Option<Duration>,
+    pause: Duration,
+}
+
+impl Retry {
+    /// With the patience of the run.
+    pub(in crate::run) fn new<O: Send>(handle: &Handle<O>) -> Self {
+        Self::lasting(handle.with(|state| state.options.patience))
+    }
+
+    pub(in crate::run) fn lasting(patience: Duration) -> Self {
+        Self { patience: patience.max(LEAST), ..Self::brief() }
+    }
+
+    /// Allows three quick attempts, or two slow ones.
+    pub(in crate::run) const fn brief() -> Self {
+        Self { patience: BRIEF, since: None, pause: PAUSES[0] }
+    }
+
+    pub(in crate::run) const fn has_failed(&self) -> bool {
+        self.since.is_some()
+    }
+
+    /// Records a failure. Pauses and returns true if there is time for another attempt.
+    pub(in crate::run) async fn again<O: Send>(&mut self, handle: &Handle<O>) -> bool {
+        let (now, own) = (handle.now(), handle.own_time());
+        let spent = own.saturating_sub(*self.since.get_or_insert(own));
+        let is_cut = spent >= LEAST && handle.with(|state| state.has_given_up(now));
+        if spent >= self.patience || is_cut || !handle.has_time() {
+            return false;
+        }
+        if spent >= LEAST {
+            handle.show_wait(
+                WaitFor::Success,
+                now.saturating_add(self.patience.saturating_sub(spent)),
+            );
+        }
+        handle.sleep(self.pause).await;
+        self.pause = PAUSES[1].min(2 * self.pause);
+        true
+    }
+
+    /// Repeats an attempt until it succeeds. Returns the last failure if the time is up.
+    pub(in crate::run) async fn run<O: Send, T, E, F: Future<Output = Result<T, E>>>(
+        mut self,
+        handle: &Handle<O>,
+        attempt: impl Fn() -> F,
+    ) -> Result<T, E> {
+        loop {
+            let result = attempt().await;
+            if result.is_ok() || !self.again(handle).await {
+                handle.end_wait_of(&self);
+                return result;
+            }
+        }
+    }
+}
+
+/// Repeats an attempt for the patience of the run.
+pub(in crate::run) async fn persist<O: Send, T, F: Future<Output = Result<T, Hindrance>>>(
+    handle: &Handle<O>,
+    attempt: impl Fn() -> F,
+) -> Result<T, Hindrance> {
+    Retry::new(handle).run(handle, attempt).await
+}
+
+impl<O: Send> Handle<O> {
+    /// Starts the time of this task anew. Call it when its database begins, or makes progress.
+    pub(in crate::run) fn renew_deadline(&self) {
+        let patience = self.with(|state| state.options.patience);
+        self.set_time_left(patience.saturating_add(DEADLINE).saturating_sub(RESERVE));
+        self.end_wait();
+    }
+
+    /// Gives this task the time that is kept for taking a change back.
+    pub(in crate::run) fn use_reserve(&self) {
+        self.lock(|exchange, _| exchange.clock(self.task).reserve = RESERVE);
+    }
+
+    pub(in crate::run) fn has_time(&self) -> bool {
+        !self.time_left().is_zero()
+    }
+
+    /// Shows in the progress of the run that this task waits, at most until `end`.
+    pub(in crate::run) fn show_wait(&self, reason: WaitFor, end: Duration) {
+        let end = end.min(self.now().saturating_add(self.time_left()));
+        self.with(|state| state.waits.insert(self.task, (reason, end)));
+    }
+
+    pub(in crate::run) fn end_wait(&self) {
+        self.with(|state| state.waits.remove(&self.task));
+    }
+
+    fn end_wait_of(&self, retry: &Retry) {
+        if retry.has_failed() {
+            self.end_wait();
+        }
+    }
+
+    /// Waits while `end` returns the expected end of the wait, and the task has time. Returns whether
+    /// it has waited.
+    pub(in crate::run) async fn wait(
+        &self,
+        reason: WaitFor,
+        end: impl Fn(&State<O>, Duration) -> Option<Duration>,
+    ) -> bool {
+        let mut has_waited = false;
+        while self.has_time()
+            && let Some(end) = self.lock(|exchange, state| end(state, exchange.now))
+        {
+            self.show_wait(reason, end);
+            self.sleep(POLL).await;
+            self.end_wait();
+            has_waited = true;
+        }
+        has_waited
+    }
+}

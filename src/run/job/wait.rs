@@ -1,0 +1,64 @@
+//! The waits that end a hindrance: for silent services, for late requests, and for the directory.
+
+use super::directory::Directory;
+use super::replicas::Replicas;
+use crate::plan::Peers;
+use crate::run::engine::{POLL, State, WaitFor};
+use crate::run::report::Hindrance;
+
+/// Waits for the end of a hindrance, if one is in sight. Returns whether it has waited. `awaited` are
+/// the silent services that the job may wait for.
+pub(super) async fn outwait<D: Directory>(
+    directory: &D,
+    hindrance: &Hindrance,
+    awaited: &Peers,
+) -> bool {
+    let replicas @ Replicas { handle, id } = directory.replicas();
+    match hindrance {
+        Hindrance::Down { .. } | Hindrance::NoQuorum if !awaited.is_empty() => {
+            wait_for_services(replicas, awaited).await;
+            true
+        }
+        // Neither a stop nor a short patience cuts this time.
+        Hindrance::Unanswered { .. } => {
+            let end = |state: &State<D::Own>, now| {
+                state.late.last_end(*id, now).filter(|_| D::is_readable(state))
+            };
+            handle.wait(WaitFor::LateRequest, end).await
+        }
+        Hindrance::Failed { .. } => {
+            handle.wait(WaitFor::Success, |state, now| D::is_renewing(state).then_some(now)).await
+        }
+        _ => false,
+    }
+}
+
+/// Whether another attempt can end a hindrance.
+pub(super) const fn may_pass(hindrance: &Hindrance) -> bool {
+    use Hindrance::{Behind, Failed, NoMaster, OtherPeers, Unanswered};
+    matches!(hindrance, NoMaster | OtherPeers | Behind { .. } | Failed { .. } | Unanswered { .. })
+}
+
+/// Waits until one of some services answers, or its time is up.
+pub(in crate::run) async fn wait_for_services(
+    replicas: &Replicas<impl Send + 'static>,
+    services: &Peers,
+) {
+    let handle = &replicas.handle;
+    let first_end = || {
+        handle.lock(|exchange, state| {
+            services.iter().map(|it| state.awaited_until(it, exchange.now)).min()?
+        })
+    };
+    handle.sleep(POLL).await;
+    while handle.has_time()
+        && let Some(end) = first_end()
+    {
+        handle.show_wait(WaitFor::Service, end);
+        _ = replicas.files(services).await;
+        if first_end().is_some() {
+            handle.sleep(2 * POLL).await;
+        }
+    }
+    handle.end_wait();
+}
