@@ -189,14 +189,7 @@ impl fmt::Display for ContainerOutcome {
             Self::OnReceiver => "the receiver has a replica already",
             Self::NoReceiver { message } => return write!(f, "no receiver: {}", Shown(message)),
             Self::Busy { from } => return write!(f, "a move from {} has not ended", Shown(from)),
-            // These speak of bases and the mapping.
-            Self::Stuck { reason, .. } => match reason {
-                Hindrance::Foreign => "somebody else changed the services",
-                Hindrance::OtherPeers => "the replicas have other peers than the directory",
-                Hindrance::Stranded => "only services outside the directory have a file",
-                Hindrance::Kept { .. } => "the receiver has an old copy that is kept",
-                reason => return reason.fmt(f),
-            },
+            Self::Stuck { reason, .. } => return reason.fmt(f),
         })
     }
 }

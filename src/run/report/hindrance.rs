@@ -6,10 +6,9 @@ use serde::Serialize;
 
 use crate::plan::WithoutSteps;
 use crate::proxy::Request;
-use crate::util::Shown;
+use crate::util::{Shown, first_few};
 
-/// The reason why a base is stuck. Prints as a sentence about the base. [`Run`](crate::Run) has an
-/// example.
+/// The reason why a base or a container is stuck. Prints as a sentence.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 #[non_exhaustive]
@@ -75,11 +74,34 @@ pub enum Hindrance {
     ClientsRunning,
     /// No service that is up has a file of the container.
     NoFile,
+    /// A service has answered a copy or a removal with an error, as it does if its volume is full.
+    Refused {
+        /// The service.
+        service: String,
+        /// The request, and the answer.
+        message: String,
+    },
+    /// OpenIO has found a file damaged, and no other replica can replace it. The service has added
+    /// `.corrupted` to the name of the file.
+    Damaged {
+        /// The service.
+        service: String,
+    },
+    /// A service answers only the requests that need no disk.
+    DiskHangs {
+        /// The service.
+        service: String,
+    },
+    /// A [proxy has missed its flush](crate::RunReport::unflushed). With a single replica, its clients
+    /// could write to a second copy.
+    Unflushed,
 }
 
 impl Hindrance {
     pub(in crate::run) fn failed(request: &Request, answer: impl fmt::Display) -> Self {
-        Self::Failed { message: format!("{} failed: {answer}", request.action()) }
+        let (action, services) = (request.action(), first_few(request.services().iter(), 6));
+        let on = if request.services().is_empty() { "" } else { " on " };
+        Self::Failed { message: format!("{action}{on}{services} failed: {answer}") }
     }
 }
 
@@ -110,7 +132,7 @@ impl fmt::Display for Hindrance {
                 Shown(service)
             ),
             Self::Kept { service } => {
-                write!(f, "the old copy on {} may have data that the base lacks", Shown(service))
+                write!(f, "the old copy on {} may have data that the replicas lack", Shown(service))
             }
             Self::Dead => f.write_str("no replica is up"),
             Self::Returned => f.write_str("the plan starts the base empty, but a replica is up"),
@@ -119,18 +141,34 @@ impl fmt::Display for Hindrance {
                 write!(f, "the old address {} still has the base", Shown(service))
             }
             Self::LastReplica => f.write_str("meta0 can't remove the last replica of a base"),
-            Self::Foreign => f.write_str("somebody else changed the mapping there"),
-            Self::OtherPeers => f.write_str("the replicas have other peers than the mapping"),
+            Self::Foreign => f.write_str("somebody else changed the services"),
+            Self::OtherPeers => {
+                f.write_str("the replicas have other peers than the directory names")
+            }
             Self::Failed { message } => Shown(message).fmt(f),
             Self::Unanswered { request } => {
                 write!(f, "{} has had no answer, and may still take effect", Shown(request))
             }
             Self::Stranded => {
-                f.write_str("only services outside the mapping have a file of the base")
+                f.write_str("only services that the directory doesn't name have a file")
             }
             Self::SingleReplica => f.write_str(
                 "this version of OpenIO can lose writes while it moves a single replica",
             ),
+            Self::Refused { service, message } => {
+                write!(f, "{} refused {}", Shown(service), Shown(message))
+            }
+            Self::Damaged { service } => write!(
+                f,
+                "the file on {} is damaged, and OpenIO has renamed it to *.corrupted",
+                Shown(service)
+            ),
+            Self::DiskHangs { service } => {
+                write!(f, "{} is up, but answers no request that needs its disk", Shown(service))
+            }
+            Self::Unflushed => {
+                f.write_str("a single replica can't move while a proxy misses its flush")
+            }
             Self::NoFile => f.write_str("no service that is up has a file"),
             Self::ClientsRunning => {
                 f.write_str("a client can make the old services lose their data on the way back")

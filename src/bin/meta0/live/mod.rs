@@ -3,8 +3,10 @@
 
 mod conf;
 mod driver;
+mod progress;
 mod proxies;
 mod reading;
+mod stuck;
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{fmt, thread};
@@ -13,12 +15,12 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use meta0::{Answer, Digits, PrefixMapping, Preview, Request, Run, RunOptions};
 
-pub(crate) use self::driver::{
-    Driver, Event, ProgressBar, SLOW_COPY, confirm, leftover_notes, rounded, stuck_notes,
-};
+pub(crate) use self::driver::{Driver, Event, confirm};
+pub(crate) use self::progress::{ProgressBar, rounded};
 pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
+pub(crate) use self::stuck::{Stuck, leftover_notes, stuck_hint, stuck_notes};
 use crate::failure::Failure;
 use crate::words::escaped;
 

@@ -1,18 +1,18 @@
 //! Counts what becomes of the containers, and prints the report. Its memory doesn't grow with them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufWriter, Seek, Write};
 use std::time::Instant;
 
 use meta0::meta2::{ContainerOutcome as Outcome, Handled};
-use meta0::{Hindrance, Retention, RunReport};
+use meta0::{Retention, RunReport};
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
 use super::{Checked, CommonArgs, refusal};
 use crate::args::Format;
 use crate::failure::Failure;
-use crate::live::{Namespace, SLOW_COPY, rounded};
+use crate::live::{Namespace, Stuck, rounded, stuck_hint};
 use crate::notes::running::unflushed_notes;
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text, print_with};
@@ -346,30 +346,9 @@ fn hint(outcome: &Outcome) -> String {
                 "wait for its end, or finish it with `meta0 meta2 move {from} CONTAINER…`. Then repeat the command"
             );
         }
-        Outcome::Stuck { reason, .. } => match reason {
-            Hindrance::Down { .. } => {
-                "repeat the command when it is up. If it is gone for good, move its containers first"
-            }
-            Hindrance::NoQuorum | Hindrance::NoFile => {
-                "repeat the command when the services are up"
-            }
-            Hindrance::SlowCopy { .. } => SLOW_COPY,
-            Hindrance::Kept { .. } => {
-                "name another receiver. Or save that copy: --remove-kept then destroys it"
-            }
-            Hindrance::Unanswered { .. } => {
-                "restart the proxy or the service that hangs, and repeat the command"
-            }
-            Hindrance::Stranded => {
-                "save these files: they may be the only data. No option removes them"
-            }
-            Hindrance::SingleReplica => {
-                "stop all clients, and repeat the command with --clients-stopped"
-            }
-            Hindrance::OtherPeers => "finish the move that has begun, and repeat the command",
-            Hindrance::NoMaster => "restart the services that have hung, and repeat the command",
-            _ => "see the logs of their services, and repeat the command",
-        },
+        Outcome::Stuck { reason, .. } => {
+            return stuck_hint(Stuck::Containers, reason, &BTreeSet::new());
+        }
         _ => "repeat the command",
     };
     hint.to_owned()

@@ -1,0 +1,166 @@
+//! What a run has left, and the one table of hints for stuck bases and containers.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use meta0::{Hindrance, OldCopies, Retention, RunReport};
+
+use crate::notes::Note;
+use crate::words::{agree, first_bases, first_names, plural, quoted_option};
+
+const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
+                         most 60), or lower --jobs";
+
+/// What is stuck. The ways around a service differ.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stuck {
+    Bases,
+    Containers,
+}
+
+/// A note for each reason why bases are stuck.
+pub(crate) fn stuck_notes(report: &RunReport) -> Vec<Note> {
+    let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+    for stuck in &report.stuck {
+        by_reason.entry(&stuck.reason).or_default().push(stuck.base);
+    }
+    // Each base can have another reason, so only the 10 most common ones are shown.
+    let mut by_reason = Vec::from_iter(by_reason);
+    by_reason.sort_by_key(|(_, bases)| Reverse(bases.len()));
+    let (shown, rest) = by_reason.split_at(by_reason.len().min(10));
+    let notes = shown.iter().map(|(reason, bases)| {
+        let text = format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(bases));
+        let stuck = report.stuck.iter().filter(|stuck| stuck.reason == **reason);
+        let restart: BTreeSet<_> = stuck.flat_map(|stuck| stuck.restart.clone()).collect();
+        Note::with_hint("stuck", text, stuck_hint(Stuck::Bases, reason, &restart))
+    });
+    let more: usize = rest.iter().map(|(_, bases)| bases.len()).sum();
+    let text = agree(more, "more base is", "more bases are") + " stuck for other reasons";
+    notes
+        .chain((more > 0).then(|| Note::with_hint("stuck", text, "--format json lists all")))
+        .collect()
+}
+
+/// How to remove the cause. `restart` are the services that keep the replicas from electing a master.
+pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<String>) -> String {
+    let restart = if restart.is_empty() {
+        "their services".to_owned()
+    } else {
+        Vec::from_iter(restart.iter().map(String::as_str)).join(", ")
+    };
+    let other_receiver = match stuck {
+        Stuck::Bases => "plan these bases onto other services",
+        Stuck::Containers => "name another receiver with --to",
+    };
+    let replace = |service| match stuck {
+        Stuck::Bases => format!("make a new plan with {}", quoted_option("--drain", service)),
+        Stuck::Containers => {
+            format!("first run `meta0 meta2 move {}`", quoted_option("--from", service))
+        }
+    };
+    match reason {
+        Hindrance::Down { service } => format!(
+            "start {service}, and repeat the command. If it is gone for good, {}",
+            replace(service)
+        ),
+        Hindrance::DiskHangs { service } => format!(
+            "repair the disk, restart {service}, and repeat the command. If the disk is lost, kill the \
+             service and {}",
+            replace(service)
+        ),
+        Hindrance::NoQuorum | Hindrance::NoFile => {
+            format!("start {restart}, and repeat the command")
+        }
+        Hindrance::NoMaster => format!(
+            "restart {restart}, one at a time, and repeat the command. A service that has hung can \
+             block an election"
+        ),
+        Hindrance::Refused { service, .. } => format!(
+            "free space on the volume of {service}, or correct the error in its log. Then repeat the \
+             command"
+        ),
+        Hindrance::Behind { service } => format!(
+            "check the disk of {service} for errors and free space, restart the service, and repeat \
+             the command"
+        ),
+        Hindrance::Damaged { service } => format!(
+            "no command repairs this. Stop {service}, and restore the file under its old name: from a \
+             backup, from an old copy, or with `sqlite3 FILE .recover`. Until then, clients and \
+             further runs find an empty database"
+        ),
+        Hindrance::Kept { .. } => format!(
+            "{other_receiver}. Or save the old files, which may have the only copy of some writes: \
+             --remove-kept then destroys them"
+        ),
+        reason => plain_hint(reason).to_owned(),
+    }
+}
+
+/// The hints that name no service.
+const fn plain_hint(reason: &Hindrance) -> &'static str {
+    match reason {
+        Hindrance::SlowCopy { .. } => SLOW_COPY,
+        Hindrance::Unflushed => "restart the proxy that was not flushed, and repeat the command",
+        Hindrance::Dead => "start one of the services, or make a new plan with --dead recreate",
+        Hindrance::Returned => {
+            "`meta0 plan rest` with the present services makes a plan that copies the data"
+        }
+        Hindrance::OldAddress { .. } => "give the service its new address first",
+        Hindrance::NoOldCopy | Hindrance::LastReplica => {
+            "a new plan from the present mapping can move these bases"
+        }
+        Hindrance::Foreign => {
+            "wait until the other tool has ended. Then make a new plan, or repeat a command on containers"
+        }
+        Hindrance::Unanswered { .. } => {
+            "restart the proxy or the service that hangs, which drops the request. Then repeat the command"
+        }
+        Hindrance::Stranded => {
+            "save these files: they may be the only data, and no option removes them. If the directory \
+             is out of date, restart its services and repeat the command"
+        }
+        Hindrance::SingleReplica | Hindrance::ClientsRunning => {
+            "stop all clients, and repeat the command with --clients-stopped"
+        }
+        Hindrance::OtherPeers => {
+            "finish the plan or the move that has begun, and repeat the command"
+        }
+        _ => {
+            "the logs of the proxy and of the services have the cause. Correct it, and repeat the command"
+        }
+    }
+}
+
+/// Notes about old copies that remain, and about slow copies.
+pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
+    let mut by_reason = BTreeMap::<_, (Vec<_>, usize)>::new();
+    for OldCopies { service, reason, bases, .. } in &report.old_copies {
+        let (services, count) = by_reason.entry(reason).or_default();
+        services.push(service);
+        *count += bases.len();
+    }
+    let notes = by_reason.into_iter().map(|(reason, (services, count))| {
+        let (why, hint) = match reason {
+            Retention::Kept => (
+                "Such a copy may have data that its base lacks",
+                "save these files if you need their data: --remove-kept then destroys them",
+            ),
+            Retention::PeerDown => (
+                "A service that keeps the base is down",
+                "repeat the command as soon as it is up: it then gets the new peers, and the \
+                 old copies are removed",
+            ),
+            _ => (
+                "Nothing can be removed from a service that is down",
+                "if it returns, the same command removes its old copies",
+            ),
+        };
+        let copies = agree(count, "old copy stays", "old copies stay");
+        Note::with_hint("old_copies", format!("{copies} on {}. {why}", first_names(services)), hint)
+    });
+    let slow = agree(report.slow_copies, "copy", "copies") + " ran into the time-out of the proxy";
+    let is_named = report.stuck.iter().any(|it| matches!(it.reason, Hindrance::SlowCopy { .. }));
+    let slow = (report.slow_copies > 0 && !is_named)
+        .then(|| Note::with_hint("slow_copies", slow, SLOW_COPY));
+    notes.chain(slow).collect()
+}
