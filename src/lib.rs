@@ -116,8 +116,8 @@ pub mod files {
     pub use crate::cluster::{
         DecimalWeight, DecimalWeightError, InputError, ServiceList, ServiceListError,
     };
-    pub use crate::mapping::{JsonError, SyntaxError, with_digits};
-    pub use crate::operations::{Degradation, Naming, RulesFile, RulesFileError, Setup};
+    pub use crate::mapping::{JsonError, Naming, SyntaxError, with_digits};
+    pub use crate::operations::{Degradation, RulesFile, RulesFileError, Setup};
     pub use crate::plan::PlanFileError;
 }
 

@@ -10,6 +10,7 @@ mod edit;
 mod from_rows;
 mod json;
 mod known_names;
+mod naming;
 mod quorum;
 mod resolve;
 mod rows;
@@ -26,6 +27,7 @@ use crate::util::{Name, renumbered};
 
 pub use assign::AssignError;
 pub use json::{JsonError, SyntaxError};
+pub use naming::Naming;
 
 pub(crate) use digest::{digest_of_base, hash_of_name};
 pub(crate) use edit::RawChange;

@@ -5,8 +5,6 @@ mod limits;
 mod naming;
 mod values;
 
-pub use naming::Naming;
-
 pub(crate) use values::{level_named, names, texts, truth, unquoted, whole};
 
 use std::collections::BTreeMap;
@@ -25,7 +23,7 @@ use crate::cluster::{
     Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation,
     PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
-use crate::mapping::PrefixMapping;
+use crate::mapping::{Naming, PrefixMapping};
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;

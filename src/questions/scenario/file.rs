@@ -11,10 +11,9 @@ use serde_json::{Value, json};
 
 use super::{Outcome, Round, Scenario};
 use crate::cluster::{Base, InputError, Level, Location, Service, Topology};
-use crate::mapping::PrefixMapping;
+use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::{
-    BootstrapOptions, Naming, RulesFile, level_named, names, read_cluster, texts, truth, unquoted,
-    whole,
+    BootstrapOptions, RulesFile, level_named, names, read_cluster, texts, truth, unquoted, whole,
 };
 use crate::util::{Shown, distinct, read_whole};
 
