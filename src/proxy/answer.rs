@@ -59,7 +59,8 @@ pub enum Answer {
         /// The reason.
         reason: String,
     },
-    /// The meta1 services of the conscience.
+    /// The meta1 services of the conscience. A [`Meta2Request`](crate::proxy::Meta2Request) gets the
+    /// services of other types.
     Services(ServiceList),
     /// The result of an election.
     Roles {
@@ -258,7 +259,9 @@ fn read_success(form: Form, http_status: u16, body: &[u8]) -> Result<Answer, Box
         Form::Addresses => Answer::Addresses(
             from_slice::<Vec<Listed>>(body)?.into_iter().map(|it| it.addr).collect(),
         ),
-        Form::Names => Answer::Properties(names(body)?),
+        Form::AnyServices => {
+            Answer::Services(ServiceList::of_any_type(&from_slice::<Vec<_>>(body)?)?)
+        }
         Form::Records => Answer::Properties(records(body)?),
         Form::Roles => roles(peers(body)?),
         Form::Info => {
@@ -322,14 +325,6 @@ fn bodies(body: &[u8]) -> serde_json::Result<BTreeMap<String, Value>> {
     bodies.map(|(name, body)| Ok((name, serde_json::from_str(body)?))).collect()
 }
 
-fn names(body: &[u8]) -> serde_json::Result<BTreeMap<String, String>> {
-    let name = |it: Listed| {
-        let id = it.tags["tag.service_id"].as_str().filter(|id| !id.is_empty());
-        (it.addr.clone(), id.map_or(it.addr, str::to_owned))
-    };
-    Ok(from_slice::<Vec<_>>(body)?.into_iter().map(name).collect())
-}
-
 /// One name that isn't UTF-8 must not hide a whole page.
 fn records(body: &[u8]) -> serde_json::Result<BTreeMap<String, String>> {
     let Records { records } = serde_json::from_str(&String::from_utf8_lossy(body))?;
@@ -354,8 +349,6 @@ struct Status {
 #[derive(Deserialize)]
 struct Listed {
     addr: String,
-    #[serde(default)]
-    tags: Value,
 }
 
 /// Its key `truncated` is false even if there are more pages.

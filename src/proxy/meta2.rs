@@ -80,10 +80,10 @@ impl Meta2Request {
         Self { route, query, body, services: Vec::new(), can_destroy: false, rdir: None }
     }
 
-    /// Lists the services of a type. The answer maps each address to the name that the directory uses.
+    /// Lists the services of a type.
     pub(crate) fn services(service_type: &str) -> Self {
         let query = Query::default().with("type", service_type);
-        Self::new(Route::get("conscience/list", Form::Names), &query, None)
+        Self::new(Route::get("conscience/list", Form::AnyServices), &query, None)
     }
 
     /// Makes the load balancer choose a service beside those that are `known`.

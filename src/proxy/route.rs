@@ -25,8 +25,8 @@ pub(super) enum Form {
     /// Peers, each with the state of its election.
     Elections,
     Addresses,
-    /// Properties: the ID of each address, or else the address.
-    Names,
+    /// Services of another type than meta1.
+    AnyServices,
     /// Properties: the container ID of each URL in an index.
     Records,
     Roles,

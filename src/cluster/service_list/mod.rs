@@ -131,6 +131,26 @@ pub struct ServiceList {
 }
 
 impl ServiceList {
+    /// Reads the services of any type from the entries of the conscience. No plan depends on them, so
+    /// a location or a score that can't be read gets its default.
+    pub(crate) fn of_any_type(entries: &[Value]) -> Result<Self, ServiceListError> {
+        let read = |(place, entry): (usize, &Value)| {
+            let fields = Fields(entry.as_object().ok_or(ServiceListError::NotAnObject { place })?);
+            let address =
+                fields.get(&["addr"]).text().ok_or(ServiceListError::NoAddress { place })?;
+            let location = read_location(address, fields, MissingLocation::Refuse);
+            let (score, is_put_locked) = read_score(address, fields).unwrap_or_default();
+            let service =
+                Service::new(address, location.unwrap_or_else(|_| Location::of_host(address)))
+                    .with_score(score.unwrap_or(Service::DEFAULT_SCORE))
+                    .with_put_locked(is_put_locked)
+                    .with_slots(fields.get(&["tag.slots"]).text());
+            Ok(fields.get(&["tag.service_id"]).text().into_iter().fold(service, Service::with_id))
+        };
+        let services = entries.iter().enumerate().map(read).collect::<Result<_, _>>()?;
+        Ok(Self { services, ..Self::default() })
+    }
+
     /// Adds an entry if it is a meta1 service, and counts it otherwise.
     fn add(
         &mut self,

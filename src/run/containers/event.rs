@@ -8,7 +8,10 @@ use serde::Serialize;
 
 use crate::run::engine::Call;
 use crate::run::report::{Hindrance, Retention, RunError, RunReport};
-use crate::util::{Shown, first_few};
+use crate::util::{Shown, first_few, plural};
+
+/// The maximum length of a row in meta1, with commas between its services.
+pub(super) const LINK_BYTES: usize = 255;
 
 /// What the caller of a [`Maintenance`](crate::meta2::Maintenance), which has an example, has to do
 /// next.
@@ -31,22 +34,78 @@ pub enum Event {
 }
 
 /// What a [`Maintenance`](crate::meta2::Maintenance), which has an example, is about to do.
+///
+/// Prints as the number of containers, and a line for each [warning](Workload::warnings).
 /// Serializes as an object with its fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Workload {
-    /// The number of containers in the index, or the least that the iterator of the caller has.
+    /// The number of containers in the index, or the lower bound of the caller's iterator.
     pub total: usize,
     /// The service of the operation, by the name that the directory uses.
     pub service: Option<String>,
-    /// The same for the receiver.
+    /// The receiver, by the name that the directory uses.
     pub receiver: Option<String>,
     /// The meta2 services that don't answer.
     pub down: Vec<String>,
     /// The rdir services that have the index of the service.
     pub rdirs: Vec<String>,
-    /// Those of them whose index can't be listed, each with the reason.
+    /// The rdir services whose replica of the index can't be listed, each with the reason.
     pub unread: BTreeMap<String, String>,
+    /// Whether the conscience doesn't list the service, and the service has no index. It was removed
+    /// from the namespace, or its name is misspelled.
+    pub unknown_service: bool,
+    /// Whether the receiver has the score 0, so that the namespace gives it no new containers.
+    pub locked_receiver: bool,
+    /// The other services on the host of the receiver. Empty for a move within one host.
+    pub neighbors: Vec<String>,
+}
+
+impl Workload {
+    /// A sentence for each fact that a person should know before the run goes on, after a word for its
+    /// subject: `down`, `service`, `receiver` or `index`.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<(&'static str, String)> {
+        let names = |names: &[String]| first_few(names.iter().map(|it| Shown(it)), 4);
+        let (service, receiver) = (names(self.service.as_slice()), names(self.receiver.as_slice()));
+        let mut warnings = Vec::new();
+        if !self.down.is_empty() {
+            let verb = if self.down.len() == 1 { "is" } else { "are" };
+            let count = plural(self.down.len() as u64, "service");
+            warnings.push(("down", format!("{count} {verb} down: {}", names(&self.down))));
+        }
+        if self.unknown_service {
+            warnings.push(("service", format!("the conscience lists no meta2 service {service}")));
+        }
+        if self.locked_receiver {
+            let text = format!("the receiver {receiver} has the score 0: it may be locked or full");
+            warnings.push(("receiver", text));
+        }
+        if !self.neighbors.is_empty() {
+            let text = format!(
+                "the receiver {receiver} is on the same host as {}. A container gets a second \
+                 replica on this host only if no other host is free",
+                names(&self.neighbors)
+            );
+            warnings.push(("receiver", text));
+        }
+        for reason in self.unread.values() {
+            let text = "a replica of the index can't be listed, and is left out";
+            warnings.push(("index", format!("{text}: {}", Shown(reason))));
+        }
+        warnings
+    }
+}
+
+impl fmt::Display for Workload {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&plural(self.total as u64, "container"))?;
+        self.service.iter().try_for_each(|service| write!(f, " of {}", Shown(service)))?;
+        self.receiver
+            .iter()
+            .try_for_each(|receiver| write!(f, " to move to {}", Shown(receiver)))?;
+        self.warnings().iter().try_for_each(|(_, text)| write!(f, "\n{text}"))
+    }
 }
 
 /// The result for one container. Serializes as an object with its fields, and those of its outcome.
@@ -137,6 +196,15 @@ pub enum ContainerOutcome {
         /// Whether it is left in the middle of a move.
         half_changed: bool,
     },
+    /// The named receiver is on the host of another replica, although a service on a free host is
+    /// available. The container is left alone.
+    SharedHost {
+        /// The service of that replica.
+        peer: String,
+    },
+    /// The names of its services and of the receiver are longer than meta1 can store. The container is
+    /// left alone.
+    LinkTooLong,
 }
 
 impl ContainerOutcome {
@@ -189,6 +257,19 @@ impl fmt::Display for ContainerOutcome {
             Self::OnReceiver => "the receiver has a replica already",
             Self::NoReceiver { message } => return write!(f, "no receiver: {}", Shown(message)),
             Self::Busy { from } => return write!(f, "a move from {} has not ended", Shown(from)),
+            Self::SharedHost { peer } => {
+                return write!(
+                    f,
+                    "the receiver is on the same host as the replica on {}",
+                    Shown(peer)
+                );
+            }
+            Self::LinkTooLong => {
+                return write!(
+                    f,
+                    "the names of the services exceed the {LINK_BYTES} bytes of a link"
+                );
+            }
             Self::Stuck { reason, .. } => return reason.fmt(f),
         })
     }

@@ -25,8 +25,11 @@ pub(super) async fn find(handle: &Handle, service: &str) -> Result<Vec<Index>, H
     let names = persist(handle, show).await?.map(|(_, known)| known.row()).unwrap_or_default();
     Ok(handle.with(|state| {
         let index = |name: String| {
-            let listed = state.own.rdir_names.iter().find(|(_, it)| **it == name);
-            Index { service: service.to_owned(), rdir: listed.map_or(name, |it| it.0.clone()) }
+            let listed = state.own.rdirs.get(&name);
+            Index {
+                service: service.to_owned(),
+                rdir: listed.map_or(name, |it| it.address().to_owned()),
+            }
         };
         let replicas: Vec<_> = names.into_iter().map(index).collect();
         state.own.indexes.insert(service.to_owned(), replicas.clone());

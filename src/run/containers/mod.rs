@@ -8,6 +8,7 @@ mod index;
 mod operation;
 
 mod reference;
+mod services;
 mod start;
 mod state;
 mod task;

@@ -1,12 +1,13 @@
 //! What a run does with each container.
 
 /// What a [`Maintenance`](crate::meta2::Maintenance), which has an example, does with each container.
-/// A service is named by its address or its ID.
+/// A service is named by its address, its ID, or any [name](crate::Naming) that stands for only this
+/// service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Operation {
     /// Move its replica off a service, and correct the indexes. A move that has begun keeps its
-    /// receiver. If the service only has an old file of the container, remove that.
+    /// receiver. If the service only has an old file of the container, remove the file.
     Move {
         /// The service to leave.
         from: String,

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::event::{ContainerOutcome, LINK_BYTES};
 use super::state::{Containers, Handle, Known};
 use crate::cluster::Digits;
 use crate::plan::{Peers, has_quorum};
@@ -143,8 +144,16 @@ async fn compare(base: &Replicas<Containers>, services: &Peers) -> Result<Files,
     Ok(files)
 }
 
+/// Whether meta1 can store a row. It truncates a longer row without an error.
+pub(super) fn fits(row: &Peers) -> bool {
+    Vec::from_iter(row.clone()).join(",").len() <= LINK_BYTES
+}
+
 /// Changes the row of a container, and sends that once. Without a clear answer, it may still arrive.
 pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Result<(), Hindrance> {
+    if !fits(permit.new_row()) {
+        return Err(failure(ContainerOutcome::LinkTooLong.to_string()));
+    }
     let read = handle.with(|state| state.own.reference(id).read.take());
     // A permit holds only for the row that it was made for. A client may have deleted the container.
     let shown = show_links(handle, id).await?;

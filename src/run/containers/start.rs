@@ -1,17 +1,14 @@
-//! The checks before a run on containers, and the containers that it works on. They change nothing.
-
-use std::collections::BTreeMap;
+//! The checks before a run on containers, and the containers that it works on. The checks only read.
 
 use super::container::Container;
 use super::event::Workload;
 use super::index::{self, Listing};
 use super::operation::Operation;
-use super::state::Handle;
-use super::state::List;
+use super::state::{Handle, List};
 use crate::cluster::Digits;
-use crate::plan::Peers;
 use crate::proxy::{Answer, Index, Meta2Request, Request};
 use crate::run::engine::checks::{ask, check_services};
+use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunError};
 
 /// The status for a type of services that the conscience doesn't know.
@@ -36,75 +33,123 @@ pub(super) async fn start(
     handle: &Handle,
     operation: &mut Operation,
 ) -> Result<(Source, Workload), RunError> {
-    let names = check_proxies(handle).await?;
-    let [service, receiver] = operation.services().map(|service| {
-        let service = service?;
-        names.get(service).into_iter().for_each(|name| service.clone_from(name));
-        Some(service.clone())
-    });
-    let listed: Peers = names.into_values().collect();
-    handle.with(|state| state.own.services.clone_from(&listed));
-    let no_index =
-        |reason: String| RunError::NoIndex { service: service.clone().unwrap_or_default(), reason };
-    let replicas = match &service {
-        Some(service) => {
-            index::find(handle, service).await.map_err(|it| no_index(it.to_string()))?
-        }
-        None => Vec::new(),
-    };
-    // The conscience forgets a service that is dead, and the directory keeps its index.
-    let wanted = service.iter().filter(|_| replicas.is_empty()).chain(&receiver);
-    if let Some(service) = wanted.into_iter().find(|service| !listed.contains(*service)) {
-        return Err(RunError::NoSuchService { service: service.clone() });
-    }
-    let is_indexing = matches!(operation, Operation::Index { .. });
     let list = handle.with(|state| state.own.list.take());
-    if replicas.is_empty() && service.is_some() && (is_indexing || list.is_none()) {
-        return Err(no_index("no rdir service is assigned to it".to_owned()));
-    }
-    let rdirs = replicas.iter().map(|index| index.rdir.clone()).collect();
-    let mut workload =
-        Workload { service: service.clone(), receiver, rdirs, ..Workload::default() };
+    handle.with(|state| check_operation(operation, &state.options, list.is_some()))?;
+    check_proxies(handle).await?;
+    let mut workload = name_services(handle, operation).await?;
+    let is_indexing = matches!(operation, Operation::Index { .. });
+    let replicas = find_index(handle, &mut workload, is_indexing || list.is_none()).await?;
     if !is_indexing {
-        let services = listed.into_iter().chain(service.clone()).collect();
+        let mut services = handle.with(|state| state.own.services.names());
+        services.extend(workload.service.clone());
         workload.down = Vec::from_iter(check_services(handle, &services).await?.0);
     }
-    let source = match list {
-        Some(list) => {
-            workload.total = list.size_hint().0;
-            Source::Named(list)
-        }
-        None => Source::Index(count(handle, &replicas, &mut workload).await.map_err(no_index)?),
+    let source = if let Some(list) = list {
+        workload.total = list.size_hint().0;
+        Source::Named(list)
+    } else {
+        let service = workload.service.clone().unwrap_or_default();
+        let listing = count(handle, &replicas, &mut workload).await;
+        Source::Index(listing.map_err(|reason| RunError::NoIndex { service, reason })?)
     };
     Ok((source, workload))
 }
 
-/// Checks that each proxy serves the namespace, and records its digits and its rdir services. Returns
-/// the name of each meta2 service, by its address.
-async fn check_proxies(handle: &Handle) -> Result<BTreeMap<String, String>, RunError> {
-    let read = async |proxy, request: Request| {
-        let answer = ask(handle, proxy, &request).await;
-        answer.properties().cloned().ok_or_else(|| RunError::proxy(proxy, &request, &answer))
-    };
-    let list = |service_type| Request::Meta2(Meta2Request::services(service_type));
-    let mut names = BTreeMap::new();
-    for proxy in 0..handle.with(|state| state.options.proxies) {
-        names.extend(read(proxy, list("meta2")).await?);
+fn invalid(reason: impl Into<String>) -> RunError {
+    RunError::InvalidOperation { reason: reason.into() }
+}
+
+/// Refuses a run that would do nothing, or the opposite of what its options ask for.
+fn check_operation(
+    operation: &Operation,
+    options: &RunOptions,
+    has_list: bool,
+) -> Result<(), RunError> {
+    if options.back || options.settle {
+        return Err(invalid("the options back and settle are only for plans, not for containers"));
     }
-    let settings = read(0, Request::Config).await?;
+    if *operation == (Operation::Rebuild { service: None }) && !has_list {
+        return Err(invalid("a rebuild needs a service or a list of containers"));
+    }
+    Ok(())
+}
+
+/// Checks that each proxy serves the namespace, and records its digits and its services.
+async fn check_proxies(handle: &Handle) -> Result<(), RunError> {
+    let list = |service_type| Request::Meta2(Meta2Request::services(service_type));
+    for proxy in 0..handle.with(|state| state.options.proxies) {
+        match ask(handle, proxy, &list("meta2")).await {
+            Answer::Services(services) => handle.with(|state| state.own.services.extend(services)),
+            answer => return Err(RunError::proxy(proxy, &list("meta2"), &answer)),
+        }
+    }
+    let answer = ask(handle, 0, &Request::Config).await;
+    let settings =
+        answer.properties().ok_or_else(|| RunError::proxy(0, &Request::Config, &answer))?;
     let digits = settings.get("ns.meta1_digits").and_then(|digits| digits.parse::<Digits>().ok());
     let message = "the settings have no valid ns.meta1_digits".to_owned();
     let digits = digits.ok_or(RunError::Proxy { proxy: 0, message })?;
-    let rdir_names = match ask(handle, 0, &list("rdir")).await {
-        Answer::Properties(names) => names,
-        Answer::Error { status: NO_SUCH_TYPE, .. } => BTreeMap::new(),
+    match ask(handle, 0, &list("rdir")).await {
+        Answer::Services(services) => handle.with(|state| state.own.rdirs.extend(services)),
+        Answer::Error { status: NO_SUCH_TYPE, .. } => {}
         answer => return Err(RunError::proxy(0, &list("rdir"), &answer)),
-    };
+    }
     handle.lock(|exchange, state| {
-        state.own.digits = Some(digits);
-        (state.late.start, state.own.rdir_names) = (exchange.now, rdir_names);
+        (state.own.digits, state.late.start) = (Some(digits), exchange.now);
     });
-    Ok(names)
+    Ok(())
+}
+
+/// Resolves the names in an operation, and checks its receiver.
+async fn name_services(handle: &Handle, operation: &mut Operation) -> Result<Workload, RunError> {
+    let resolve =
+        |name: &str| handle.with(|state| state.own.services.resolve(name)).map_err(invalid);
+    let mut workload = Workload::default();
+    let [Some(service), receiver] = operation.services() else { return Ok(workload) };
+    // A service that has left the conscience keeps its index. Its ID must not be read as a location.
+    if handle.with(|state| state.own.services.get(service).is_some())
+        || index::find(handle, service).await.is_ok_and(|replicas| replicas.is_empty())
+    {
+        match resolve(service)? {
+            Some(name) => *service = name,
+            None => workload.unknown_service = true,
+        }
+    }
+    workload.service = Some(service.clone());
+    let Some(receiver) = receiver else { return Ok(workload) };
+    *receiver =
+        resolve(receiver)?.ok_or_else(|| RunError::NoSuchService { service: receiver.clone() })?;
+    if receiver == service {
+        return Err(invalid(format!("the receiver {receiver} is the service to leave")));
+    }
+    workload.receiver = Some(receiver.clone());
+    workload.locked_receiver = !handle.with(|state| state.own.services.is_open(receiver));
+    let host = handle.with(|state| state.own.services.on_host_of(receiver));
+    if !host.contains(service) {
+        workload.neighbors = host.into_iter().filter(|it| it != receiver).collect();
+    }
+    Ok(workload)
+}
+
+/// The replicas of the index of the service. A run that doesn't need them takes any service, since the
+/// directory can name a dead service that the rest of the namespace has forgotten.
+async fn find_index(
+    handle: &Handle,
+    workload: &mut Workload,
+    is_needed: bool,
+) -> Result<Vec<Index>, RunError> {
+    let Some(service) = workload.service.clone() else { return Ok(Vec::new()) };
+    let reason = match index::find(handle, &service).await {
+        Ok(replicas) if !replicas.is_empty() => {
+            workload.rdirs = replicas.iter().map(|index| index.rdir.clone()).collect();
+            return Ok(replicas);
+        }
+        _ if !is_needed => return Ok(Vec::new()),
+        _ if workload.unknown_service => return Err(RunError::NoSuchService { service }),
+        Ok(_) => "no rdir service is assigned to it".to_owned(),
+        Err(failure) => failure.to_string(),
+    };
+    Err(RunError::NoIndex { service, reason })
 }
 
 /// Counts the entries of an index. Returns its listing, or the reason why there is none.

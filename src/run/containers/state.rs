@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::container::Container;
 use super::event::Event;
+use super::services::Listed;
 use crate::cluster::Digits;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, Index, LinkedService};
@@ -35,9 +36,9 @@ pub(super) struct Containers {
     /// The time at which the last flush of the proxies began that has ended. Only a move has one.
     pub(super) flushed: Option<Duration>,
     /// The meta2 services of the conscience.
-    pub(super) services: Peers,
-    /// The name of each rdir service of the conscience, by its address.
-    pub(super) rdir_names: BTreeMap<String, String>,
+    pub(super) services: Listed,
+    /// The rdir services of the conscience.
+    pub(super) rdirs: Listed,
     /// The replicas of the index of each meta2 service that was looked up.
     pub(super) indexes: BTreeMap<String, Vec<Index>>,
     /// The rdir services that have failed, each with the time until which it isn't asked.

@@ -103,6 +103,13 @@ pub enum RunError {
         /// The reason.
         reason: String,
     },
+    /// An [`Operation`](crate::meta2::Operation) names no containers, an ambiguous service or the same
+    /// service twice, or its options are only for plans.
+    #[error("{}", Shown(.reason))]
+    InvalidOperation {
+        /// What is wrong.
+        reason: String,
+    },
 }
 
 impl RunError {

@@ -2,6 +2,7 @@
 
 mod claim;
 mod moving;
+mod receiver;
 mod subject;
 
 use std::collections::BTreeMap;

@@ -1,19 +1,15 @@
 //! Moves one container off a service. The move itself is a [`Job`], as that of a base.
 
 use super::claim::{self, Claim, Claims};
+use super::receiver;
 use super::subject::{Attempt, Subject};
 use crate::plan::{Method, Peers};
-use crate::proxy::{Answer, Meta2Request, Request};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
-use crate::run::containers::reference::KEPT_KEY;
+use crate::run::containers::reference::{self, KEPT_KEY};
 use crate::run::database::{Kind, only};
-use crate::run::engine::{hanging, persist};
 use crate::run::job::Job;
 use crate::run::report::{Hindrance, Retention};
-
-/// The status with which the load balancer says that no service fits.
-const NO_SERVICE: u16 = 481;
 
 struct Move<'a, 'b> {
     subject: &'a mut Subject<'b>,
@@ -71,55 +67,28 @@ impl Move<'_, '_> {
         // then replaced already.
         let has_surplus = self.claims.has_surplus(row);
         let to = self.to.filter(|_| !has_surplus);
-        if to.is_some_and(|to| row.contains(to)) {
-            return Err(Outcome::OnReceiver);
+        let (handle, from) = (self.subject.handle, self.from);
+        let mut services = row.clone();
+        if let Some(to) = to {
+            handle.with(|state| receiver::check(state, row, from, to))?;
+            // A proxy repeats a request that names a service without a file.
+            services.extend(handle.with(|state| state.is_silent(to)).then(|| to.clone()));
         }
-        let services = row.iter().chain(to).cloned().collect();
         let files = self.subject.files(&services).await?;
         self.subject.admit(row, &files).await?;
         let to = match to {
-            None if !has_surplus => Some(self.choose(row).await?),
+            None if !has_surplus => Some(receiver::choose(handle, row, from).await?),
             to => to.cloned(),
         };
+        if !reference::fits(&row.iter().chain(&to).cloned().collect()) {
+            return Err(Outcome::LinkTooLong);
+        }
         let claim = Claim::new(row.clone(), to);
         let is_up = |service: &str| files.up.contains(service) || !services.contains(service);
         match claim.course(self.from).method(row, 0, is_up).map_err(Hindrance::from)? {
             Method::Move => Ok(claim),
             _ => Err(Hindrance::NoQuorum.into()),
         }
-    }
-
-    /// Makes the load balancer choose a receiver.
-    async fn choose(&self, row: &Peers) -> Attempt<String> {
-        let (handle, known) = (self.subject.handle, row - &only(self.from));
-        let poll = || async {
-            // The conscience takes some time to notice that a service is down.
-            let (namespace, silent) = handle.with(|state| {
-                let silent = &(&state.silent() & &state.own.services) - row;
-                (state.options.namespace.clone(), silent)
-            });
-            let request = Meta2Request::poll(&namespace, &known, &(&silent | &only(self.from)));
-            let request = Request::Meta2(request);
-            let message = match handle.send(request.clone()).await {
-                Answer::Addresses(all) => match all.into_iter().find(|it| !row.contains(it)) {
-                    Some(receiver) => return Ok(Ok(receiver)),
-                    None => "the pool meta2 has fewer replicas than the container".to_owned(),
-                },
-                Answer::Error { status: 400 | NO_SERVICE, message } => message,
-                answer => return Err(Hindrance::failed(&request, answer)),
-            };
-            // The only service that fits may be restarting.
-            hanging::probe(handle, &Vec::from_iter(silent.clone())).await;
-            let may_pass = handle.lock(|exchange, state| {
-                silent.iter().any(|it| !state.is_silent(it) || state.is_awaited(it, exchange.now))
-            });
-            if may_pass {
-                Err(Hindrance::failed(&request, message))
-            } else {
-                Ok(Err(Outcome::NoReceiver { message }))
-            }
-        };
-        persist(handle, poll).await?
     }
 
     /// Makes the move of a claim. If its receiver fails, tries once more with another one.

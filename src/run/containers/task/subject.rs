@@ -122,7 +122,8 @@ impl Subject<'_> {
         // A client may be creating or deleting it.
         self.handle.sleep(2 * POLL).await;
         self.read_again().await?;
-        let (replicas, all) = (self.replicas(), self.handle.with(|it| &it.own.services | row));
+        let (replicas, all) =
+            (self.replicas(), self.handle.with(|it| &it.own.services.names() | row));
         let holders = persist(self.handle, || replicas.all_files(&all)).await?.held;
         Ok(match self.row()? {
             now if now.is_empty() => self.gone(),

@@ -21,7 +21,7 @@ use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::terminal::wrap;
-use crate::words::{agree, escaped, first_names};
+use crate::words::{agree, escaped};
 
 const HELP: &str = "\
 A container is ACCOUNT/NAME, its ID of 64 hex digits, or ID.SEQ. These commands contact the proxies
@@ -158,17 +158,9 @@ impl CommonArgs {
     }
 }
 
-/// The notes about services that don't answer.
-fn silence_notes(workload: &Workload) -> Vec<Note> {
-    let down = agree(workload.down.len(), "service is", "services are");
-    let down = Note::new("down", format!("{down} down: {}", first_names(&workload.down)));
-    let unread = workload.unread.values().map(|reason| {
-        Note::new(
-            "index",
-            format!("a replica of the index can't be listed, and is left out: {reason}"),
-        )
-    });
-    (!workload.down.is_empty()).then_some(down).into_iter().chain(unread).collect()
+/// The notes that a person reads before the question.
+fn warnings(workload: &Workload) -> Vec<Note> {
+    workload.warnings().into_iter().map(|(about, text)| Note::new(about, text)).collect()
 }
 
 /// The failure for a run that did not begin.

@@ -4,7 +4,7 @@ use clap::Args;
 use meta0::meta2::Operation;
 
 use super::tally::Tally;
-use super::{CommonArgs, NamedArgs, silence_notes};
+use super::{CommonArgs, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
 use crate::notes::running::conf_note;
@@ -20,7 +20,7 @@ const COMMAND: &str = "meta2 move";
 /// command continues. Ctrl-C stops at a clean point.
 #[derive(Debug, Args)]
 pub(super) struct MoveArgs {
-    /// Address or ID of the service to leave
+    /// The service to leave: its address or ID, or a location or IP address with no other meta2 service
     #[arg(long, value_name = "SERVICE", value_parser = name())]
     from: String,
 
@@ -53,18 +53,12 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     let checked = common.check(run, containers, &namespace)?;
     let workload = checked.workload.clone();
     let from = workload.service.as_ref().unwrap_or(from);
-    if let Some(to) =
-        workload.receiver.as_ref().filter(|to| *to == from || workload.down.contains(to))
-    {
-        let why = if to == from { "is the service to leave" } else { "is down" };
-        return Err(Failure::new(format!(
-            "the receiver {} {why}. Nothing was changed",
-            escaped(to)
-        ))
-        .hint("name another one, or leave --to out"));
+    if let Some(to) = workload.receiver.as_ref().filter(|to| workload.down.contains(to)) {
+        let text = format!("the receiver {} is down. Nothing was changed", escaped(to));
+        return Err(Failure::new(text).hint("name another receiver, or leave --to out"));
     }
     let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
-    let mut notes = silence_notes(&workload);
+    let mut notes = warnings(&workload);
     notes.extend(
         conf_note(&namespace).into_iter().chain(remove_kept.then(|| Note::new(LAST_COPIES, kept))),
     );

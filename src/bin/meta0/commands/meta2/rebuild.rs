@@ -4,7 +4,7 @@ use clap::{ArgGroup, Args};
 use meta0::meta2::Operation;
 
 use super::tally::Tally;
-use super::{CommonArgs, NamedArgs, silence_notes};
+use super::{CommonArgs, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
 use crate::notes::Note;
@@ -20,7 +20,7 @@ const COMMAND: &str = "meta2 rebuild";
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["service", "containers", "list"]).required(true).multiple(true)))]
 pub(super) struct RebuildArgs {
-    /// Only the containers of the service with this address or ID
+    /// Only the containers of the service with this address, ID or location
     #[arg(long, value_name = "SERVICE", value_parser = name())]
     service: Option<String>,
 
@@ -42,7 +42,7 @@ pub(super) fn run(
         Note::with_hint("index", "an index can be incomplete", hint)
     });
     let checked = common.check(run, containers, &namespace)?;
-    let (workload, notes) = (checked.workload.clone(), silence_notes(&checked.workload));
+    let (workload, notes) = (checked.workload.clone(), warnings(&checked.workload));
     common.confirm(
         &format!("{} to check", plural(workload.total, "container")),
         &namespace,
