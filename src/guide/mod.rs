@@ -8,6 +8,7 @@
 //! - [`keeping`]: store a plan in a file, verify it elsewhere, continue after an interruption, or
 //!   go back.
 //! - [`carrying_out`]: carry out a plan with any HTTP client, and go back.
+//! - [`containers`]: move all containers off a meta2 service.
 //! - [`dashboard`]: show all results as JSON.
 //! - [`proof`]: check the proof of a plan yourself.
 //!
@@ -34,6 +35,9 @@ pub mod keeping {}
 
 #[doc = include_str!("carrying_out.md")]
 pub mod carrying_out {}
+
+#[doc = include_str!("containers.md")]
+pub mod containers {}
 
 #[doc = include_str!("dashboard.md")]
 pub mod dashboard {}

@@ -116,7 +116,7 @@ pub(crate) fn percent_encode(text: &str) -> String {
 
 /// An entry of the directory, such as a container.
 /// [`DirectoryRequest`](crate::DirectoryRequest) has an example.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Reference {
     /// The reference with this container ID of 64 hex digits.

@@ -3,10 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
 use crate::proxy::{ContainerId, Reference};
 
 /// The name or the ID of a container: `ACCOUNT/NAME`, 64 hex digits, or these with a sequence number,
-/// as in `ID.1`. It parses from these texts, and prints as them.
+/// as in `ID.1`. It parses, prints and serializes as such a text. A name and an ID are never equal.
 ///
 /// # Examples
 ///
@@ -20,7 +22,7 @@ use crate::proxy::{ContainerId, Reference};
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[doc(alias("get_cid_and_seq", "string_from_item"))]
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Container {
     pub(super) reference: Reference,
     pub(super) sequence: Option<u32>,
@@ -75,5 +77,17 @@ impl fmt::Display for Container {
             (Reference::Cid(id), Some(sequence)) => write!(f, "{id}.{sequence}"),
             (Reference::Cid(id), None) => f.write_str(id),
         }
+    }
+}
+
+impl Serialize for Container {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Container {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
     }
 }

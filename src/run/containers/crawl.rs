@@ -121,6 +121,7 @@ fn record(state: &mut State, handled: Option<Handled>, now: Duration) {
         _ => {}
     }
     *if handled.is_problem() { &mut state.report.left } else { &mut state.report.done } += 1;
+    state.report.has_failed_container |= handled.is_problem();
     state.progress.done += 1;
     state.progress.parts_done += 1;
     state.own.events.push_back(Event::Handled(handled));

@@ -32,9 +32,10 @@ pub use operation::Operation;
 /// guarantees, without their exceptions: a container without a quorum stays as it is. After a crash,
 /// start a new run with the same operation. Never let two runs move containers off the same service.
 ///
-/// Of its [`RunOptions`], the proxies, `jobs`, `patience`, `remove_kept` and `clients_stopped` count.
-/// It works on at most `batch` or `jobs` containers at a time, and holds no others, except a page
-/// of each index.
+/// Of its [`RunOptions`], the proxies, `jobs`, `patience`, `remove_kept` and `clients_stopped` count,
+/// and `back` and `settle` are errors. The run works on at most `batch` or `jobs` containers at a time.
+/// Beside these containers, it holds a page of each index. The [guide](crate::guide::containers) has a
+/// complete program.
 ///
 /// # Examples
 ///
@@ -75,7 +76,7 @@ impl Maintenance {
     /// Prepares a run on the containers that the index of the service of `operation` lists. It begins
     /// with the first call of [`Maintenance::next`].
     ///
-    /// `time` is that of this call, in seconds since 1970. New entries of indexes store it.
+    /// `time` is the present time, in seconds since 1970. New entries of indexes store it.
     #[must_use]
     pub fn new(operation: Operation, options: &RunOptions, time: u64) -> Self {
         let machine = Machine::new(options, Containers::default(), |handle| {
@@ -105,7 +106,7 @@ impl Maintenance {
         self.with(|own| own.is_dry = is_dry)
     }
 
-    /// The maximum number of containers that begin in a second. By default, there is none.
+    /// The maximum number of containers that begin in a second. The default is no limit.
     #[must_use]
     pub fn rate(self, rate: NonZeroU32) -> Self {
         self.with(|own| own.rate = Some(rate))
@@ -125,7 +126,7 @@ impl Maintenance {
         self.0.answer(call, answer);
     }
 
-    /// Begins no further container. Those that have begun are finished or taken back, so go on with
+    /// Begins no further container. Begun moves are finished or taken back, so go on with
     /// [`Maintenance::next`] until the run ends.
     pub fn stop(&mut self) {
         self.0.stop();

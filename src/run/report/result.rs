@@ -55,6 +55,9 @@ pub struct RunReport {
     pub unflushed: Vec<usize>,
     /// The number of copies that ran into the time-out of the proxy.
     pub slow_copies: usize,
+    /// Whether a container has had a [problem](crate::meta2::Handled::is_problem).
+    #[serde(skip)]
+    pub(in crate::run) has_failed_container: bool,
 }
 
 impl RunReport {
@@ -65,10 +68,14 @@ impl RunReport {
         self.left == 0 && !self.stopped && !self.has_problems()
     }
 
-    /// Whether anything went wrong. A stop on request is no problem.
+    /// Whether anything went wrong with the run, a base or a container.
+    /// A stop on request is no problem.
     #[must_use]
     pub const fn has_problems(&self) -> bool {
-        self.failure.is_some() || !self.stuck.is_empty() || !self.unflushed.is_empty()
+        self.failure.is_some()
+            || self.has_failed_container
+            || !self.stuck.is_empty()
+            || !self.unflushed.is_empty()
     }
 }
 
