@@ -1,6 +1,5 @@
 //! `meta0 meta2 index`: adds the containers on the volumes of this machine to their indexes.
 
-use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -11,7 +10,6 @@ use serde::Serialize;
 
 use super::tally::{Tally, or_interrupted};
 use super::{Checked, CommonArgs};
-use crate::args::whole;
 use crate::failure::Failure;
 use crate::input::volume::{OtherFiles, Volume};
 use crate::live::{Namespace, duration};
@@ -30,6 +28,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// The attributes of each volume name its namespace and its service. The report names the files that
 /// the directory doesn't give to that service. No file is changed.
 #[derive(Debug, Args)]
+#[command(mut_arg("rate", |it| it.default_value("3000")))]
 pub(super) struct IndexArgs {
     /// Folders of meta2 services on this machine
     #[arg(value_name = "VOLUME", value_hint = ValueHint::DirPath, required = true)]
@@ -41,11 +40,6 @@ pub(super) struct IndexArgs {
 
     #[command(flatten)]
     common: CommonArgs,
-
-    /// Maximum number of containers in a second
-    #[arg(long, value_name = "N", default_value = "3000", help_heading = "Pace")]
-    #[arg(value_parser = |text: &str| whole::<NonZeroU32>(text).map_err(|_| "expected a whole number above 0"))]
-    rate: NonZeroU32,
 
     /// Repeat after a pause of this time, until a signal or the end of --for. The exit status is then 0
     #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "Pace")]
@@ -135,7 +129,7 @@ impl IndexArgs {
         let (common, (containers, other_files)) = (&self.common, volume.crawl()?);
         let operation =
             Operation::Index { service: volume.service.clone(), remove_stray: self.remove_stray };
-        let run = common.maintenance(operation, &common.options(namespace)).rate(self.rate);
+        let run = common.maintenance(operation, &common.options(namespace));
         Ok((common.check(run, Some(containers), namespace)?, other_files))
     }
 

@@ -5,6 +5,7 @@ mod moving;
 mod rebuild;
 mod tally;
 
+use std::num::NonZeroU32;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use clap::{Args, Subcommand, ValueHint};
 use meta0::meta2::{Container, Maintenance, Operation, Workload};
 use meta0::{RunError, RunOptions};
 
-use crate::args::{FormatArgs, TargetArgs, up_to};
+use crate::args::{FormatArgs, TargetArgs, up_to, whole};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::input::containers::Containers;
@@ -104,6 +105,11 @@ struct CommonArgs {
     #[arg(value_parser = up_to(9999))]
     jobs: u16,
 
+    /// Maximum number of containers in a second
+    #[arg(long, value_name = "N", help_heading = "Pace")]
+    #[arg(value_parser = |text: &str| whole::<NonZeroU32>(text).map_err(|_| "expected a whole number above 0"))]
+    rate: Option<NonZeroU32>,
+
     /// How long to wait for a service that stops answering
     #[arg(long, value_name = "TIME", default_value = "60s", help_heading = "Pace")]
     #[arg(value_parser = duration)]
@@ -127,7 +133,8 @@ impl CommonArgs {
     }
 
     fn maintenance(&self, operation: Operation, options: &RunOptions) -> Maintenance {
-        Maintenance::new(operation, options, unix_time()).dry_run(self.dry_run)
+        let run = Maintenance::new(operation, options, unix_time()).dry_run(self.dry_run);
+        self.rate.into_iter().fold(run, Maintenance::rate)
     }
 
     /// Begins a run on some containers, or else on those of an index.
