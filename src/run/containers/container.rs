@@ -10,6 +10,9 @@ use crate::proxy::{ContainerId, Reference};
 /// The name or the ID of a container: `ACCOUNT/NAME`, 64 hex digits, or these with a sequence number,
 /// as in `ID.1`. It parses, prints and serializes as such a text. A name and an ID are never equal.
 ///
+/// OpenIO prints `NAMESPACE/ACCOUNT/NAME`. A name can contain slashes, so a run reads a text in this
+/// way only if the directory doesn't have it as `ACCOUNT/NAME`.
+///
 /// # Examples
 ///
 /// ```
@@ -42,6 +45,13 @@ impl Container {
         let reference = Reference::Cid(id.to_owned());
         let container = id.parse().unwrap_or(Self { reference, sequence: None, url: None });
         Self { url: Some(url), ..container }
+    }
+
+    /// The reference if the name is read as `NAMESPACE/ACCOUNT/NAME`.
+    pub(super) fn without_namespace(&self, namespace: &str) -> Option<Reference> {
+        let Reference::Named { account, name } = &self.reference else { return None };
+        let rest = name.parse::<Self>().ok().filter(|it| account == namespace && it.id().is_none());
+        rest.map(|it| it.reference)
     }
 
     pub(super) fn id(&self) -> Option<ContainerId> {

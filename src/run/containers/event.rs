@@ -113,8 +113,11 @@ impl fmt::Display for Workload {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Handled {
-    /// Its ID. If the directory has not shown that, the text that has named it.
+    /// The ID of the container, or its name if the ID is unknown.
     pub container: String,
+    /// The sequence number with which the container was named, unless that number is 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sequence: Option<u32>,
     /// `ACCOUNT/NAME`, if the directory has shown it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::container::Container;
 use super::event::{ContainerOutcome, LINK_BYTES};
 use super::state::{Containers, Handle, Known};
 use crate::cluster::Digits;
@@ -63,6 +64,18 @@ pub(super) async fn show(
         Some((ContainerId::parse(cid.as_ref()?)?, known))
     })
     .await
+}
+
+/// Reads the reference of a container that a caller or an index has named.
+pub(super) async fn find(
+    handle: &Handle,
+    container: &Container,
+) -> Result<Option<(ContainerId, Known)>, Hindrance> {
+    let found = show(handle, container.reference.clone(), "meta2").await?;
+    match handle.with(|state| container.without_namespace(&state.options.namespace)) {
+        Some(reference) if found.is_none() => show(handle, reference, "meta2").await,
+        _ => Ok(found),
+    }
 }
 
 /// Reads the links of a container. A deleted one has none.

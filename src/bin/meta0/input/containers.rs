@@ -4,13 +4,13 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Cursor, Read, Seek, Write};
 use std::sync::{Arc, OnceLock};
 
-use meta0::meta2::{Container, ContainerError};
+use meta0::meta2::Container;
 
 use super::Input;
 use super::not_json::shortened;
 use super::text::{BYTE_ORDER_MARK, detect_non_text, utf16};
 use crate::failure::{Failure, Kind};
-use crate::words::grouped;
+use crate::words::{escaped, grouped};
 
 /// The maximum number of bytes in a line. The names of OpenIO are much shorter.
 const LINE: usize = 4096;
@@ -18,11 +18,16 @@ const LINE: usize = 4096;
 /// The number of bytes of a list that stay in memory.
 const IN_MEMORY: usize = 1 << 20;
 
+/// The hint for a list of all containers.
+pub(crate) const ALL_CONTAINERS: &str = "`openio account list --full --sharding-accounts -c Name | xargs -I{} \
+    openio container list --full -c CID --oio-account {} > all.txt` lists all containers. Up to OpenIO 7, \
+    begin with `openio account list -f value`";
+
 /// Containers that were counted, and are read again one by one.
 pub(crate) struct Containers {
     items: Box<dyn Iterator<Item = io::Result<Container>> + Send>,
     left: usize,
-    /// The error that has ended them early.
+    /// The error that has ended the reading early.
     pub(crate) error: Arc<OnceLock<String>>,
 }
 
@@ -36,12 +41,22 @@ impl Containers {
 
     /// The containers of the arguments, and then those of a file. All are checked here, and wait in a
     /// temporary file, since a pipe can be read only once.
-    pub(crate) fn read(named: &[Container], list: Option<&Input>) -> Result<Self, Failure> {
+    pub(crate) fn read(
+        named: &[String],
+        list: Option<&Input>,
+        namespace: &str,
+    ) -> Result<Self, Failure> {
+        let argument = |text: &String| {
+            parse(text, namespace).map_err(|cause| {
+                Failure::new(format!("invalid container {text:?}: {cause}")).of_kind(Kind::Usage)
+            })
+        };
+        let named = named.iter().map(argument).collect::<Result<Vec<_>, _>>()?;
         let no_room = |error: io::Error| Failure::because("can't write a temporary file", &error);
         let (mut spool, mut count) =
             (BufWriter::new(tempfile::spooled_tempfile(IN_MEMORY)), named.len());
         if let Some(list) = list {
-            for_each_line(list, |container| {
+            for_each_line(list, namespace, |container| {
                 count += 1;
                 writeln!(spool, "{container}").map_err(no_room)
             })?;
@@ -50,7 +65,7 @@ impl Containers {
         spool.rewind().map_err(no_room)?;
         let listed =
             BufReader::new(spool).lines().map(|line| line?.parse().map_err(io::Error::other));
-        Ok(Self::new(count, Vec::from(named).into_iter().map(Ok).chain(listed)))
+        Ok(Self::new(count, named.into_iter().map(Ok).chain(listed)))
     }
 }
 
@@ -69,6 +84,7 @@ impl Iterator for Containers {
 
 fn for_each_line(
     list: &Input,
+    namespace: &str,
     mut take: impl FnMut(Container) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let invalid = |text: String| Failure::new(text).of_kind(Kind::Input);
@@ -97,9 +113,9 @@ fn for_each_line(
             invalid(format!("{} is not UTF-8: it may be Windows-1252 or Latin-1", at()))
                 .hint("save it in UTF-8")
         })?;
-        let container = parse_line(text).map_err(|error| {
+        let container = parse_line(text, namespace).map_err(|error| {
             invalid(format!("{} is {:?}: {error}", at(), shortened(text)))
-                .hint("write one container on each line, and begin a title or a comment with #")
+                .hint(format!("write one container on each line, and begin a title or a comment with #. {ALL_CONTAINERS}"))
         })?;
         container.map_or(Ok(()), &mut take)?;
         line.clear();
@@ -137,13 +153,43 @@ fn open(list: &Input) -> Result<Box<dyn Iterator<Item = io::Result<u8>>>, Failur
     })))
 }
 
-/// `None` for a comment or an empty line. A name can contain `#`, so only an ID can have a comment
-/// after it.
-fn parse_line(line: &str) -> Result<Option<Container>, ContainerError> {
+/// `None` for a comment or an empty line. A name can contain `#`, so only an ID can have a comment.
+fn parse_line(line: &str, namespace: &str) -> Result<Option<Container>, String> {
     let line = line.trim_start_matches(BYTE_ORDER_MARK).trim();
-    match line.split_once('#').map(|(before, _)| before.trim()).filter(|it| !it.contains('/')) {
-        Some("") => Ok(None),
-        None if line.is_empty() => Ok(None),
-        id => id.unwrap_or(line).parse().map(Some),
+    let before_comment = line.split_once('#').map(|(before, _)| before.trim());
+    match before_comment.filter(|it| !it.contains('/')).unwrap_or(line) {
+        "" => Ok(None),
+        // These lines would parse as the names of containers that don't exist.
+        text if text.starts_with(['"', '\'', '“', '‘']) => Err("remove the quotes".to_owned()),
+        text if text.starts_with("| ") || text.starts_with("+--") => {
+            Err("this is a table, so add `-f value` to the command that printed it".to_owned())
+        }
+        text => parse(text, namespace).map(Some),
     }
+}
+
+/// Also reads `NAMESPACE|ID`. Fails with the cause.
+fn parse(text: &str, namespace: &str) -> Result<Container, String> {
+    let is_id = |word: &str| !word.contains('/') && word.parse::<Container>().is_ok();
+    let text = match text.split_once('|').filter(|(_, id)| !text.contains('/') && is_id(id)) {
+        Some((own, id)) if own == namespace => id,
+        Some((other, _)) => return Err(format!("its namespace is {other}, not {namespace}")),
+        None => text,
+    };
+    text.parse().map_err(|error| {
+        if text.split([' ', '\t', ',', ';', '|']).any(is_id) {
+            "expected only the ID, without other columns".to_owned()
+        } else {
+            format!("{error}")
+        }
+    })
+}
+
+/// A line from which a list reads this container, with a comment if the container is an ID. A name that
+/// no list can hold becomes a comment itself.
+pub(crate) fn to_line(container: &str, comment: &str) -> String {
+    let commented = escaped(&format!("{container} # {comment}"));
+    let reads_back = |line: &String| parse_line(line, "") == Ok(container.parse().ok());
+    let line = [commented.clone(), escaped(container)].into_iter().find(reads_back);
+    line.unwrap_or_else(|| format!("# {commented}")) + "\n"
 }

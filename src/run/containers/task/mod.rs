@@ -27,8 +27,10 @@ pub(super) async fn visit(
     operation: &Operation,
     container: &Container,
 ) -> Option<Handled> {
+    let sequence = container.sequence.filter(|sequence| *sequence != 1);
     let unseen = |outcome| Handled {
-        container: container.to_string(),
+        container: container.id().map_or_else(|| container.to_string(), |id| id.to_string()),
+        sequence,
         name: None,
         outcome,
         old_copies: BTreeMap::new(),
@@ -54,6 +56,7 @@ pub(super) async fn visit(
     });
     Some(Handled {
         container: id.to_string(),
+        sequence,
         name: known.and_then(|known| known.name),
         outcome: outcome.unwrap_or_else(Some)?,
         old_copies: subject.old_copies,
@@ -64,7 +67,7 @@ pub(super) async fn visit(
 /// Reads the reference of a container. A list can name it twice, and then one task waits for the other.
 async fn occupy(handle: &Handle, container: &Container) -> Attempt<ContainerId> {
     loop {
-        let show = || reference::show(handle, container.reference.clone(), "meta2");
+        let show = || reference::find(handle, container);
         let deleted = container.id().map(|id| (id, Known::default()));
         let (id, known) = persist(handle, show).await?.or(deleted).ok_or(Outcome::Unknown)?;
         if !handle.with(|state| state.own.references.contains_key(&id)) {

@@ -10,13 +10,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueHint};
-use meta0::meta2::{Container, Maintenance, Operation, Workload};
+use meta0::meta2::{Maintenance, Operation, Workload};
 use meta0::{RunError, RunOptions};
 
 use crate::args::{FormatArgs, TargetArgs, up_to, whole};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::input::containers::Containers;
+use crate::input::containers::{ALL_CONTAINERS, Containers};
 use crate::live::{Driver, Namespace, confirm, duration, unix_time};
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
@@ -25,14 +25,17 @@ use crate::terminal::wrap;
 use crate::words::{agree, escaped};
 
 const HELP: &str = "\
-A container is ACCOUNT/NAME, its ID of 64 hex digits, or ID.SEQ. These commands contact the proxies
-that you name, and the rdir services that these name.
+A container is ACCOUNT/NAME, its ID of 64 hex digits, or ID.SEQ. NS/ACCOUNT/NAME and NS|ID, which
+OpenIO prints, count too. The commands contact the proxies that you name, and the rdir services of
+the namespace.
 
 Exit status:
   0    done
   1    containers are left: the time is up, or they are stuck, lost, stray or not supported
   2    not started: nothing was changed
   130  interrupted; 129 and 143 for the other signals";
+
+const SERVICES: &str = "`openio cluster list meta2` has the addresses and the IDs";
 
 const NAMESPACE: &str = "Namespace. Without --proxy, its proxy is that of sds.conf";
 
@@ -67,7 +70,7 @@ pub(crate) fn run(args: Meta2Args) -> Result<Verdict, Failure> {
 struct NamedArgs {
     /// Containers [default: all that the index of the service lists]
     #[arg(value_name = "CONTAINER")]
-    containers: Vec<Container>,
+    containers: Vec<String>,
 
     /// File with a container on each line. Lines that begin with # are comments; - is standard input
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
@@ -76,9 +79,17 @@ struct NamedArgs {
 
 impl NamedArgs {
     /// `None` if no container is named. An empty file is an empty list, and doesn't stand for all.
-    fn read(&self) -> Result<Option<Containers>, Failure> {
+    fn read(&self, namespace: &Namespace) -> Result<Option<Containers>, Failure> {
         let is_given = !self.containers.is_empty() || self.list.is_some();
-        is_given.then(|| Containers::read(&self.containers, self.list.as_ref())).transpose()
+        is_given
+            .then(|| Containers::read(&self.containers, self.list.as_ref(), &namespace.name))
+            .transpose()
+    }
+
+    fn empty_note(&self, workload: &Workload) -> Option<Note> {
+        let list = self.list.as_ref().filter(|_| workload.total == 0)?;
+        let text = format!("the list is empty: {list} names no container");
+        Some(Note::with_hint("list", text, "the command that wrote the list may have failed"))
     }
 }
 
@@ -177,14 +188,21 @@ fn refusal(error: &RunError, Namespace { name, proxies, .. }: &Namespace) -> Fai
             format!("{}: {message}", proxies[*proxy]),
             Some(format!("check that this is a proxy of the namespace {name}")),
         ),
-        RunError::NoSuchService { .. } => (
-            error.to_string(),
-            Some("`openio cluster list meta2` has the addresses and the IDs".to_owned()),
-        ),
+        RunError::NoSuchService { .. } => {
+            let hint = format!(
+                "{SERVICES}. To empty a dead service that was removed from the conscience, add \
+                 `--list all.txt`: {ALL_CONTAINERS}"
+            );
+            (error.to_string(), Some(hint))
+        }
+        RunError::InvalidOperation { .. } => (error.to_string(), Some(SERVICES.to_owned())),
         RunError::NoIndex { .. } => {
-            let hint = "`openio rdir bootstrap meta2` assigns rdir services, and `meta0 meta2 index VOLUME` \
-                        fills an index";
-            (error.to_string(), Some(hint.to_owned()))
+            let hint = format!(
+                "`openio rdir bootstrap meta2` assigns rdir services, and `meta0 meta2 index VOLUME` \
+                 fills an index. With `--list all.txt`, a move or a rebuild needs no index and no \
+                 volume: {ALL_CONTAINERS}"
+            );
+            (error.to_string(), Some(hint))
         }
         _ => (error.to_string(), None),
     };

@@ -7,16 +7,17 @@ use super::tally::Tally;
 use super::{CommonArgs, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
+use crate::input::containers::ALL_CONTAINERS;
 use crate::notes::running::conf_note;
 use crate::notes::{LAST_COPIES, Note};
 use crate::report::Verdict;
-use crate::words::{escaped, plural};
+use crate::words::{escaped, plural, quoted};
 
 const COMMAND: &str = "meta2 move";
 
 /// Move containers off a meta2 service.
 ///
-/// Each gets its new service before it loses the old one, as a base does. After any stop, the same
+/// Each container gets its new service before it loses the old service. After any stop, the same
 /// command continues. Ctrl-C stops at a clean point.
 #[derive(Debug, Args)]
 pub(super) struct MoveArgs {
@@ -45,7 +46,8 @@ pub(super) struct MoveArgs {
 
 pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     let MoveArgs { from, to, named, common, remove_kept, clients_stopped } = args;
-    let (namespace, containers) = (common.target.read()?.find(COMMAND)?, named.read()?);
+    let namespace = common.target.read()?.find(COMMAND)?;
+    let containers = named.read(&namespace)?;
     let options =
         common.options(&namespace).remove_kept(*remove_kept).clients_stopped(*clients_stopped);
     let run = common.maintenance(Operation::Move { from: from.clone(), to: to.clone() }, &options);
@@ -72,16 +74,24 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     common.confirm(&what, &namespace, &notes)?;
     let mut tally = Tally::new(COMMAND, common, &namespace, notes);
     tally.carry_out(checked, None)?;
-    tally.advise(is_whole.then(|| incomplete_note(from)));
+    tally.advise(is_whole.then(|| incomplete_note(from, workload.down.contains(from))));
+    tally.advise(named.empty_note(&workload));
     tally.finish(&workload)
 }
 
-fn incomplete_note(service: &str) -> Note {
+fn incomplete_note(service: &str, is_down: bool) -> Note {
     let text = format!(
         "the index of {service} can be incomplete, so the service may still hold containers"
     );
-    let hint = "before you wipe its disk, set its score to 0 with `openio cluster lock`. Then run `meta0 meta2 \
-                index VOLUME` on its machine, and repeat both commands until the volume has 0 containers. \
-                If the disk is dead, name all containers of the namespace with --list";
+    let hint = if is_down {
+        format!("to be sure, repeat the command with `--list all.txt`: {ALL_CONTAINERS}")
+    } else {
+        format!(
+            "before you wipe its disk, set its score to 0 with `openio cluster lock meta2 {}`. Then \
+             run `meta0 meta2 index VOLUME` on its machine and this command in turn, until the volume \
+             has 0 containers. If the disk can't be read, add `--list all.txt`: {ALL_CONTAINERS}",
+            quoted(service)
+        )
+    };
     Note::with_hint("index", text, hint)
 }

@@ -7,6 +7,7 @@ use super::tally::Tally;
 use super::{CommonArgs, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
+use crate::input::containers::ALL_CONTAINERS;
 use crate::notes::Note;
 use crate::report::Verdict;
 use crate::words::plural;
@@ -34,11 +35,13 @@ pub(super) struct RebuildArgs {
 pub(super) fn run(
     RebuildArgs { service, named, common }: &RebuildArgs,
 ) -> Result<Verdict, Failure> {
-    let (namespace, containers) = (common.target.read()?.find(COMMAND)?, named.read()?);
+    let namespace = common.target.read()?.find(COMMAND)?;
+    let containers = named.read(&namespace)?;
     let operation = Operation::Rebuild { service: service.clone() };
     let run = common.maintenance(operation, &common.options(&namespace));
     let incomplete = containers.is_none().then(|| {
-        let hint = "to be sure, name all containers of the namespace with --list";
+        let hint =
+            format!("to be sure, repeat the command with `--list all.txt`: {ALL_CONTAINERS}");
         Note::with_hint("index", "an index can be incomplete", hint)
     });
     let checked = common.check(run, containers, &namespace)?;
@@ -51,5 +54,6 @@ pub(super) fn run(
     let mut tally = Tally::new(COMMAND, common, &namespace, notes);
     tally.carry_out(checked, None)?;
     tally.advise(incomplete);
+    tally.advise(named.empty_note(&workload));
     tally.finish(&workload)
 }

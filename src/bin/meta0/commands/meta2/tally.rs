@@ -12,13 +12,14 @@ use tempfile::SpooledTempFile;
 use super::{Checked, CommonArgs, refusal};
 use crate::args::Format;
 use crate::failure::Failure;
+use crate::input::containers::to_line;
 use crate::live::{Namespace, Stuck, rounded, stuck_hint};
 use crate::notes::running::unflushed_notes;
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::signals::interrupt;
-use crate::words::{agree, escaped, grouped, if_any, plural, quoted_option};
+use crate::words::{agree, grouped, if_any, plural, quoted_option};
 
 /// The number of different problems that the text has, and of containers that it names for each.
 const PROBLEMS: usize = 10;
@@ -178,8 +179,10 @@ impl<'a> Tally<'a> {
             // These lines are a list for --list.
             let name =
                 handled.name.iter().map(|name| format!("{name}: ")).collect::<Vec<_>>().concat();
-            let line = escaped(&format!("{} # {name}{outcome}", handled.container));
-            print_text(&(line + "\n"), false).map_err(|failure| failure.reason())
+            let sequence = handled.sequence.map(|it| format!(".{it}")).unwrap_or_default();
+            let line =
+                to_line(&format!("{}{sequence}", handled.container), &format!("{name}{outcome}"));
+            print_text(&line, false).map_err(|failure| failure.reason())
         } else {
             Ok(())
         }
