@@ -2,8 +2,9 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
 
-use meta0::meta2::Container;
+use meta0::meta2::{Container, Handled};
 use serde::Serialize;
 use walkdir::{DirEntry, WalkDir};
 
@@ -14,10 +15,13 @@ use crate::words::escaped;
 /// The folders of a volume that have no databases.
 const SKIPPED: [&str; 2] = ["tmp", "lost+found"];
 
+/// The folder to which the crawler of OpenIO moves stray files. No service reads them there.
+const ORPHANS: &str = "orphans";
+
 /// The endings of the journals beside a database.
 const JOURNALS: [&str; 3] = [".meta2-journal", ".meta2-wal", ".meta2-shm"];
 
-/// The number of other files that are named.
+/// The number of leftovers of each kind that are named.
 const NAMED: usize = 10;
 
 pub(crate) struct Volume {
@@ -26,13 +30,31 @@ pub(crate) struct Volume {
     pub(crate) name: String,
     pub(crate) namespace: String,
     pub(crate) service: String,
+    /// The containers that a run has taken and not yet handled, each with the path of its file.
+    pending: Arc<Mutex<Vec<(Container, String)>>>,
 }
 
-/// The files of a volume that are no databases.
+/// The files of a volume that don't count as containers.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct OtherFiles {
+pub(crate) struct Leftovers {
+    pub(crate) other_files: Paths,
+    /// The files in the folder `orphans`.
+    pub(crate) set_aside: Paths,
+    /// The symbolic links without a target. The target can be a disk that isn't mounted.
+    pub(crate) broken_links: Paths,
+}
+
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Paths {
     pub(crate) count: usize,
     pub(crate) first: Vec<String>,
+}
+
+impl Paths {
+    fn add(&mut self, path: String) {
+        self.count += 1;
+        self.first.extend((self.count <= NAMED).then_some(path));
+    }
 }
 
 impl Volume {
@@ -56,38 +78,83 @@ impl Volume {
             return Err(invalid(format!("is a volume of {}, not of meta2", escaped(&kind))));
         }
         let (namespace, service) = (attribute("user.server.ns")?, attribute("user.server.id")?);
-        Ok(Self { path: path.to_owned(), name, namespace, service })
+        Ok(Self { path: path.to_owned(), name, namespace, service, pending: Arc::default() })
     }
 
-    /// The regular files, in the order of their names. One that has just vanished is left out.
-    fn files(&self) -> impl Iterator<Item = io::Result<DirEntry>> + Send + use<> {
+    /// All files in the order of their names. A service follows symbolic links, so this does too.
+    fn files(&self) -> impl Iterator<Item = io::Result<File>> + Send + use<> {
         let is_skipped =
             |it: &DirEntry| it.depth() == 1 && SKIPPED.iter().any(|name| it.file_name() == *name);
-        let all = WalkDir::new(&self.path).sort_by_file_name().into_iter();
-        let all = all.filter_entry(move |it| !is_skipped(it)).map(|it| it.map_err(io::Error::from));
-        all.filter(|entry| match entry {
-            Ok(entry) => entry.file_type().is_file(),
-            Err(error) => error.kind() != io::ErrorKind::NotFound,
+        let all = WalkDir::new(&self.path).follow_links(true).sort_by_file_name().into_iter();
+        let orphans = self.path.join(ORPHANS);
+        all.filter_entry(move |it| !is_skipped(it)).filter_map(move |entry| match entry {
+            Ok(entry) => File::of(&entry, &orphans).map(Ok),
+            // The target of such a link is a folder that is being listed.
+            Err(error) if error.loop_ancestor().is_some() => None,
+            Err(ref error)
+                if let Some(path) = error.path().filter(|it| it.is_symlink() && !it.exists()) =>
+            {
+                Some(Ok(File::BrokenLink(path.to_string_lossy().into_owned())))
+            }
+            // A client may have just deleted the file.
+            Err(error) => Some(io::Error::from(error))
+                .filter(|it| it.kind() != io::ErrorKind::NotFound)
+                .map(Err),
         })
     }
 
     /// Counts the databases. They are listed again when a run needs them, since clients create and
     /// delete containers meanwhile.
-    pub(crate) fn crawl(&self) -> Result<(Containers, OtherFiles), Failure> {
-        let (mut count, mut others) = (0, OtherFiles::default());
-        for entry in self.files() {
-            let entry = entry.map_err(|error| unreadable(&self.name, &error))?;
-            let path = entry.path().to_string_lossy();
-            if container_of(&entry).is_some() {
-                count += 1;
-            } else if !JOURNALS.iter().any(|ending| path.ends_with(ending)) {
-                others.count += 1;
-                others.first.extend((others.count <= NAMED).then(|| path.into_owned()));
+    pub(crate) fn crawl(&self) -> Result<(Containers, Leftovers), Failure> {
+        let (mut count, mut left) = (0, Leftovers::default());
+        for file in self.files() {
+            match file.map_err(|error| unreadable(&self.name, &error))? {
+                File::Database(..) => count += 1,
+                File::SetAside(path) => left.set_aside.add(path),
+                File::BrokenLink(path) => left.broken_links.add(path),
+                File::Other(path) => left.other_files.add(path),
             }
         }
-        let containers =
-            self.files().filter_map(|entry| entry.map(|it| container_of(&it)).transpose());
-        Ok((Containers::new(count, containers), others))
+        let pending = Arc::clone(&self.pending);
+        let containers = self.files().filter_map(move |file| match file {
+            Ok(File::Database(container, path)) => {
+                let mut pending = pending.lock().unwrap_or_else(PoisonError::into_inner);
+                pending.push((container.clone(), path));
+                Some(Ok(container))
+            }
+            other => other.err().map(Err),
+        });
+        Ok((Containers::new(count, containers), left))
+    }
+
+    /// The path of the file that a run has handled. Call this once for each result.
+    pub(crate) fn take_path(&self, handled: &Handled) -> Option<String> {
+        let name = format!("{}.{}", handled.container, handled.sequence.unwrap_or(1));
+        let container: Container = name.parse().ok()?;
+        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let place = pending.iter().position(|(other, _)| *other == container)?;
+        Some(pending.remove(place).1)
+    }
+}
+
+/// A file of a volume, with its path.
+enum File {
+    Database(Container, String),
+    SetAside(String),
+    BrokenLink(String),
+    Other(String),
+}
+
+impl File {
+    /// `None` for a folder or a journal.
+    fn of(entry: &DirEntry, orphans: &Path) -> Option<Self> {
+        let path = entry.path().to_string_lossy().into_owned();
+        let is_journal = JOURNALS.iter().any(|ending| path.ends_with(ending));
+        (entry.file_type().is_file() && !is_journal).then(|| match container_of(entry) {
+            _ if entry.path().starts_with(orphans) => Self::SetAside(path),
+            Some(container) => Self::Database(container, path),
+            None => Self::Other(path),
+        })
     }
 }
 

@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::tally::{Tally, or_interrupted};
 use super::{Checked, CommonArgs};
 use crate::failure::Failure;
-use crate::input::volume::{OtherFiles, Volume};
+use crate::input::volume::{Leftovers, Paths, Volume};
 use crate::live::{Namespace, duration};
 use crate::notes::Note;
 use crate::report::Verdict;
@@ -26,7 +26,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// Add the containers on meta2 volumes to their indexes.
 ///
 /// The attributes of each volume name its namespace and its service. The report names the files that
-/// the directory doesn't give to that service. No file is changed.
+/// the directory doesn't give to that service. Symbolic links are followed. No file is changed.
 #[derive(Debug, Args)]
 #[command(mut_arg("rate", |it| it.default_value("3000")))]
 pub(super) struct IndexArgs {
@@ -56,7 +56,8 @@ struct VolumeJson<'a> {
     volume: &'a str,
     #[serde(flatten)]
     workload: Workload,
-    other_files: OtherFiles,
+    #[serde(flatten)]
+    leftovers: Leftovers,
 }
 
 pub(super) fn run(args: &IndexArgs) -> Result<Verdict, Failure> {
@@ -93,10 +94,10 @@ impl IndexArgs {
         let namespace = self.namespace(&volumes)?;
         let (mut runs, mut json) = (Vec::new(), Vec::new());
         for volume in &volumes {
-            let checked = self.check(volume, &namespace).map(|(checked, other_files)| {
+            let checked = self.check(volume, &namespace).map(|(checked, leftovers)| {
                 let workload = checked.workload.clone();
-                json.push(VolumeJson { volume: &volume.name, workload, other_files });
-                runs.push(checked);
+                json.push(VolumeJson { volume: &volume.name, workload, leftovers });
+                runs.push((checked, volume));
             });
             checked.or_else(passes)?;
         }
@@ -113,10 +114,11 @@ impl IndexArgs {
         if !is_first {
             tally.count_limit_from(start);
         }
-        for (checked, VolumeJson { volume, .. }) in runs.into_iter().zip(&json) {
+        for (checked, volume) in runs {
             tally.carry_out(checked, Some(volume))?;
         }
-        tally.advise(json.iter().filter_map(other_files_note));
+        tally.complain(json.iter().filter_map(VolumeJson::problem));
+        tally.advise(json.iter().flat_map(VolumeJson::notes));
         tally.print(&Json { volumes: json })
     }
 
@@ -125,12 +127,12 @@ impl IndexArgs {
         &self,
         volume: &Volume,
         namespace: &Namespace,
-    ) -> Result<(Checked, OtherFiles), Failure> {
-        let (common, (containers, other_files)) = (&self.common, volume.crawl()?);
+    ) -> Result<(Checked, Leftovers), Failure> {
+        let (common, (containers, leftovers)) = (&self.common, volume.crawl()?);
         let operation =
             Operation::Index { service: volume.service.clone(), remove_stray: self.remove_stray };
         let run = common.maintenance(operation, &common.options(namespace));
-        Ok((common.check(run, Some(containers), namespace)?, other_files))
+        Ok((common.check(run, Some(containers), namespace)?, leftovers))
     }
 
     /// The namespace of all volumes. The arguments must not name another one.
@@ -150,9 +152,28 @@ impl IndexArgs {
     }
 }
 
-fn other_files_note(VolumeJson { volume, other_files, .. }: &VolumeJson<'_>) -> Option<Note> {
-    let OtherFiles { count, first } = other_files;
-    let files = agree(*count, "file that is no container", "files that are no containers");
-    let some = first_names(first.iter().take(2));
-    (*count > 0).then(|| Note::new("other_files", format!("{volume} has {files}, such as {some}")))
+impl VolumeJson<'_> {
+    /// A sentence about some files of the volume, if there are any.
+    fn has(&self, Paths { count, first }: &Paths, one: &str, several: &str) -> Option<String> {
+        let (files, some) = (agree(*count, one, several), first_names(first.iter().take(2)));
+        (*count > 0).then(|| format!("{} has {files}, such as {some}", self.volume))
+    }
+
+    fn problem(&self) -> Option<Note> {
+        let text = self.has(&self.leftovers.broken_links, "broken link", "broken links")?;
+        let hint = "the targets may have containers: mount their disks, or delete the links";
+        Some(Note::with_hint("broken_links", text, hint))
+    }
+
+    fn notes(&self) -> impl Iterator<Item = Note> {
+        let Leftovers { other_files, set_aside, .. } = &self.leftovers;
+        let others =
+            self.has(other_files, "file that is no container", "files that are no containers");
+        let aside =
+            self.has(set_aside, "file in its folder orphans", "files in its folder orphans");
+        let hint = "no service uses these files, so they don't count. Save those that you need \
+                    before you wipe the disk";
+        let aside = aside.map(|text| Note::with_hint("set_aside", text, hint));
+        aside.into_iter().chain(others.map(|text| Note::new("other_files", text)))
+    }
 }

@@ -1,5 +1,6 @@
 //! `meta0 meta2`: the commands for containers, and the arguments and the steps that they share.
 
+mod groups;
 mod index;
 mod moving;
 mod rebuild;

@@ -1,53 +1,30 @@
 //! Counts what becomes of the containers, and prints the report. Its memory doesn't grow with them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Seek, Write};
 use std::time::Instant;
 
-use meta0::meta2::{ContainerOutcome as Outcome, Handled};
-use meta0::{Retention, RunReport};
+use meta0::RunReport;
+use meta0::meta2::{ContainerOutcome as Outcome, Handled, Workload};
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
+use super::groups::Groups;
 use super::{Checked, CommonArgs, refusal};
 use crate::args::Format;
 use crate::failure::Failure;
 use crate::input::containers::to_line;
-use crate::live::{Namespace, Stuck, rounded, stuck_hint};
+use crate::input::volume::Volume;
+use crate::live::{Namespace, rounded};
 use crate::notes::running::unflushed_notes;
 use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::signals::interrupt;
-use crate::words::{agree, grouped, if_any, plural, quoted_option};
+use crate::words::{agree, escaped, grouped, if_any};
 
-/// The number of different problems that the text has, and of containers that it names for each.
-const PROBLEMS: usize = 10;
-const NAMED: usize = 3;
-
-/// The number of bytes of JSON that stay in memory.
+/// The number of bytes of a report that stay in memory.
 const IN_MEMORY: usize = 1 << 20;
-
-/// The containers with the same problem.
-#[derive(Default)]
-struct Group {
-    count: usize,
-    first: Vec<String>,
-}
-
-impl Group {
-    fn add(&mut self, handled: &Handled) {
-        self.count += 1;
-        let name = handled.name.as_ref().unwrap_or(&handled.container);
-        self.first.extend((self.count <= NAMED).then(|| name.clone()));
-    }
-
-    fn text(&self, fact: impl std::fmt::Display) -> String {
-        let more =
-            if_any(self.count - self.first.len(), |more| format!(" and {} more", grouped(more)));
-        format!("{} ({}{more}): {fact}", plural(self.count, "container"), self.first.join(", "))
-    }
-}
 
 /// The keys of the JSON report that all commands have.
 #[derive(Default, Serialize)]
@@ -70,17 +47,13 @@ pub(super) struct Tally<'a> {
     /// The time from which --for counts.
     limit_start: Instant,
     counts: Counts,
-    /// `None` stands for all problems after the first ones.
-    problems: BTreeMap<Option<Outcome>, Group>,
-    half_changed: Group,
-    unindexed: Option<(String, Group)>,
-    old_copies: BTreeMap<(String, Retention), Group>,
+    groups: Groups,
     /// The notes that were shown before the run, further problems, and the last notes of the report.
     risks: Vec<Note>,
     troubles: Vec<Note>,
     advice: Vec<Note>,
-    /// The JSON of the containers, each with a comma before it.
-    json: BufWriter<SpooledTempFile>,
+    /// The end of the report: the JSON of each container after a comma, or a line for each stray file.
+    spool: BufWriter<SpooledTempFile>,
 }
 
 impl<'a> Tally<'a> {
@@ -101,14 +74,11 @@ impl<'a> Tally<'a> {
                 dry_run: args.dry_run,
                 ..Counts::default()
             },
-            problems: BTreeMap::new(),
-            half_changed: Group::default(),
-            unindexed: None,
-            old_copies: BTreeMap::new(),
+            groups: Groups::new(namespace),
             risks,
             troubles: Vec::new(),
             advice: Vec::new(),
-            json: BufWriter::new(tempfile::spooled_tempfile(IN_MEMORY)),
+            spool: BufWriter::new(tempfile::spooled_tempfile(IN_MEMORY)),
         }
     }
 
@@ -120,11 +90,15 @@ impl<'a> Tally<'a> {
         self.advice.extend(notes);
     }
 
-    /// Carries out a run, unless an earlier one was stopped. `volume` has its containers.
+    pub(super) fn complain(&mut self, problems: impl IntoIterator<Item = Note>) {
+        self.troubles.extend(problems);
+    }
+
+    /// Carries out a run, unless an earlier run was stopped. `volume` has its containers.
     pub(super) fn carry_out(
         &mut self,
         checked: Checked,
-        volume: Option<&str>,
+        volume: Option<&Volume>,
     ) -> Result<(), Failure> {
         let Checked { mut driver, workload, list_error } = checked;
         if self.counts.stopped {
@@ -139,6 +113,7 @@ impl<'a> Tally<'a> {
         });
         let report = report.map_err(|error| refusal(&error, self.namespace))?;
         self.troubles.extend(unflushed_notes(self.namespace, &report));
+        self.troubles.extend(self.unknown_service(&workload).filter(|_| !report.stopped));
         let RunReport { done, left, stopped, failure, .. } = report;
         let unread = list_error.get().map(|error| format!("can't read the containers: {error}"));
         let counts = &mut self.counts;
@@ -149,109 +124,71 @@ impl<'a> Tally<'a> {
     }
 
     /// Fails with the reason if the container can't be printed.
-    fn add(&mut self, handled: &Handled, volume: Option<&str>) -> Result<(), String> {
+    fn add(&mut self, handled: &Handled, volume: Option<&Volume>) -> Result<(), String> {
         #[derive(Serialize)]
         struct Json<'a> {
             #[serde(flatten)]
             handled: &'a Handled,
             #[serde(skip_serializing_if = "Option::is_none")]
             volume: Option<&'a str>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            path: Option<String>,
         }
         let outcome = &handled.outcome;
         let json = serde_json::to_value(outcome).unwrap_or_default();
-        *self
-            .counts
-            .outcomes
-            .entry(json["outcome"].as_str().unwrap_or("").to_owned())
-            .or_default() += 1;
-        self.group(handled);
+        let word = json["outcome"].as_str().unwrap_or("");
+        *self.counts.outcomes.entry(word.to_owned()).or_default() += 1;
+        self.groups.add(handled, volume);
+        let path = volume.and_then(|volume| volume.take_path(handled));
+        let volume = volume.map(|volume| volume.name.as_str());
+        let no_room = |error: io::Error| format!("can't write a temporary file: {error}");
         if is_quiet()
             || matches!(outcome, Outcome::Intact | Outcome::Indexed) && !handled.is_problem()
         {
             Ok(())
         } else if self.args.report.format == Format::Json {
-            let written = self.json.write_all(b",");
+            let written = self.spool.write_all(b",");
             let written = written.and_then(|()| {
-                Ok(serde_json::to_writer(&mut self.json, &Json { handled, volume })?)
+                Ok(serde_json::to_writer(&mut self.spool, &Json { handled, volume, path })?)
             });
-            written.map_err(|error| format!("can't write a temporary file: {error}"))
+            written.map_err(no_room)
         } else if self.args.dry_run {
             // These lines are a list for --list.
-            let name =
-                handled.name.iter().map(|name| format!("{name}: ")).collect::<Vec<_>>().concat();
+            let name = path
+                .iter()
+                .chain(&handled.name)
+                .map(|name| format!("{name}: "))
+                .collect::<Vec<_>>()
+                .concat();
             let sequence = handled.sequence.map(|it| format!(".{it}")).unwrap_or_default();
             let line =
                 to_line(&format!("{}{sequence}", handled.container), &format!("{name}{outcome}"));
             print_text(&line, false).map_err(|failure| failure.reason())
+        } else if let (Some(path), Outcome::Stray | Outcome::Orphan) = (path, outcome) {
+            writeln!(self.spool, "{word}: {}", escaped(&path)).map_err(no_room)
         } else {
             Ok(())
         }
     }
 
-    fn group(&mut self, handled: &Handled) {
-        let mut outcome = handled.outcome.clone();
-        if let Outcome::Stuck { half_changed: half_changed @ true, .. } = &mut outcome {
-            *half_changed = false;
-            self.half_changed.add(handled);
-        }
-        if let Some(key) = Some(outcome).filter(Outcome::is_problem).map(Some) {
-            let has_room = self.problems.len() < PROBLEMS || self.problems.contains_key(&key);
-            self.problems.entry(key.filter(|_| has_room)).or_default().add(handled);
-        }
-        if let Some(failure) = &handled.index_failure {
-            self.unindexed
-                .get_or_insert_with(|| (failure.clone(), Group::default()))
-                .1
-                .add(handled);
-        }
-        for (service, reason) in &handled.old_copies {
-            self.old_copies.entry((service.clone(), *reason)).or_default().add(handled);
-        }
-    }
-
     fn problem_notes(&self) -> Vec<Note> {
-        let repeat = "correct this, and repeat the command";
-        let failure = self.counts.failure.iter();
-        let mut notes: Vec<_> = failure
-            .map(|it| Note::with_hint("failure", format!("the run gave up: {it}"), repeat))
-            .collect();
-        notes.extend(self.problems.iter().rev().map(|(outcome, group)| match outcome {
-            Some(outcome) => Note::with_hint("containers", group.text(outcome), hint(outcome)),
-            None => Note::with_hint(
-                "containers",
-                group.text("other problems"),
-                "--format json lists all",
-            ),
-        }));
-        if self.half_changed.count > 0 {
-            let text = self.half_changed.text("may be half changed");
-            notes.push(Note::with_hint("half_changed", text, "the same command finishes them"));
-        }
-        notes.extend(self.unindexed.iter().map(|(failure, group)| {
-            Note::with_hint(
-                "index",
-                group.text(format!("an index was not corrected: {failure}")),
-                "correct this. Then repeat the command, and run `meta0 meta2 index` on the volumes",
-            )
-        }));
-        [notes, self.troubles.clone()].concat()
+        let failure = self.counts.failure.iter().map(|failure| {
+            let hint = "correct this, and repeat the command";
+            Note::with_hint("failure", format!("the run gave up: {failure}"), hint)
+        });
+        failure.chain(self.groups.problem_notes()).chain(self.troubles.clone()).collect()
     }
 
-    fn old_copy_notes(&self) -> impl Iterator<Item = Note> {
-        self.old_copies.iter().take(PROBLEMS).map(|((service, reason), group)| {
-            let hint = match reason {
-                Retention::Kept => "it may have data that exists nowhere else: save it".to_owned(),
-                _ => format!(
-                    "when all their services are up, `meta0 meta2 move {} CONTAINER…` removes it",
-                    quoted_option("--from", service)
-                ),
-            };
-            Note::with_hint(
-                "old_copies",
-                group.text(format!("{service} may still have an old file")),
-                hint,
-            )
-        })
+    /// The problem if neither the namespace nor any container has known the service.
+    fn unknown_service(&self, workload: &Workload) -> Option<Note> {
+        let others = ["elsewhere", "unknown", "deleted"];
+        let is_unused = self.counts.outcomes.keys().all(|it| others.contains(&it.as_str()));
+        let service =
+            workload.service.as_ref().filter(|_| workload.unknown_service && is_unused)?;
+        let text = format!("neither the conscience nor any of the containers names {service}");
+        let hint =
+            "check its spelling. If the name is right, no container of the list is left there";
+        Some(Note::with_hint("service", text, hint))
     }
 
     /// The first line of the report.
@@ -264,17 +201,22 @@ impl<'a> Tally<'a> {
             ("intact", "intact"),
             ("cleared", "with an old file removed"),
             ("elsewhere", "not on the service"),
-            ("deleted", "deleted before"),
+            ("deleted", "deleted by clients"),
         ];
-        let parts = words
-            .iter()
-            .filter_map(|(key, word)| Some(format!("{} {word}", grouped(*outcomes.get(*key)?))));
+        let mut parts: Vec<_> =
+            words.iter().filter_map(|(key, word)| Some((*outcomes.get(*key)?, *word))).collect();
+        // A container whose only problem is an index counts by its outcome.
+        let reached: usize = parts.iter().map(|(count, _)| count).sum();
+        parts.extend(Some(((done + left).saturating_sub(reached), "left")).filter(|it| it.0 > 0));
         let parts: Vec<_> =
-            parts.chain((*left > 0).then(|| format!("{} left", grouped(*left)))).collect();
+            parts.iter().map(|(count, word)| format!("{} {word}", grouped(*count))).collect();
         let parts = if_any(parts.len(), |_| format!(": {}", parts.join(", ")));
+        let unindexed = if_any(reached.saturating_sub(*done), |count| {
+            format!("; an index was not corrected for {}", grouped(count))
+        });
         let all = agree(done + left, "container", "containers");
         let time = if *dry_run { "a dry run".to_owned() } else { rounded(self.start.elapsed()) };
-        format!("{verdict}: {all} in {time}{parts}\n")
+        format!("{verdict}: {all} in {time}{parts}{unindexed}\n")
     }
 
     /// Prints the report, with these further `keys` if it is JSON.
@@ -292,20 +234,24 @@ impl<'a> Tally<'a> {
             () if self.counts.stopped => Verdict::OPEN,
             () => Verdict::DONE,
         };
-        let notes: Vec<_> = self.old_copy_notes().chain(self.advice.clone()).collect();
+        let notes: Vec<_> = self.groups.old_copy_notes().chain(self.advice.clone()).collect();
         let mut text = self.head(verdict);
         text.extend(problems.iter().map(|note| note.labelled("problem")));
         let mut report = Report::new(self.command, verdict, text + &to_text(&notes));
         report.if_quiet = to_text(&problems);
         report.notes = [self.risks, problems, notes].concat();
         let keys = Json { counts: &self.counts, keys };
+        let mut spool = self.spool;
         if format != Format::Json || is_quiet() {
             // The lines of a dry run are on standard output.
-            return report.print(&keys, format, self.args.dry_run);
+            report.print(&keys, format, self.args.dry_run)?;
+            print_with(|out| {
+                spool.rewind().and_then(|()| io::copy(spool.get_mut(), out)).map(drop)
+            })?;
+            return Ok(verdict);
         }
         let head = report.json(&keys);
         let head = head.trim_end().strip_suffix('}').unwrap_or(&head);
-        let mut spool = self.json;
         print_with(|out| {
             spool.seek(io::SeekFrom::Start(1))?;
             write!(out, r#"{head},"containers":["#)?;
@@ -325,34 +271,4 @@ impl<'a> Tally<'a> {
 pub(super) fn or_interrupted(verdict: Verdict) -> Result<Verdict, Failure> {
     let failure = |signal| Err(Failure::interrupted(signal, "interrupted: repeat the command"));
     interrupt().filter(|_| !verdict.is_ok()).map_or(Ok(verdict), failure)
-}
-
-fn hint(outcome: &Outcome) -> String {
-    let hint = match outcome {
-        Outcome::Unknown => "check the names: they depend on the letter case",
-        Outcome::Stray => {
-            "--remove-stray removes their entries. Unless they are moving there, `meta0 meta2 move \
-             --from SERVICE CONTAINER…` removes the files. --format json lists all"
-        }
-        Outcome::Orphan => {
-            "no command removes these files, since they may be the only data: save or delete them. \
-             --format json lists all"
-        }
-        Outcome::Lost => "restore the files from a backup. --format json lists all",
-        Outcome::Sharded | Outcome::OtherSequence => "use the tools of OpenIO for these",
-        Outcome::Uninitialized => "repeat the command. If this stays, the container has no data",
-        Outcome::OnReceiver => "repeat the command with another --to, or without it",
-        Outcome::NoReceiver { .. } => "add or unlock a meta2 service, or name one with --to",
-        Outcome::Busy { from } => {
-            let from = quoted_option("--from", from);
-            return format!(
-                "wait for its end, or finish it with `meta0 meta2 move {from} CONTAINER…`. Then repeat the command"
-            );
-        }
-        Outcome::Stuck { reason, .. } => {
-            return stuck_hint(Stuck::Containers, reason, &BTreeSet::new());
-        }
-        _ => "repeat the command",
-    };
-    hint.to_owned()
 }

@@ -1,0 +1,204 @@
+//! Groups the containers by their problems, and gives each group its hint.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::path::Path;
+
+use meta0::Retention;
+use meta0::meta2::{ContainerOutcome as Outcome, Handled};
+
+use crate::input::volume::Volume;
+use crate::live::{Namespace, Stuck, stuck_hint};
+use crate::notes::Note;
+use crate::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
+
+/// The maximum number of different problems in a report.
+const PROBLEMS: usize = 10;
+
+/// The maximum number of containers in the text of a problem, and in the command of a hint.
+const IN_TEXT: usize = 3;
+const IN_COMMAND: usize = 50;
+
+/// The containers with the same problem.
+#[derive(Default)]
+struct Group {
+    count: usize,
+    first: Vec<String>,
+}
+
+impl Group {
+    fn add(&mut self, handled: &Handled) {
+        self.count += 1;
+        // A command would read such a name as an option.
+        let name = handled.name.as_ref().filter(|name| !name.starts_with('-'));
+        self.first
+            .extend((self.count <= IN_COMMAND).then(|| name.unwrap_or(&handled.container).clone()));
+    }
+
+    fn text(&self, fact: impl Display) -> String {
+        let named = &self.first[..self.count.min(IN_TEXT)];
+        let more = if_any(self.count - named.len(), |more| format!(" and {} more", grouped(more)));
+        format!("{} ({}{more}): {fact}", plural(self.count, "container"), named.join(", "))
+    }
+
+    fn arguments(&self) -> String {
+        self.first.iter().map(quoted).collect::<Vec<_>>().join(" ")
+    }
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Problem {
+    /// Stands for all problems that the report has no room for.
+    Other,
+    Stray {
+        volume: String,
+        service: String,
+    },
+    Outcome(Outcome),
+}
+
+#[derive(Default)]
+pub(super) struct Groups {
+    /// The options with which a command of a hint reaches the namespace.
+    target: String,
+    problems: BTreeMap<Problem, Group>,
+    half_changed: Group,
+    /// With the first failure.
+    unindexed: Option<(String, Group)>,
+    old_copies: BTreeMap<(String, Retention), Group>,
+}
+
+impl Groups {
+    pub(super) fn new(namespace: &Namespace) -> Self {
+        let proxies = namespace.proxies.iter().filter(|_| !namespace.is_from_conf);
+        let mut options = vec![quoted_option("--namespace", &namespace.name)];
+        options.extend(proxies.map(|proxy| quoted_option("--proxy", &proxy.to_string())));
+        Self { target: options.join(" "), ..Self::default() }
+    }
+
+    pub(super) fn add(&mut self, handled: &Handled, volume: Option<&Volume>) {
+        let mut outcome = handled.outcome.clone();
+        if let Outcome::Stuck { half_changed: half_changed @ true, .. } = &mut outcome {
+            *half_changed = false;
+            self.half_changed.add(handled);
+        }
+        if outcome.is_problem() {
+            let key = match (outcome, volume) {
+                (Outcome::Stray, Some(it)) => {
+                    Problem::Stray { volume: it.name.clone(), service: it.service.clone() }
+                }
+                (outcome, _) => Problem::Outcome(outcome),
+            };
+            let has_room = self.problems.len() < PROBLEMS || self.problems.contains_key(&key);
+            self.problems
+                .entry(if has_room { key } else { Problem::Other })
+                .or_default()
+                .add(handled);
+        }
+        if let Some(failure) = &handled.index_failure {
+            let (_, group) =
+                self.unindexed.get_or_insert_with(|| (failure.clone(), Group::default()));
+            group.add(handled);
+        }
+        for (service, reason) in &handled.old_copies {
+            self.old_copies.entry((service.clone(), *reason)).or_default().add(handled);
+        }
+    }
+
+    pub(super) fn problem_notes(&self) -> Vec<Note> {
+        let mut notes = Vec::new();
+        for (problem, group) in self.problems.iter().rev() {
+            let (text, hint) = match problem {
+                Problem::Other => {
+                    (group.text("other problems"), "--format json lists all".to_owned())
+                }
+                Problem::Stray { volume, service } => {
+                    (group.text(Outcome::Stray), self.stray_hint(volume, service, group))
+                }
+                Problem::Outcome(outcome) => (group.text(outcome), self.hint(outcome, group)),
+            };
+            notes.push(Note::with_hint("containers", text, hint));
+        }
+        if self.half_changed.count > 0 {
+            let text = self.half_changed.text("may be half changed");
+            notes.push(Note::with_hint("half_changed", text, "the same command finishes them"));
+        }
+        if let Some((failure, group)) = &self.unindexed {
+            let text = group.text(format!("an index was not corrected: {failure}"));
+            let hint = "start the rdir services, or assign some with `openio rdir bootstrap meta2`. If \
+                        the index is lost, `meta0 meta2 index VOLUME` creates it. Then repeat the command";
+            notes.push(Note::with_hint("index", text, hint));
+        }
+        notes
+    }
+
+    pub(super) fn old_copy_notes(&self) -> impl Iterator<Item = Note> {
+        self.old_copies.iter().take(PROBLEMS).map(|((service, reason), group)| {
+            let hint = if *reason == Retention::Kept {
+                "the files may have data that exists nowhere else, so save them before you delete \
+                 them. `meta0 meta2 index VOLUME` prints their paths"
+            } else {
+                "a disk that is gone needs nothing more. Otherwise run `meta0 meta2 index VOLUME` when \
+                 all services are up: it prints the command that removes the files"
+            };
+            let text = group.text(format!("{service} may still have an old file"));
+            Note::with_hint("old_copies", text, hint)
+        })
+    }
+
+    fn move_command(&self, from: &str, containers: &str) -> String {
+        format!("meta0 meta2 move {} {} {containers}", self.target, quoted_option("--from", from))
+    }
+
+    fn stray_hint(&self, volume: &str, service: &str, group: &Group) -> String {
+        let command = if group.count <= IN_COMMAND {
+            self.move_command(service, &group.arguments())
+        } else {
+            let (volume, moving) =
+                (quoted_path(Path::new(volume)), self.move_command(service, "--list -"));
+            format!("meta0 meta2 index {} --dry-run {volume} | {moving}", self.target)
+        };
+        format!(
+            "unless they are moving there, `{command}` removes the files. If it says \"not on the \
+             service\", the service doesn't read their paths: save or delete them yourself"
+        )
+    }
+
+    fn hint(&self, outcome: &Outcome, group: &Group) -> String {
+        let hint = match outcome {
+            Outcome::Unknown => {
+                "they may have been deleted. Otherwise check the names: the letter case counts, and \
+                 another namespace, a comment or a further column becomes a part of a name"
+            }
+            Outcome::Orphan => {
+                "no command removes these files, since they may be the only data. Delete them, or \
+                 move them to the folder orphans of their volume. `meta0 meta2 index VOLUME` prints \
+                 their paths"
+            }
+            Outcome::Lost => "restore the files from a backup. --format json lists all",
+            Outcome::Sharded | Outcome::OtherSequence => "use the tools of OpenIO for these",
+            Outcome::Uninitialized => {
+                "repeat the command. If this stays, the container has no data"
+            }
+            Outcome::OnReceiver | Outcome::SharedHost { .. } => {
+                "repeat the command with a --to on another host, or without --to"
+            }
+            Outcome::LinkTooLong => {
+                "a move links the old and the new service together. Name a receiver with a shorter \
+                 ID with --to, or use the mover of OpenIO"
+            }
+            Outcome::NoReceiver { .. } => "add or unlock a meta2 service, or name one with --to",
+            Outcome::Busy { from } => {
+                let command = self.move_command(from, &group.arguments());
+                return format!(
+                    "if that move is not running, finish it with `{command}`. Then repeat the command"
+                );
+            }
+            Outcome::Stuck { reason, .. } => {
+                return stuck_hint(Stuck::Containers, reason, &BTreeSet::new());
+            }
+            _ => "repeat the command",
+        };
+        hint.to_owned()
+    }
+}
