@@ -174,7 +174,8 @@ pub enum ContainerOutcome {
     Orphan,
     /// No service has a file of it.
     Lost,
-    /// It is sharded, is being sharded, or is a shard. It is left alone.
+    /// A sharding of the container is in progress, so it is left alone. Shards and their roots at rest
+    /// are ordinary containers.
     Sharded,
     /// It has a sequence number other than 1, which no proxy can address. It is left alone.
     OtherSequence,
@@ -254,7 +255,7 @@ impl fmt::Display for ContainerOutcome {
             Self::Stray => "the volume has a file, but the directory doesn't name its service",
             Self::Orphan => "the service has a file, but the directory has no such container",
             Self::Lost => "no service has a file",
-            Self::Sharded => "sharded containers are not supported",
+            Self::Sharded => "a sharding is in progress",
             Self::OtherSequence => "sequence numbers other than 1 are not supported",
             Self::Uninitialized => "the creation has not ended",
             Self::OnReceiver => "the receiver has a replica already",

@@ -11,6 +11,7 @@ mod reference;
 mod services;
 mod start;
 mod state;
+mod system;
 mod task;
 
 use std::fmt;

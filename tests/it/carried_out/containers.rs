@@ -100,9 +100,9 @@ fn all_pages_of_all_replicas_of_an_index_are_moved_while_their_entries_go() {
 fn what_is_not_supported_is_left_alone_and_named() {
     let mut player = player(6);
     let namespace = &mut player.stage.namespace;
-    let sharded = ["shards\":\"2", "sharding.root\":\"AB", "sharding.state\":\"1"];
-    for (index, property) in sharded.into_iter().enumerate() {
-        let body = format!(r#"{{"system":{{"sys.m2.{property}"}}}}"#);
+    let sharded = [1, 2, 129];
+    for (index, state) in sharded.into_iter().enumerate() {
+        let body = format!(r#"{{"system":{{"sys.m2.sharding.state":"{state}"}}}}"#);
         send(namespace, "set_properties", base(index), &body);
     }
     namespace.reference(base(3)).has_second_sequence = true;
@@ -125,6 +125,21 @@ fn what_is_not_supported_is_left_alone_and_named() {
     );
     assert_eq!(outcomes(&mut player, of(moving("a:1", Some("b:1")), [5])), [Outcome::OnReceiver]);
     assert_eq!(state(&player.stage.namespace), before);
+}
+
+#[test]
+fn shards_and_roots_at_rest_are_rebuilt_and_moved() {
+    let mut player = player(4);
+    for (index, state) in [0, 3, 4, 130].into_iter().enumerate() {
+        let kind = if index < 2 { "sys.m2.shards" } else { "sys.m2.sharding.root" };
+        let body = format!(r#"{{"system":{{"{kind}":"2","sys.m2.sharding.state":"{state}"}}}}"#);
+        send(&mut player.stage.namespace, "set_properties", base(index), &body);
+        player.stage.namespace.delete_file(base(index), "c:1");
+    }
+    let run = maintenance(Operation::Rebuild { service: Some("c:1".to_owned()) });
+    assert!(play(&mut player, run).0.unwrap().is_complete());
+    assert!((0..4).all(|it| player.stage.namespace.holders(base(it)).len() == 3));
+    assert_eq!(outcomes(&mut player, moving("a:1", Some("d:1"))), vec![moved("d:1"); 4]);
 }
 
 #[test]

@@ -10,6 +10,7 @@ use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
 use crate::run::containers::reference;
 use crate::run::containers::state::{Containers, Handle, Known};
+use crate::run::containers::system::{System, is_initialized, is_sharding};
 use crate::run::engine::{POLL, persist};
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Hindrance, Retention};
@@ -90,15 +91,14 @@ impl Subject<'_> {
         }
     }
 
-    /// The system properties of the file of a service, unless that is empty. An election gives a peer
-    /// that lacks its file an empty one.
-    pub(super) async fn content(&self, service: &str) -> Attempt<Option<BTreeMap<String, String>>> {
+    /// The system properties of the file of a service, if the file is initialized.
+    pub(super) async fn content(&self, service: &str) -> Attempt<Option<System>> {
         let replicas = self.replicas();
         let system = persist(self.handle, || replicas.system(service)).await?;
-        Ok(Some(system).filter(|it| it.get("sys.m2.init").is_some_and(|value| value != "0")))
+        Ok(Some(system).filter(is_initialized))
     }
 
-    /// Fails unless a service of the row has a file that is initialized and not sharded.
+    /// Fails unless a service of the row has an initialized file, and no sharding is in progress.
     pub(super) async fn admit(&mut self, row: &Peers, files: &Files) -> Attempt<()> {
         let holders = row & &files.held;
         // Up to OpenIO 7, reading a copy starts the election, which creates the missing files.
@@ -107,7 +107,7 @@ impl Subject<'_> {
         }
         for service in &holders {
             if let Some(system) = self.content(service).await? {
-                return if is_sharded(&system) { Err(Outcome::Sharded) } else { Ok(()) };
+                return if is_sharding(&system) { Err(Outcome::Sharded) } else { Ok(()) };
             }
         }
         Err(match row.difference(&files.up).next() {
@@ -156,13 +156,4 @@ impl Subject<'_> {
         };
         self.index_failure = self.index_failure.take().or(result.err());
     }
-}
-
-fn is_sharded(system: &BTreeMap<String, String>) -> bool {
-    let is_other =
-        |key: &str, plain: &[&str]| system.get(key).is_some_and(|it| !plain.contains(&&**it));
-    // The states 3 and 4 say that a sharding has ended, or was aborted.
-    is_other("sys.m2.shards", &["0"])
-        || is_other("sys.m2.sharding.root", &[""])
-        || is_other("sys.m2.sharding.state", &["0", "3", "4"])
 }

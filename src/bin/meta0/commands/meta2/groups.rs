@@ -176,7 +176,8 @@ impl Groups {
                  their paths"
             }
             Outcome::Lost => "restore the files from a backup. --format json lists all",
-            Outcome::Sharded | Outcome::OtherSequence => "use the tools of OpenIO for these",
+            Outcome::Sharded => "repeat the command later, when the sharding has ended",
+            Outcome::OtherSequence => "use the tools of OpenIO for these",
             Outcome::Uninitialized => {
                 "repeat the command. If this stays, the container has no data"
             }
