@@ -35,8 +35,14 @@ pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 /// The property of a base that names the receiver of its latest copy.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
-/// The start of the properties that runs store in the reference of a container.
-pub(crate) const MARK_PREFIX: &str = "meta0.";
+/// The start of the properties that runs store in the reference of a container. OpenIO deletes the
+/// properties `meta2.*` with the container.
+pub(crate) const MARK_PREFIX: &str = "meta2.meta0.";
+
+/// The rest of a key after [`MARK_PREFIX`], or after the prefix of release 0.3.
+pub(crate) fn mark_in(key: &str) -> Option<&str> {
+    key.strip_prefix(MARK_PREFIX).or_else(|| key.strip_prefix("meta0."))
+}
 
 /// The services in the value of a property such as `sys.peers`.
 pub(crate) fn names_in(value: &str) -> impl Iterator<Item = String> {

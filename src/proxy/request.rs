@@ -8,7 +8,7 @@ use super::directory::DirectoryRequest;
 use super::meta0::Meta0Request;
 use super::meta2::{DatabaseId, Meta2Request};
 use super::route::{Form, Route, path_of, percent_encode};
-use super::{KEPT_KEY, MARK_PREFIX, PEERS_KEY, RECEIVER_KEY};
+use super::{KEPT_KEY, PEERS_KEY, RECEIVER_KEY, mark_in};
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 
@@ -225,10 +225,10 @@ impl Request {
             )
             | Self::Directory(Directory::List { .. } | Directory::GetProperties { .. }) => false,
             Self::Directory(Directory::SetProperties { properties, flush, .. }) => {
-                *flush || !properties.keys().all(|key| key.starts_with(MARK_PREFIX))
+                *flush || !properties.keys().all(|key| mark_in(key).is_some())
             }
             Self::Directory(Directory::DelProperties { keys, .. }) => {
-                keys.is_empty() || !keys.iter().all(|key| key.starts_with(MARK_PREFIX))
+                keys.is_empty() || !keys.iter().all(|key| mark_in(key).is_some())
             }
             Self::Meta2(request) => request.can_destroy,
             Self::SetPeers { .. }

@@ -16,7 +16,7 @@ use std::time::Duration;
 use self::act::act;
 pub(super) use self::directory::{Directory, Entry};
 use self::look::{inspect, look};
-pub(super) use self::replicas::{Files, Replicas};
+pub(super) use self::replicas::{Files, Properties, Replicas};
 pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
 use super::database::{

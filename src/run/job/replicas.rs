@@ -37,7 +37,7 @@ pub(in crate::run) struct Properties {
 
 impl Properties {
     /// `None` unless there are versions, and all can be read.
-    fn new(system: &BTreeMap<String, String>) -> Option<Self> {
+    pub(in crate::run) fn new(system: &BTreeMap<String, String>) -> Option<Self> {
         let names =
             |key| Some(names_in(system.get(key)?).collect::<Peers>()).filter(|it| !it.is_empty());
         let versions = system.iter().filter(|(key, _)| key.starts_with("version:"));

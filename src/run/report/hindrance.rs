@@ -95,6 +95,8 @@ pub enum Hindrance {
     /// A [proxy has missed its flush](crate::RunReport::unflushed). With a single replica, its clients
     /// could write to a second copy.
     Unflushed,
+    /// A client has deleted the container during its move, but the container is in use again.
+    Undeleted,
 }
 
 impl Hindrance {
@@ -168,6 +170,9 @@ impl fmt::Display for Hindrance {
             }
             Self::Unflushed => {
                 f.write_str("a single replica can't move while a proxy misses its flush")
+            }
+            Self::Undeleted => {
+                f.write_str("a client deleted the container during its move, but it exists again")
             }
             Self::NoFile => f.write_str("no service that is up has a file"),
             Self::ClientsRunning => {

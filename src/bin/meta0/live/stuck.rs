@@ -122,6 +122,10 @@ const fn plain_hint(reason: &Hindrance) -> &'static str {
         Hindrance::SingleReplica | Hindrance::ClientsRunning => {
             "stop all clients, and repeat the command with --clients-stopped"
         }
+        Hindrance::Undeleted => {
+            "the deletion has failed, or the container was created again. Delete it if it should be \
+             gone, and repeat the command"
+        }
         Hindrance::OtherPeers => {
             "finish the plan or the move that has begun, and repeat the command"
         }

@@ -7,12 +7,15 @@
 //! |---|---|
 //! | `ordinary.rs` | the condition of each request |
 //! | `damaged.rs` | the conditions where no master can change the peers one by one |
+//! | `deleted.rs` | the condition for taking back the link of a deleted container |
 //! | `request.rs` | the permits, and their requests |
 
 mod damaged;
+mod deleted;
 mod ordinary;
 mod request;
 
 pub(super) use self::damaged::{check_dead, check_old_data};
+pub(in crate::run) use self::deleted::{Remains, Unlink};
 pub(super) use self::ordinary::{Check, refuse_late, row};
 pub(in crate::run) use self::request::{CopyFile, Link, Permitted, RemoveFile, StorePeers};

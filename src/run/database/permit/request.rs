@@ -43,7 +43,7 @@ pub(in crate::run) struct RemoveFile {
 
 /// One of the four requests, made from its permit.
 #[derive(Debug)]
-pub(in crate::run) struct Permitted(Request);
+pub(in crate::run) struct Permitted(pub(super) Request);
 
 impl Permitted {
     pub(in crate::run) fn into_request(self) -> Request {

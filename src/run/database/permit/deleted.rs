@@ -1,0 +1,61 @@
+//! The conditions for taking back a link that has followed the deletion of its container.
+
+use std::collections::BTreeMap;
+
+use super::request::{Link, Permitted};
+use crate::plan::{Peers, has_quorum};
+use crate::proxy::{ContainerId, DirectoryRequest};
+
+/// What was seen after a client had unlinked a container.
+#[derive(Debug, Default)]
+pub(in crate::run) struct Remains {
+    /// The services that were seen without a file, or with a file that takes no writes.
+    pub(in crate::run) dead: Peers,
+    /// The services that were seen with a file that takes writes, each with its stored peers.
+    pub(in crate::run) live: BTreeMap<String, Peers>,
+}
+
+/// Removes the row of a container. It removes no file.
+#[derive(Debug)]
+pub(in crate::run) struct Unlink(());
+
+impl Unlink {
+    /// `replaced` is the row that the link was meant to replace.
+    ///
+    /// OpenIO links a container again if its deletion fails, and a client can create it anew. In both
+    /// cases, a majority of these services takes writes. The file of a receiver proves nothing, since
+    /// the deletion doesn't reach it.
+    pub(in crate::run) fn check(replaced: &Peers, remains: &Remains) -> Option<Self> {
+        let is_dead = has_quorum(replaced, |service| remains.dead.contains(service));
+        (is_dead && !replaced.iter().any(|it| remains.live.contains_key(it))).then_some(Self(()))
+    }
+
+    #[expect(clippy::unused_self, reason = "the request needs the permit")]
+    pub(in crate::run) fn request(self, id: ContainerId) -> Permitted {
+        let (reference, service_type) = (id.reference(), "meta2".to_owned());
+        Permitted(DirectoryRequest::Unlink { reference, service_type }.into())
+    }
+}
+
+impl Link {
+    /// Gives a container that was created anew its own services back. They are in use already, so this
+    /// only ends the use of `row`, whose receiver has a copy of the deleted container.
+    pub(in crate::run) fn to_recreated(row: &Peers, remains: &Remains) -> Option<Self> {
+        let is_used = |peers: &&Peers| {
+            peers.is_disjoint(&remains.dead)
+                && has_quorum(peers, |it| remains.live.get(it) == Some(*peers))
+        };
+        let new = remains.live.values().find(is_used)?;
+        let is_only = new != row
+            && remains
+                .live
+                .values()
+                .all(|peers| peers != row && (peers == new || !is_used(&peers)));
+        is_only.then(|| Self {
+            old: row.clone(),
+            new: new.clone(),
+            old_master: None,
+            kept: Peers::new(),
+        })
+    }
+}
