@@ -1,5 +1,6 @@
 //! A container, as its job finds it in meta1.
 
+use super::deletion::Deletion;
 use super::reference;
 use super::state::{Containers, Handle};
 use crate::plan::Peers;
@@ -18,6 +19,10 @@ pub(super) struct InMeta1 {
 impl InMeta1 {
     pub(super) fn new(handle: &Handle, id: ContainerId) -> Self {
         Self { replicas: Replicas { handle: handle.copy(), id: DatabaseId::Container(id) }, id }
+    }
+
+    async fn refuse_deleted(&self) -> Result<(), Hindrance> {
+        Deletion { handle: &self.replicas.handle, id: self.id }.detect().await?.map_or(Ok(()), Err)
     }
 
     /// Waits for a flush of the proxies if the row is new and has one service. Returns whether it did.
@@ -53,18 +58,31 @@ impl Directory for InMeta1 {
         self.replicas.handle.with(|state| state.own.reference(self.id).row())
     }
 
-    async fn look(&self, _: &mut Memory) -> Result<Entry, Hindrance> {
+    async fn look(&self, memory: &mut Memory) -> Result<Entry, Hindrance> {
         let (handle, id) = (&self.replicas.handle, self.id);
         reference::refresh(handle, id).await?;
         while self.flush_single().await {
             reference::refresh(handle, id).await?;
+        }
+        // A deletion is a common reason for a failure.
+        if memory.attempts > 0
+            || handle.with(|state| !state.own.reference(id).unchecked_links.is_empty())
+        {
+            self.refuse_deleted().await?;
         }
         let silent = handle.with(|state| state.own.reference(id).silent_meta1.clone());
         Ok(Entry { row: Fact::Known(self.row()), silent })
     }
 
     async fn link(&self, permit: Link) -> Result<(), Hindrance> {
-        reference::link(&self.replicas.handle, self.id, permit).await
+        // A client may have created the container anew, with the same row. The receiver's copy of the
+        // old container would then win the election.
+        if !permit.new_row().is_subset(permit.old_row()) {
+            self.refuse_deleted().await?;
+        }
+        reference::link(&self.replicas.handle, self.id, permit).await?;
+        // The next election would give a deleted container its files again.
+        self.refuse_deleted().await
     }
 
     fn kept(&self) -> Peers {

@@ -164,7 +164,7 @@ pub enum ContainerOutcome {
     Indexed,
     /// The directory doesn't name the service, so there is nothing to do.
     Elsewhere,
-    /// An index has listed it, but it doesn't exist any more.
+    /// A client has deleted it, after an index had listed it or during the operation.
     Deleted,
     /// The directory doesn't have it. This and all further outcomes are problems.
     Unknown,

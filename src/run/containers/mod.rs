@@ -2,6 +2,7 @@
 
 mod container;
 mod crawl;
+mod deletion;
 mod directory;
 mod event;
 mod index;

@@ -1,6 +1,6 @@
 //! The directory of a container: its reference in a meta1 base. It has the row, and the claims of moves.
 //!
-//! Any replica of the base may answer a read, also one that is behind. So a row counts only if it
+//! Any replica of the base may answer a read, even a replica that is behind. So a row counts only if it
 //! was read after all replicas that answer had the same writes, as the mapping does.
 
 use std::collections::BTreeMap;
@@ -13,7 +13,8 @@ use crate::cluster::Digits;
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::status::NO_CONTAINER;
 use crate::proxy::{
-    Answer, ContainerId, DatabaseId, DirectoryRequest, LinkedService, Reference, Request,
+    Answer, ContainerId, DatabaseId, DirectoryRequest, LinkedService, MARK_PREFIX, Reference,
+    Request, mark_in,
 };
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Late, only};
@@ -21,8 +22,8 @@ use crate::run::engine::{Retry, Sent, hanging};
 use crate::run::job::{Files, Replicas};
 use crate::run::report::Hindrance;
 
-/// The property that names kept copies, until the container does.
-pub(super) const KEPT_KEY: &str = "meta0.kept";
+/// The mark that names kept copies, until the container names them itself.
+pub(super) const KEPT: &str = "kept";
 
 /// The age from which a row is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(5);
@@ -78,7 +79,7 @@ pub(super) async fn find(
     }
 }
 
-/// Reads the links of a container. A deleted one has none.
+/// Reads the links of a container. A deleted container has none.
 async fn show_links(handle: &Handle, id: ContainerId) -> Result<Known, Hindrance> {
     Ok(show(handle, id.reference(), "meta2").await?.map(|(_, it)| it).unwrap_or_default())
 }
@@ -98,7 +99,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
         DatabaseId::Base(id.base(handle.with(|state| state.own.digits.unwrap_or(Digits::MAX))));
     let (base, asked) = (Replicas { handle: handle.copy(), id: base }, handle.now());
     if known.meta1.is_empty() {
-        // The answer for a missing reference doesn't name them, and may be out of date too.
+        // The answer for a missing reference names no meta1 services, and may be out of date too.
         known.meta1 = base.row().await?;
     }
     let compared = compare(&base, &known.meta1).await;
@@ -108,7 +109,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
         return Err(failure("the base of the container has got other services"));
     }
     let Files { up, held } = compared?;
-    // One that has returned meanwhile may have answered, even if it still counts as hanging.
+    // A service that has returned meanwhile may have answered, even if it still counts as hanging.
     let silent = Vec::from_iter(&known.meta1 - &up);
     hanging::probe(handle, &silent).await;
     if !handle.with(|state| silent.iter().all(|service| state.is_silent(service))) {
@@ -120,6 +121,12 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
         *state.own.reference(id) = Known { links, silent_meta1, read: Some(asked), ..known };
     });
     Ok(())
+}
+
+/// Reads the row from a base that is up to date, even if the row was read a moment ago.
+pub(super) async fn read_again(handle: &Handle, id: ContainerId) -> Result<(), Hindrance> {
+    handle.with(|state| state.own.reference(id).read = None);
+    refresh(handle, id).await
 }
 
 fn failure(message: impl Into<String>) -> Hindrance {
@@ -162,7 +169,7 @@ pub(super) fn fits(row: &Peers) -> bool {
     Vec::from_iter(row.clone()).join(",").len() <= LINK_BYTES
 }
 
-/// Changes the row of a container, and sends that once. Without a clear answer, it may still arrive.
+/// Sends one link. Without a clear answer, the link may still arrive.
 pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Result<(), Hindrance> {
     if !fits(permit.new_row()) {
         return Err(failure(ContainerOutcome::LinkTooLong.to_string()));
@@ -178,8 +185,9 @@ pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Resu
     let Sent { request, answer, wait } =
         handle.send_permitted(permit.container_request(id, old.clone())).await;
     handle.with(|state| {
-        // The services that a proxy remembers still serve its clients after one was added.
+        // After a link that only adds a service, the old row in a proxy still works.
         state.needs_flush |= drops;
+        state.own.reference(id).unchecked_links.insert(new.clone(), shown.row());
         if let Some(wait) = wait {
             let late = Late { request: request.action(), effect: Effect::Peers(new.clone()) };
             state.late.add(DatabaseId::Container(id), late, wait);
@@ -195,14 +203,14 @@ pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Resu
     })
 }
 
-/// Reads the properties of a reference that have a value. A deleted one has none.
-pub(super) async fn properties(
+/// Reads the properties that runs have stored in a reference. A deleted reference has none.
+pub(super) async fn marks(
     handle: &Handle,
     id: ContainerId,
 ) -> Result<BTreeMap<String, String>, Hindrance> {
     let request = DirectoryRequest::GetProperties { reference: id.reference(), keys: Vec::new() };
     let mut all = ask(handle, request, |it| it.properties().cloned()).await?.unwrap_or_default();
-    all.retain(|_, value| !value.is_empty());
+    all.retain(|key, value| mark_in(key).is_some() && !value.is_empty());
     Ok(all)
 }
 
@@ -245,5 +253,8 @@ pub(super) async fn keep(
         kept.extend(services.iter().cloned());
         Vec::from_iter(kept.clone())
     });
-    store(handle, id, KEPT_KEY, &all.join(",")).await
+    if all.is_empty() {
+        return Ok(());
+    }
+    store(handle, id, &format!("{MARK_PREFIX}{KEPT}"), &all.join(",")).await
 }

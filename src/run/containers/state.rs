@@ -59,6 +59,10 @@ pub(super) struct Known {
     /// The time at which the links were read from a base that was up to date.
     pub(super) read: Option<Duration>,
     pub(super) kept: Peers,
+    /// The key and the value of the claim, while a move has stored one.
+    pub(super) claim: Option<(String, String)>,
+    /// The rows that links may have stored since the claim was last seen, each with the row before.
+    pub(super) unchecked_links: BTreeMap<Peers, Peers>,
     /// The row after which the proxies were last flushed for this container.
     pub(super) flushed_row: Peers,
 }

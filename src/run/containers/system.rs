@@ -15,3 +15,8 @@ pub(super) fn is_sharding(system: &System) -> bool {
     let at_rest = ["0", "3", "4", "130"];
     system.get("sys.m2.sharding.state").is_some_and(|state| !at_rest.contains(&state.as_str()))
 }
+
+/// Whether the file takes writes. A deletion begins by freezing the container.
+pub(super) fn is_live(system: &System) -> bool {
+    is_initialized(system) && system.get("sys.status").is_none_or(|status| status == "0")
+}

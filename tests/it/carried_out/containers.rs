@@ -184,7 +184,9 @@ fn a_peer_that_dies_during_a_move_can_be_replaced() {
     assert!(matches!(stuck[..], [Outcome::Stuck { half_changed: true, .. }]), "{stuck:?}");
     // This run is stopped after it has taken over the mark of the other.
     player.drive(&mut Runs::of([moving("b:1", None)]), &[(45, Incident::Stop)]).unwrap();
-    assert!(player.stage.namespace.reference(base(0)).properties.keys().eq(["meta0.move.b:1"]));
+    assert!(
+        player.stage.namespace.reference(base(0)).properties.keys().eq(["meta2.meta0.move.b:1"])
+    );
     assert_eq!(outcomes(&mut player, moving("b:1", None)), [Outcome::Moved { to: None }]);
     assert_eq!(outcomes(&mut player, moving("a:1", Some("e:1"))), [moved("e:1")]);
     let namespace = &player.stage.namespace;

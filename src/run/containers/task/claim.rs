@@ -1,24 +1,24 @@
 //! The claims of moves, in the properties of the reference of their container.
 //!
 //! No plan says where a container goes. So a move stores its receiver before it begins, and a later
-//! run continues from that. Claims also keep runs from different services off one container: each
-//! stores its own claim, and then reads all.
+//! run continues from this claim. Claims also keep runs from different services off one container:
+//! each run stores its own claim, and then reads all claims.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::subject::{Attempt, Subject};
 use crate::plan::{Course, Peers};
-use crate::proxy::{DatabaseId, names_in};
+use crate::proxy::{DatabaseId, MARK_PREFIX, mark_in, names_in};
 use crate::run::containers::event::ContainerOutcome as Outcome;
-use crate::run::containers::reference::{self, KEPT_KEY};
+use crate::run::containers::reference::{self, KEPT};
 use crate::run::database::{Effect, only};
 use crate::run::engine::{WaitFor, persist};
 use crate::run::report::Hindrance;
 
-/// The start of the key of a claim. The service that the container leaves follows.
-const KEY: &str = "meta0.move.";
+/// The start of the mark of a claim. The service that the container leaves follows.
+const MOVE: &str = "move.";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Claim {
@@ -52,6 +52,8 @@ pub(super) struct Claims<'a> {
     pub(super) own: Option<Claim>,
     /// By the service that the container leaves.
     others: BTreeMap<String, Claim>,
+    /// The keys of all marks that were read.
+    keys: Vec<String>,
 }
 
 impl<'a> Claims<'a> {
@@ -72,17 +74,20 @@ impl<'a> Claims<'a> {
 
     /// Also records the kept copies.
     async fn read_once(subject: &Subject<'_>, from: &'a str) -> Result<Self, Hindrance> {
-        let properties = reference::properties(subject.handle, subject.id).await?;
-        let kept = properties.get(KEPT_KEY).into_iter().flat_map(|names| names_in(names));
-        subject.handle.with(|state| state.own.reference(subject.id).kept.extend(kept));
-        let claim = |(key, text): (&String, &String)| {
-            Some((
-                key.strip_prefix(KEY)?.to_owned(),
-                serde_json::from_str(text).unwrap_or_default(),
-            ))
-        };
-        let mut others: BTreeMap<_, _> = properties.iter().filter_map(claim).collect();
-        Ok(Self { from, own: others.remove(from), others })
+        let marks = reference::marks(subject.handle, subject.id).await?;
+        let mut others = BTreeMap::new();
+        // A claim with the present prefix comes last, and so replaces the claim of an older release.
+        for (key, text) in &marks {
+            let mark = mark_in(key).unwrap_or_default();
+            if let Some(from) = mark.strip_prefix(MOVE) {
+                others.insert(from.to_owned(), serde_json::from_str(text).unwrap_or_default());
+            } else if mark == KEPT {
+                subject
+                    .handle
+                    .with(|state| state.own.reference(subject.id).kept.extend(names_in(text)));
+            }
+        }
+        Ok(Self { from, own: others.remove(from), others, keys: marks.into_keys().collect() })
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -113,8 +118,8 @@ impl<'a> Claims<'a> {
     /// Fails if a move from another service may be under way.
     pub(super) async fn refuse_others(&self, subject: &Subject<'_>) -> Attempt<()> {
         for from in self.others.iter().filter(|(_, it)| !it.has_ended).map(|(from, _)| from) {
-            // The removal of the file is the last request of a move. It also takes the entry out of
-            // the index, so that no repeat finds a claim which a kill has left then.
+            // A move whose old file is gone has ended. If it was killed then, its claim stays: OpenIO
+            // deletes the entry in the index with the file, so no repeat finds the container.
             let files = subject.files(&only(from)).await?;
             if subject.known().row().contains(from) || files.up.is_empty() || !files.held.is_empty()
             {
@@ -124,15 +129,22 @@ impl<'a> Claims<'a> {
         Ok(())
     }
 
-    /// Stores a claim, and goes on only if no other run has stored one since the claims were read.
+    /// Stores a claim, and goes on only if no other run has stored a claim since the claims were read.
     pub(super) async fn take(&mut self, subject: &Subject<'_>, claim: &Claim) -> Attempt<()> {
         let (is_new, claim) = (self.own.is_none(), Claim { has_ended: false, ..claim.clone() });
         self.store(subject, claim.clone()).await?;
         let newcomer = persist(subject.handle, || async {
             let Self { own, mut others, .. } = Self::read_once(subject, self.from).await?;
             others.retain(|from, claim| self.others.get(from) != Some(claim));
-            // A replica of the base that has this claim also has all earlier ones.
+            // A replica of the base that has this claim also has all earlier claims.
             if others.is_empty() && own.as_ref() != Some(&claim) {
+                // A deletion removes the claim. Without a row, the job ends at its first look.
+                reference::read_again(subject.handle, subject.id).await?;
+                let known = subject.known();
+                let Some((key, text)) = known.claim.filter(|_| !known.links.is_empty()) else {
+                    return Ok(None);
+                };
+                reference::store(subject.handle, subject.id, &key, &text).await?;
                 let message = "the reference of the container doesn't show its claim".to_owned();
                 return Err(Hindrance::Failed { message });
             }
@@ -147,7 +159,11 @@ impl<'a> Claims<'a> {
             // This move takes over what the others have left.
             Ok(()) => {
                 let others = std::mem::take(&mut self.others);
-                delete(subject, others.keys().map(|from| key(from)).collect()).await?;
+                self.delete_marks(
+                    subject,
+                    others.keys().map(|from| format!("{MOVE}{from}")).collect(),
+                )
+                .await?;
             }
             Err(_) if is_new => self.delete(subject).await?,
             Err(_) => self.end(subject).await?,
@@ -186,22 +202,52 @@ impl<'a> Claims<'a> {
             persist(subject.handle, || reference::store(subject.handle, subject.id, &key, &text))
                 .await?;
         }
+        subject.handle.with(|state| state.own.reference(subject.id).claim = Some((key, text)));
         self.own = Some(claim);
         Ok(())
     }
 
     async fn delete(&mut self, subject: &Subject<'_>) -> Attempt<()> {
         self.own = None;
-        delete(subject, vec![key(self.from)]).await
+        subject.handle.with(|state| state.own.reference(subject.id).claim = None);
+        self.delete_marks(subject, vec![format!("{MOVE}{}", self.from)]).await
+    }
+
+    /// Deletes marks, with whichever prefix they were stored.
+    pub(super) async fn delete_marks(
+        &self,
+        subject: &Subject<'_>,
+        marks: Vec<String>,
+    ) -> Attempt<()> {
+        let is_meant = |key: &&String| marks.iter().any(|mark| mark_in(key) == Some(mark));
+        let mut keys: BTreeSet<_> = self.keys.iter().filter(is_meant).cloned().collect();
+        keys.extend(marks.iter().map(|mark| format!("{MARK_PREFIX}{mark}")));
+        delete(subject, Vec::from_iter(keys)).await
     }
 }
 
 fn key(from: &str) -> String {
-    format!("{KEY}{from}")
+    format!("{MARK_PREFIX}{MOVE}{from}")
+}
+
+/// The service of a move that has claimed the container, and has not finished.
+pub(super) async fn unfinished(subject: &Subject<'_>) -> Attempt<Option<String>> {
+    let marks = persist(subject.handle, || reference::marks(subject.handle, subject.id)).await?;
+    Ok(marks.keys().find_map(|key| Some(mark_in(key)?.strip_prefix(MOVE)?.to_owned())))
+}
+
+/// Deletes the marks that have outlived a deleted container. They would keep its reference from being
+/// deleted.
+pub(super) async fn sweep(subject: &Subject<'_>) -> Attempt<()> {
+    if subject.is_dry() {
+        return Ok(());
+    }
+    let marks = persist(subject.handle, || reference::marks(subject.handle, subject.id)).await?;
+    delete(subject, marks.into_keys().collect()).await
 }
 
 /// Deletes properties of the reference.
-pub(super) async fn delete(subject: &Subject<'_>, keys: Vec<String>) -> Attempt<()> {
+async fn delete(subject: &Subject<'_>, keys: Vec<String>) -> Attempt<()> {
     let Subject { handle, id, .. } = *subject;
     Ok(persist(handle, || reference::delete(handle, id, keys.clone())).await?)
 }

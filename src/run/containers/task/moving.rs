@@ -4,12 +4,13 @@ use super::claim::{self, Claim, Claims};
 use super::receiver;
 use super::subject::{Attempt, Subject};
 use crate::plan::{Method, Peers};
+use crate::run::containers::deletion::{CLIENT_TIME, Deletion};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
-use crate::run::containers::reference::{self, KEPT_KEY};
+use crate::run::containers::reference::{self, KEPT};
 use crate::run::database::{Kind, only};
 use crate::run::job::Job;
-use crate::run::report::{Hindrance, Retention};
+use crate::run::report::Hindrance;
 
 struct Move<'a, 'b> {
     subject: &'a mut Subject<'b>,
@@ -20,7 +21,7 @@ struct Move<'a, 'b> {
     is_new: bool,
 }
 
-/// Moves a container, and corrects the indexes. Returns `None` if the run stops before.
+/// Moves a container, and corrects the indexes. Returns `None` if the run stops before the move.
 pub(super) async fn move_away(
     subject: &mut Subject<'_>,
     from: &str,
@@ -29,17 +30,21 @@ pub(super) async fn move_away(
     subject.refresh().await?;
     let (row, mut claims) = (subject.row()?, Claims::read(subject, from).await?);
     let (begun, is_new) = (claims.begun(&row), claims.is_empty());
-    if begun.is_none() {
+    if begun.is_none() && !row.is_empty() {
         // Otherwise two killed runs could wait for each other.
         claims.end(subject).await?;
     }
     let mut task = Move { subject, from, to, claims, is_new };
     let outcome = match begun {
         Some(claim) => task.carry_out(&claim, true).await?,
-        None if row.contains(from) => {
-            let claim = task.prepare(&row).await?;
-            task.carry_out(&claim, false).await?
-        }
+        None if row.contains(from) => match task.prepare(&row).await {
+            Ok(claim) => task.carry_out(&claim, false).await?,
+            Err(_) if task.subject.known().links.is_empty() => {
+                task.clear_deleted(Outcome::Deleted).await?
+            }
+            Err(outcome) => return Err(outcome),
+        },
+        None if row.is_empty() => task.clear_deleted(task.subject.gone()).await?,
         None => task.clear(&row).await?,
     };
     match &outcome {
@@ -120,20 +125,35 @@ impl Move<'_, '_> {
         }
         self.claims.take(self.subject, claim).await?;
         let job = Job::new(self.subject.directory(), course.clone(), Kind::Move, 1, 0);
-        let result = job.carry_out().await.unwrap_or_default();
+        let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies);
+        let deletion = Deletion { handle: self.subject.handle, id: self.subject.id };
         if !result.is_settled {
-            // A client may have deleted the container. If this fails, the claim stays.
-            _ = self.subject.read_again().await;
+            match deletion.conclude(&claim.peers).await {
+                Ok(found) => result.hindrance = found.or(result.hindrance),
+                // The row may have returned since it was read.
+                Err(reason) if self.subject.known().links.is_empty() => return Err(reason.into()),
+                Err(_) => {}
+            }
+            if course.point(&self.subject.known().row()).is_none() {
+                self.subject.name_files(&course.services()).await?;
+            }
         } else if !self.subject.known().kept.is_empty() {
             // The container names its kept copies itself.
-            claim::delete(self.subject, vec![KEPT_KEY.to_owned()]).await?;
+            self.claims.delete_marks(self.subject, vec![KEPT.to_owned()]).await?;
         }
         let row = self.subject.known().row();
+        if row.is_empty() {
+            claim::sweep(self.subject).await?;
+            if deletion.may_return() {
+                self.subject.refuse_late()?;
+            }
+            return Ok(Some(Outcome::Deleted));
+        }
         let is_moved = result.is_settled && row == *course.last();
         let half_changed = !result.is_settled && (is_begun || result.is_half_changed);
         if is_moved {
-            // Until this is done, the claim tells the next move that an index lacks the container.
+            // Until the entries are added, the claim tells the next move that an index lacks the container.
             self.enter_indexes(&if self.is_new { &row - &claim.peers } else { row.clone() }).await;
         }
         // Without a receiver, only the claim says that the row has a replica too many.
@@ -141,11 +161,9 @@ impl Move<'_, '_> {
             self.claims.end(self.subject).await?;
         } else {
             self.claims.release(self.subject).await?;
-        }
-        if row.is_empty() {
-            // The receiver may have its copy, and may not have been a peer at the deletion.
-            self.subject.old_copies.extend(claim.to.clone().map(|to| (to, Retention::Kept)));
-            return Ok(Some(Outcome::Deleted));
+            if is_moved && self.claims.own.is_some() {
+                self.subject.refuse_late()?;
+            }
         }
         if is_moved && moved == Outcome::Cleared && self.subject.old_copies.contains_key(self.from)
         {
@@ -155,22 +173,38 @@ impl Move<'_, '_> {
         Ok(is_moved.then_some(moved).or(stuck))
     }
 
-    /// Removes the file of a service that the directory doesn't name.
-    async fn clear(&mut self, row: &Peers) -> Attempt<Option<Outcome>> {
-        let service = only(self.from);
-        let files = self.subject.files(&service).await?;
+    /// Whether the source has a file. A dead source counts as empty.
+    async fn has_file(&self) -> Attempt<bool> {
+        let files = self.subject.files(&only(self.from)).await?;
         if files.up.is_empty() && !self.is_dead() {
             return Err(Hindrance::Down { service: self.from.to_owned() }.into());
         }
-        if files.held.is_empty() || row.is_empty() {
-            self.claims.release(self.subject).await?;
-            return Ok(Some(match (row.is_empty(), files.held.is_empty()) {
-                (true, true) => self.subject.gone(),
-                (true, false) => Outcome::Orphan,
-                (false, _) => Outcome::Elsewhere,
-            }));
+        Ok(!files.held.is_empty())
+    }
+
+    /// Ends the work on a container without a row. `gone` is the outcome if the source has no file.
+    async fn clear_deleted(&self, gone: Outcome) -> Attempt<Option<Outcome>> {
+        claim::sweep(self.subject).await?;
+        if !self.has_file().await? {
+            return Ok(Some(gone));
         }
-        // The service may be the receiver of another move. And a claim would drop the claim of that.
+        // A deletion removes the files after the row.
+        self.subject.handle.sleep(CLIENT_TIME).await;
+        self.subject.read_again().await?;
+        if !self.subject.known().links.is_empty() {
+            return Err(Hindrance::Undeleted.into());
+        }
+        Ok(Some(if self.has_file().await? { Outcome::Orphan } else { Outcome::Deleted }))
+    }
+
+    /// Removes the file of a service that the directory doesn't name.
+    async fn clear(&mut self, row: &Peers) -> Attempt<Option<Outcome>> {
+        let service = only(self.from);
+        if !self.has_file().await? {
+            self.claims.release(self.subject).await?;
+            return Ok(Some(Outcome::Elsewhere));
+        }
+        // The service may be the receiver of another move. A new claim would replace the claim of that move.
         if let Some(from) = self.claims.other_on(row) {
             return Err(Outcome::Busy { from });
         }
@@ -192,8 +226,8 @@ impl Move<'_, '_> {
         }
     }
 
-    /// The next run finds the container by the entry of the service. So that stays while an index
-    /// lacks it, and as long as an old copy, unless the service is dead.
+    /// The next run finds the container by the source's entry. So keep this entry while another index
+    /// lacks the container, or a living source has a copy.
     async fn leave_index(&mut self) {
         let has_copy = self.subject.old_copies.contains_key(self.from) && !self.is_dead();
         if self.subject.index_failure.is_none() && !has_copy {

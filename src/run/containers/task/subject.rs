@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, IndexEntry};
 use crate::run::containers::container::Container;
+use crate::run::containers::deletion::CLIENT_TIME;
 use crate::run::containers::directory::InMeta1;
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
 use crate::run::containers::reference;
 use crate::run::containers::state::{Containers, Handle, Known};
 use crate::run::containers::system::{System, is_initialized, is_sharding};
-use crate::run::engine::{POLL, persist};
+use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Hindrance, Retention};
 
@@ -48,8 +49,8 @@ impl Subject<'_> {
         if self.container.url.is_some() { Outcome::Deleted } else { Outcome::Unknown }
     }
 
-    /// Reads the links from a base that is up to date. This can start an election there, so a dry run
-    /// does without.
+    /// Reads the links from a base that is up to date. A dry run skips this, since it can start an
+    /// election of the base.
     pub(super) async fn refresh(&self) -> Attempt<()> {
         if !self.is_dry() {
             persist(self.handle, || reference::refresh(self.handle, self.id)).await?;
@@ -57,7 +58,7 @@ impl Subject<'_> {
         Ok(())
     }
 
-    /// The same, even if they were read a moment ago.
+    /// Like [`Self::refresh`], even if the links were read a moment ago.
     pub(super) async fn read_again(&self) -> Attempt<()> {
         self.handle.with(|state| state.own.reference(self.id).read = None);
         self.refresh().await
@@ -112,15 +113,14 @@ impl Subject<'_> {
         }
         Err(match row.difference(&files.up).next() {
             Some(service) => Hindrance::Down { service: service.clone() }.into(),
-            None if holders.is_empty() => self.search(row).await?,
-            None => Outcome::Uninitialized,
+            None => self.search(row).await?,
         })
     }
 
-    /// Looks on all services for a container of which those of the row have shown no file.
+    /// Searches all services, after the services of the row have shown no initialized file.
     async fn search(&mut self, row: &Peers) -> Attempt<Outcome> {
         // A client may be creating or deleting it.
-        self.handle.sleep(2 * POLL).await;
+        self.handle.sleep(CLIENT_TIME).await;
         self.read_again().await?;
         let (replicas, all) =
             (self.replicas(), self.handle.with(|it| &it.own.services.names() | row));
@@ -134,6 +134,23 @@ impl Subject<'_> {
                 Hindrance::Stranded.into()
             }
             _ => Outcome::Uninitialized,
+        })
+    }
+
+    /// Records the files that some services outside the row have, or may have.
+    pub(super) async fn name_files(&mut self, services: &Peers) -> Attempt<()> {
+        let outside = services - &self.known().row();
+        let files = self.files(&outside).await?;
+        self.old_copies.extend((&outside - &files.up).into_iter().map(|it| (it, Retention::Down)));
+        self.old_copies.extend(files.held.into_iter().map(|it| (it, Retention::Kept)));
+        Ok(())
+    }
+
+    /// Fails if a request about the container may still take effect.
+    pub(super) fn refuse_late(&self) -> Attempt<()> {
+        let late = self.handle.with(|state| state.late.of(DatabaseId::Container(self.id)).pop());
+        late.map_or(Ok(()), |late| {
+            Err(Hindrance::Unanswered { request: late.request.to_owned() }.into())
         })
     }
 
