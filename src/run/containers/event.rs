@@ -153,12 +153,12 @@ pub enum ContainerOutcome {
     },
     /// The directory didn't name the service, and the old file there was removed.
     Cleared,
-    /// Services have fetched its file.
+    /// Services with a missing or stale file have fetched it.
     Rebuilt {
         /// These services.
         services: Vec<String>,
     },
-    /// Each of its services has a file.
+    /// Each of its services has a file, with the same versions and the right peers.
     Intact,
     /// The service holds it.
     Indexed,
@@ -188,9 +188,9 @@ pub enum ContainerOutcome {
         /// The answer of the load balancer.
         message: String,
     },
-    /// Its move from another service is under way, or was killed. It is left alone.
+    /// Another run is moving the container, or has left its move unfinished. It is left alone.
     Busy {
-        /// That service.
+        /// The source of that move.
         from: String,
     },
     /// The operation could not be finished.

@@ -14,7 +14,7 @@ pub enum Operation {
         /// The receiver. Without one, the load balancer of the namespace chooses for each container.
         to: Option<String>,
     },
-    /// Make each of its services that lacks the file fetch it.
+    /// Make each service with a missing or stale file fetch the container.
     #[doc(alias = "Meta2Rebuilder")]
     Rebuild {
         /// Leaves out the containers that this service doesn't hold.

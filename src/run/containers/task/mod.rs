@@ -2,12 +2,14 @@
 
 mod claim;
 mod moving;
+mod rebuild;
 mod receiver;
 mod subject;
 
 use std::collections::BTreeMap;
 
 use self::moving::move_away;
+use self::rebuild::rebuild;
 use self::subject::{Attempt, Subject};
 use super::container::Container;
 use super::event::{ContainerOutcome as Outcome, Handled};
@@ -15,11 +17,8 @@ use super::operation::Operation;
 use super::reference;
 use super::state::Handle;
 use super::state::Known;
-use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
 use crate::run::engine::{POLL, persist};
-use crate::run::job::Job;
-use crate::run::report::Hindrance;
 
 /// Returns `None` if the run stops before the operation has begun.
 pub(super) async fn visit(
@@ -76,40 +75,6 @@ async fn occupy(handle: &Handle, container: &Container) -> Attempt<ContainerId> 
         }
         handle.sleep(POLL).await;
     }
-}
-
-/// Makes the services that lack the file fetch it, as the repair of an audit does.
-async fn rebuild(subject: &mut Subject<'_>, service: Option<&String>) -> Attempt<Option<Outcome>> {
-    let is_left_out = |row: &Peers| row.is_empty() || service.is_some_and(|it| !row.contains(it));
-    if is_left_out(&subject.row()?) {
-        subject.refresh().await?;
-    }
-    let row = subject.row()?;
-    if is_left_out(&row) {
-        return Ok(Some(if row.is_empty() { subject.gone() } else { Outcome::Elsewhere }));
-    }
-    let files = subject.files(&row).await?;
-    let mut lacking = &row - &files.held;
-    if lacking.is_empty() {
-        for service in &row {
-            lacking.extend(subject.content(service).await?.is_none().then(|| service.clone()));
-        }
-    }
-    if lacking.is_empty() {
-        return Ok(Some(Outcome::Intact));
-    }
-    if let Some(service) = row.difference(&files.up).next() {
-        return Err(Hindrance::Down { service: service.clone() }.into());
-    }
-    subject.admit(&row, &files).await?;
-    if !subject.is_dry() {
-        let Some(result) = Job::repair(subject.directory(), Peers::new()).await else {
-            return Ok(None);
-        };
-        subject.old_copies.extend(result.old_copies);
-        result.hindrance.map_or(Ok(()), Err)?;
-    }
-    Ok(Some(Outcome::Rebuilt { services: Vec::from_iter(lacking) }))
 }
 
 /// Adds a container to the index of a service that has a file of it, if it belongs there.

@@ -1,4 +1,4 @@
-//! `meta0 meta2 rebuild`: gives the services of containers their missing files.
+//! `meta0 meta2 rebuild`: brings missing and stale copies of containers up to date.
 
 use clap::{ArgGroup, Args};
 use meta0::meta2::Operation;
@@ -14,10 +14,11 @@ use crate::words::plural;
 
 const COMMAND: &str = "meta2 rebuild";
 
-/// Give the services of containers their missing files.
+/// Bring missing and stale copies of containers up to date.
 ///
-/// A service that lacks its file fetches it from the master, if all services of the container are up.
-/// No file is removed. The report names the containers that have no file anywhere.
+/// A service fetches its file from the master, if all services of the container are up.
+/// No file is removed. The report names the containers that have no file anywhere, and the
+/// moves that are half done.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["service", "containers", "list"]).required(true).multiple(true)))]
 pub(super) struct RebuildArgs {
