@@ -6,6 +6,7 @@
 
 mod audit;
 mod containers;
+mod deletions;
 mod draining;
 mod every_fault;
 mod examples;

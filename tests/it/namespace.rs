@@ -11,7 +11,7 @@
 //! | `replication` | writes and copies |
 //! | `meta0s` | the three meta0 services, of which one can be stale |
 //! | `directory` | links, and what services and proxies remember of the mapping |
-//! | `containers` | the routes of a namespace whose databases are containers, and their indexes |
+//! | `containers`, `deletion` | the routes of a namespace whose databases are containers, their indexes, and their deletion |
 //! | `freeze` | services and proxies that hang, and the requests that wait for them |
 //! | `history` | what is recorded for a judge |
 //! | `clients` | reads and writes of clients |
@@ -33,6 +33,7 @@ macro_rules! note {
 mod clients;
 mod containers;
 mod database;
+mod deletion;
 mod directory;
 mod election;
 mod freeze;
@@ -56,6 +57,7 @@ use meta0::{Base, Digits, PrefixMapping};
 
 pub(crate) use self::containers::{RDIRS, Rdir, container_name, container_url};
 pub(crate) use self::database::File;
+pub(crate) use self::deletion::{Deletion, Sequel};
 pub(crate) use self::freeze::CALLER_TIMEOUT;
 pub(crate) use self::history::{Destruction, Event, Fact, Flaw, Fork, ForkKind, Means};
 pub(crate) use self::message::{Reply, Request};

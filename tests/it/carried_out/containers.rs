@@ -17,7 +17,7 @@ use crate::namespace::{Namespace, RDIRS, Request, Set, container_url};
 use crate::notation::digits;
 
 /// All 16 containers are on `a`, `b` and `c`, and the first `used` have a write and are indexed.
-fn player(used: usize) -> Player {
+pub(super) fn player(used: usize) -> Player {
     let (bases, drain) = (vec![Shape::default()], Some(Drain::default()));
     let schedule = Schedule { digits: 1, replicas: 3, bases, drain, ..Schedule::default() };
     let mut stage = Stage::new(&schedule, false);
@@ -30,45 +30,48 @@ fn player(used: usize) -> Player {
     Player::new(stage, 0)
 }
 
-fn base(index: usize) -> Base {
+pub(super) fn base(index: usize) -> Base {
     digits(1).base(index).unwrap()
 }
 
-fn send(namespace: &mut Namespace, route: &str, base: Base, body: &str) {
+pub(super) fn send(namespace: &mut Namespace, route: &str, base: Base, body: &str) {
     let path = &format!("/v3.0/NS/admin/{route}?type=meta2&cid={}", base.cid());
     assert!(namespace.request(Request { proxy: 0, method: "POST", path, body }).http < 300);
 }
 
-fn maintenance(operation: Operation) -> Maintenance {
+pub(super) fn maintenance(operation: Operation) -> Maintenance {
     Maintenance::new(operation, &options(), 0)
 }
 
-fn moving(from: &str, to: Option<&str>) -> Maintenance {
+pub(super) fn moving(from: &str, to: Option<&str>) -> Maintenance {
     maintenance(Operation::Move { from: from.to_owned(), to: to.map(str::to_owned) })
 }
 
-fn of(run: Maintenance, indexes: impl IntoIterator<Item = usize>) -> Maintenance {
+pub(super) fn of(run: Maintenance, indexes: impl IntoIterator<Item = usize>) -> Maintenance {
     run.of(indexes.into_iter().map(|it| base(it).cid().parse().unwrap()).collect_vec())
 }
 
 /// The result of a run, and the containers in the order of their IDs.
-fn play(player: &mut Player, run: Maintenance) -> (Result<RunReport, RunError>, Vec<Handled>) {
+pub(super) fn play(
+    player: &mut Player,
+    run: Maintenance,
+) -> (Result<RunReport, RunError>, Vec<Handled>) {
     let mut runs = Runs::of([run]);
     let result = player.drive(&mut runs, &[]).unwrap().unwrap();
     assert!(player.watch.risk.is_none(), "{:?}", player.watch.risk);
     (result, runs.handled.into_iter().sorted_by_key(|it| it.container.clone()).collect())
 }
 
-fn outcomes(player: &mut Player, run: Maintenance) -> Vec<Outcome> {
+pub(super) fn outcomes(player: &mut Player, run: Maintenance) -> Vec<Outcome> {
     play(player, run).1.into_iter().map(|handled| handled.outcome).collect()
 }
 
-fn moved(to: &str) -> Outcome {
+pub(super) fn moved(to: &str) -> Outcome {
     Outcome::Moved { to: Some(to.to_owned()) }
 }
 
 /// The number of requests of an undisturbed move of one container, before its first one to a route.
-fn requests_before(route: &str) -> usize {
+pub(super) fn requests_before(route: &str) -> usize {
     let mut player = player(1);
     outcomes(&mut player, moving("a:1", Some("d:1")));
     player.routes.iter().position(|it| it == route).unwrap()

@@ -207,6 +207,12 @@ impl Operator<'_> {
             if (0..RDIRS).any(|rdir| namespace.indexed(rdir, base) != row) {
                 return fail("an index is wrong", namespace.describe(base));
             }
+            if !namespace.reference(base).properties.is_empty() {
+                return fail(
+                    "a property outlives its move",
+                    format!("{:?}", namespace.reference(base)),
+                );
+            }
             if namespace.is_stale(base) {
                 return fail("a meta1 is stale after a complete run", namespace.describe(base));
             }

@@ -15,7 +15,9 @@ use tempfile::TempDir;
 
 use super::terminal::{read_until, terminal};
 use super::{complaint, meta0};
-use crate::namespace::{Fate, Namespace, RDIRS, Request, Server, Settings, container_name};
+use crate::namespace::{
+    Deletion, Fate, Namespace, RDIRS, Request, Sequel, Server, Settings, container_name,
+};
 use crate::notation::{digits, filled};
 
 /// A namespace with 16 containers on `a`, `b` and `c`, and a folder with its rules file.
@@ -227,7 +229,11 @@ fn a_signal_or_the_time_stops_a_move_at_a_clean_point() {
 fn a_container_that_a_client_deletes_during_its_move_is_not_linked_again() {
     let lab = Lab::new();
     lab.server.before_request(|namespace, request| {
-        namespace.reference(base(1)).is_deleted |= request.route() == "admin/copy";
+        if request.route() == "admin/copy" {
+            let deletion =
+                Deletion::Planned { requests: 1, takes: Duration::ZERO, sequel: Sequel::Deleted };
+            namespace.reference(base(1)).deletion = Some(deletion);
+        }
         Fate::Served
     });
     let report = lab.json(&format!("move --from a:1 --to d:1 {}", base(1).cid()), 0);

@@ -10,6 +10,7 @@ use itertools::Itertools;
 use meta0::Base;
 use serde_json::{Value, json};
 
+use super::deletion::Deletion;
 use super::directory::Prefix;
 use super::message::{Reply, Request};
 use super::meta0s::META0S;
@@ -34,7 +35,9 @@ pub(crate) struct Rdir {
 pub(crate) struct Reference {
     pub(crate) properties: BTreeMap<String, String>,
     pub(crate) has_second_sequence: bool,
+    /// Whether the reference itself is gone.
     pub(crate) is_deleted: bool,
+    pub(crate) deletion: Option<Deletion>,
 }
 
 /// The name of a container in the account `shop`. A route has to encode it.
@@ -82,6 +85,7 @@ impl Namespace {
 
     /// The routes that differ from those of a namespace of bases.
     pub(super) fn container_route(&mut self, request: Request<'_>) -> Option<Reply> {
+        self.advance_deletions();
         let body = || serde_json::from_str::<Value>(request.body).unwrap();
         let (route, kind) = (request.route(), request.parameter("type"));
         if let Some(action) = route.strip_prefix("/v1/rdir/meta2/") {
@@ -149,6 +153,7 @@ impl Namespace {
                 properties
                     .retain(|key, _| texts(&body).count() > 0 && !texts(&body).contains(&&**key));
             }
+            "reference/unlink" => self.unlink(base.index()),
             "reference/force" if request.parameter("replace").is_some() && body["seq"] == 1 => {
                 self.decache(request.proxy, base.index(), Prefix::First);
                 let row = self.set(body["host"].as_str().unwrap().split(','));

@@ -157,7 +157,9 @@ impl Namespace {
     pub(super) fn end_link(&mut self, link: &Link) -> Result<(), Reply> {
         let is_linked = |base| link.rows.iter().any(|(other, _)| *other == base);
         let mut bases = self.databases.iter().enumerate();
-        if bases.any(|(base, database)| database.row.is_empty() && !is_linked(base)) {
+        if !self.settings.has_containers
+            && bases.any(|(base, database)| database.row.is_empty() && !is_linked(base))
+        {
             return Err(Reply::error(503, 503, "Missing prefixes"));
         }
         let mut replaced = Vec::new();

@@ -1,0 +1,174 @@
+//! Containers that a client deletes during their move, and the properties that moves leave.
+
+use std::time::Duration;
+
+use itertools::{Itertools, iproduct};
+use meta0::meta2::{ContainerOutcome as Outcome, Handled, Operation};
+
+use super::containers::{base, maintenance, moved, moving, of, outcomes, player, requests_before};
+use super::draining::Runs;
+use super::player::Player;
+use super::schedule::Incident;
+use crate::depth;
+use crate::namespace::{Deletion, Release, Sequel, Set};
+
+/// The numbers of requests after which a deletion begins. A quick run takes those around the links.
+fn moments() -> Vec<usize> {
+    let mut player = player(1);
+    outcomes(&mut player, moving("a:1", Some("d:1")));
+    let links = player.routes.iter().positions(|route| route == "reference/force");
+    let near = links.flat_map(|link| link - 2..=link + 1).collect();
+    depth::pick(near, (0..requests_before("admin/remove")).collect())
+}
+
+/// Moves the first container while a client deletes it.
+fn disturbed(
+    deletion: Deletion,
+    release: Release,
+    incidents: &[(usize, Incident)],
+) -> (Player, Handled) {
+    let mut player = player(1);
+    let namespace = &mut player.stage.namespace;
+    (namespace.settings.release, namespace.trace) = (release, Some(String::new()));
+    namespace.reference(base(0)).deletion = Some(deletion);
+    let mut runs = Runs::of([moving("a:1", Some("d:1"))]);
+    player.drive(&mut runs, incidents).unwrap();
+    player.pass(Duration::from_mins(2)).unwrap();
+    player.stage.namespace.advance_deletions();
+    (player, runs.handled.remove(0))
+}
+
+#[track_caller]
+fn assert_stays_deleted((mut player, handled): (Player, Handled)) {
+    let namespace = &mut player.stage.namespace;
+    let story = format!("{}{handled:?}", namespace.trace.take().unwrap());
+    assert_eq!(namespace.row(base(0)), Set::EMPTY, "{story}");
+    assert!(namespace.reference(base(0)).properties.is_empty() && !handled.is_problem(), "{story}");
+    let named = namespace.set(handled.old_copies.keys().map(String::as_str));
+    assert_eq!(named, namespace.holders(base(0)), "{story}");
+}
+
+#[test]
+fn a_deleted_container_stays_deleted_and_its_files_are_named() {
+    for (requests, time, release) in iproduct!(moments(), [0, 400], [Release::Master, Release::V6])
+    {
+        let takes = Duration::from_millis(time);
+        let deletion = Deletion::Planned { requests, takes, sequel: Sequel::Deleted };
+        assert_stays_deleted(disturbed(deletion, release, &[]));
+    }
+}
+
+#[test]
+fn a_link_that_arrives_late_or_has_no_answer_is_taken_back() {
+    let link = requests_before("reference/force");
+    for incident in [Incident::LateLink, Incident::ReplyLost, Incident::RequestLost] {
+        let deletion =
+            Deletion::Planned { requests: link, takes: Duration::ZERO, sequel: Sequel::Deleted };
+        assert_stays_deleted(disturbed(deletion, Release::Master, &[(link, incident)]));
+    }
+}
+
+/// The container is in use after its deletion. A second move gives it three services with its writes.
+#[track_caller]
+fn assert_stays_in_use(requests: usize, takes: Duration, sequel: Sequel) {
+    let (mut player, handled) =
+        disturbed(Deletion::Planned { requests, takes, sequel }, Release::Master, &[]);
+    let mut runs = Runs::of([of(moving("a:1", Some("d:1")), [0])]);
+    player.drive(&mut runs, &[]).unwrap();
+    let namespace = &mut player.stage.namespace;
+    let story =
+        format!("{}{requests}: {handled:?} {:?}", namespace.trace.take().unwrap(), runs.handled);
+    let row = namespace.row(base(0));
+    let first = if let Sequel::Recreated(services) = sequel { services } else { (0..3).collect() };
+    assert_eq!(row, (first | Set::of(3)) - Set::of(0), "{story}");
+    assert_eq!(namespace.on_disks(base(0), row), namespace.acknowledged(base(0)), "{story}");
+    assert!(namespace.reference(base(0)).properties.is_empty(), "{story}");
+}
+
+#[test]
+fn a_container_whose_deletion_fails_keeps_its_services() {
+    for (requests, time) in iproduct!(moments(), [0, 400, 20_000]) {
+        assert_stays_in_use(requests, Duration::from_millis(time), Sequel::RolledBack);
+    }
+}
+
+#[test]
+fn a_container_that_is_created_again_does_not_get_its_old_data() {
+    for (requests, services) in iproduct!(moments(), [[0, 1, 2], [0, 4, 5]]) {
+        assert_stays_in_use(
+            requests,
+            Duration::ZERO,
+            Sequel::Recreated(services.into_iter().collect()),
+        );
+    }
+}
+
+/// A move that was killed after its first link, with its claim under a key.
+fn killed(key: &str) -> Player {
+    let mut player = player(1);
+    let kill = [(requests_before("reference/force") + 1, Incident::Kill)];
+    player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &kill).unwrap();
+    let properties = &mut player.stage.namespace.reference(base(0)).properties;
+    properties.remove(CLAIM).unwrap();
+    let claim = r#"{"peers":["a:1","b:1","c:1"],"to":"d:1","has_ended":false}"#;
+    properties.extend([(key, claim), ("color", "red")].map(|(key, it)| (key.into(), it.into())));
+    player
+}
+
+/// The key of a claim, and the key that the first release with containers has used.
+const CLAIM: &str = "meta2.meta0.move.a:1";
+const OLD_CLAIM: &str = "meta0.move.a:1";
+
+#[test]
+fn a_rebuild_names_a_half_done_move_and_a_move_finishes_it() {
+    for key in [CLAIM, OLD_CLAIM] {
+        let mut player = killed(key);
+        let rebuild = || of(maintenance(Operation::Rebuild { service: None }), [0]);
+        for run in [rebuild(), moving("b:1", None)] {
+            assert_eq!(outcomes(&mut player, run), [Outcome::Busy { from: "a:1".to_owned() }]);
+        }
+        assert_eq!(outcomes(&mut player, moving("a:1", Some("e:1"))), [moved("d:1")]);
+        assert_eq!(outcomes(&mut player, rebuild()), [Outcome::Intact]);
+        assert!(player.stage.namespace.reference(base(0)).properties.keys().eq(["color"]));
+    }
+}
+
+#[test]
+fn no_claim_outlives_its_container() {
+    for key in [CLAIM, OLD_CLAIM] {
+        let mut player = killed(key);
+        let deletion =
+            Deletion::Planned { requests: 0, takes: Duration::ZERO, sequel: Sequel::Deleted };
+        player.stage.namespace.reference(base(0)).deletion = Some(deletion);
+        player.stage.namespace.advance_deletions();
+        if key == OLD_CLAIM {
+            assert_eq!(outcomes(&mut player, moving("b:1", None)), [Outcome::Deleted]);
+        }
+        assert!(player.stage.namespace.reference(base(0)).properties.keys().eq(["color"]));
+    }
+}
+
+#[test]
+#[ignore = "the claim has gone with the container, so nothing tells the next run of the link"]
+fn known_gap_a_run_that_is_killed_right_after_its_link_leaves_the_row() {
+    let (mut player, link) = (player(1), requests_before("reference/force"));
+    let deletion =
+        Deletion::Planned { requests: link, takes: Duration::ZERO, sequel: Sequel::Deleted };
+    player.stage.namespace.reference(base(0)).deletion = Some(deletion);
+    for incidents in [&[(link + 1, Incident::Kill)][..], &[]] {
+        player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), incidents).unwrap();
+    }
+    assert_eq!(player.stage.namespace.row(base(0)), Set::EMPTY);
+}
+
+#[test]
+#[ignore = "the entry in the index goes with the file, so only a list or a rebuild finds the claim"]
+fn known_gap_a_run_that_is_killed_right_after_its_removal_leaves_the_claim() {
+    let (mut player, kill) = (player(1), [(requests_before("admin/remove") + 1, Incident::Kill)]);
+    player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &kill).unwrap();
+    for rdir in &mut player.stage.namespace.rdirs {
+        rdir.indexes.get_mut("a:1").unwrap().clear();
+    }
+    outcomes(&mut player, moving("a:1", None));
+    assert!(player.stage.namespace.reference(base(0)).properties.is_empty());
+}
