@@ -37,6 +37,8 @@ pub(super) struct Containers {
     pub(super) flushed: Option<Duration>,
     /// The meta2 services of the conscience.
     pub(super) services: Listed,
+    /// The receivers that have refused a copy.
+    pub(super) refusing: Peers,
     /// The rdir services of the conscience.
     pub(super) rdirs: Listed,
     /// The replicas of the index of each meta2 service that was looked up.

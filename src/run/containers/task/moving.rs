@@ -19,6 +19,7 @@ struct Move<'a, 'b> {
     claims: Claims<'a>,
     /// Whether the container had no claim.
     is_new: bool,
+    failed_receivers: Peers,
 }
 
 /// Moves a container, and corrects the indexes. Returns `None` if the run stops before the move.
@@ -34,11 +35,11 @@ pub(super) async fn move_away(
         // Otherwise two killed runs could wait for each other.
         claims.end(subject).await?;
     }
-    let mut task = Move { subject, from, to, claims, is_new };
+    let mut task = Move { subject, from, to, claims, is_new, failed_receivers: Peers::new() };
     let outcome = match begun {
-        Some(claim) => task.carry_out(&claim, true).await?,
+        Some(claim) => task.carry_out(claim, true).await?,
         None if row.contains(from) => match task.prepare(&row).await {
-            Ok(claim) => task.carry_out(&claim, false).await?,
+            Ok(claim) => task.carry_out(claim, false).await?,
             Err(_) if task.subject.known().links.is_empty() => {
                 task.clear_deleted(Outcome::Deleted).await?
             }
@@ -82,7 +83,9 @@ impl Move<'_, '_> {
         let files = self.subject.files(&services).await?;
         self.subject.admit(row, &files).await?;
         let to = match to {
-            None if !has_surplus => Some(receiver::choose(handle, row, from).await?),
+            None if !has_surplus => {
+                Some(receiver::choose(handle, row, from, &self.failed_receivers).await?)
+            }
             to => to.cloned(),
         };
         if !reference::fits(&row.iter().chain(&to).cloned().collect()) {
@@ -96,23 +99,25 @@ impl Move<'_, '_> {
         }
     }
 
-    /// Makes the move of a claim. If its receiver fails, tries once more with another one.
-    async fn carry_out(&mut self, claim: &Claim, is_begun: bool) -> Attempt<Option<Outcome>> {
-        let outcome = self.attempt(claim, is_begun).await?;
-        let Some(Outcome::Stuck { reason, half_changed: false }) = &outcome else {
-            return Ok(outcome);
-        };
-        let is_receiver = match reason {
-            Hindrance::Down { service } | Hindrance::Kept { service } => {
-                claim.to.as_ref() == Some(service) && self.to != Some(service)
+    /// Makes the move of a claim. While receivers fail, tries others.
+    async fn carry_out(&mut self, mut claim: Claim, is_begun: bool) -> Attempt<Option<Outcome>> {
+        let mut outcome = self.attempt(&claim, is_begun).await?;
+        while let Some(Outcome::Stuck { reason, half_changed: false }) = &outcome
+            && let Some(service) = receiver::culprit(reason)
+            && claim.to.as_ref() == Some(service)
+            && self.to != Some(service)
+            && self.subject.row()? == claim.peers
+        {
+            self.failed_receivers.insert(service.clone());
+            if let Hindrance::Refused { .. } = reason {
+                self.subject.handle.with(|state| state.own.refusing.insert(service.clone()));
             }
-            _ => false,
-        };
-        if !is_receiver || self.subject.row()? != claim.peers {
-            return Ok(outcome);
+            // Without another receiver, the report needs the failure of this receiver.
+            let Ok(next) = self.prepare(&claim.peers).await else { break };
+            claim = next;
+            outcome = self.attempt(&claim, false).await?;
         }
-        let claim = self.prepare(&claim.peers).await?;
-        self.attempt(&claim, false).await
+        Ok(outcome)
     }
 
     /// Stores a claim, makes its move, and deletes the claim unless the container may be half changed.

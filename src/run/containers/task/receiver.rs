@@ -28,8 +28,36 @@ pub(super) fn check(state: &State, row: &Peers, from: &str, to: &str) -> Attempt
     if has_choice { Err(Outcome::SharedHost { peer }) } else { Ok(()) }
 }
 
-/// Makes the load balancer choose a receiver.
-pub(super) async fn choose(handle: &Handle, row: &Peers, from: &str) -> Attempt<String> {
+/// The service that has caused a hindrance which another receiver would not have.
+pub(super) const fn culprit(hindrance: &Hindrance) -> Option<&String> {
+    match hindrance {
+        Hindrance::Down { service }
+        | Hindrance::DiskHangs { service }
+        | Hindrance::Kept { service }
+        | Hindrance::Refused { service, .. } => Some(service),
+        _ => None,
+    }
+}
+
+/// Chooses a receiver that has not `failed` for this container. A service that has refused another
+/// container comes last, since its volume is probably full.
+pub(super) async fn choose(
+    handle: &Handle,
+    row: &Peers,
+    from: &str,
+    failed: &Peers,
+) -> Attempt<String> {
+    let doubtful = handle.with(|state| &(&state.own.refusing - row) | failed);
+    match poll(handle, row, from, &doubtful).await {
+        Err(Outcome::NoReceiver { .. }) if doubtful != *failed => {
+            poll(handle, row, from, failed).await
+        }
+        result => result,
+    }
+}
+
+/// Asks the load balancer for a receiver.
+async fn poll(handle: &Handle, row: &Peers, from: &str, avoided: &Peers) -> Attempt<String> {
     let known = row - &only(from);
     let poll = || async {
         // The conscience takes some time to notice that a service is down.
@@ -38,13 +66,15 @@ pub(super) async fn choose(handle: &Handle, row: &Peers, from: &str) -> Attempt<
             silent.retain(|it| state.own.services.get(it).is_some());
             (state.options.namespace.clone(), silent)
         });
-        let request = Meta2Request::poll(&namespace, &known, &(&silent | &only(from)));
+        let request = Meta2Request::poll(&namespace, &known, &(&(&silent | avoided) | &only(from)));
         let request = Request::Meta2(request);
         let message = match handle.send(request.clone()).await {
-            Answer::Addresses(all) => match all.into_iter().find(|it| !row.contains(it)) {
-                Some(receiver) => return Ok(Ok(receiver)),
-                None => "the pool meta2 has fewer replicas than the container".to_owned(),
-            },
+            Answer::Addresses(all) => {
+                match all.into_iter().find(|it| !row.contains(it) && !avoided.contains(it)) {
+                    Some(receiver) => return Ok(Ok(receiver)),
+                    None => "the pool meta2 has fewer replicas than the container".to_owned(),
+                }
+            }
             Answer::Error { status: 400 | NO_SERVICE, message } => message,
             answer => return Err(Hindrance::failed(&request, answer)),
         };
