@@ -31,7 +31,7 @@ pub enum Answer {
     /// The answer of each service to which the proxy forwarded the request.
     Peers(BTreeMap<String, PeerAnswer>),
     /// The settings of a proxy or a service, or the system properties of a copy. A service without
-    /// the base has none. A [`Meta2Request`](crate::proxy::Meta2Request) gets its lists in this form.
+    /// the base has none.
     Properties(BTreeMap<String, String>),
     /// The mapping of meta0.
     Mapping(PrefixMapping),
@@ -127,6 +127,13 @@ pub enum Answer {
     Linked(Vec<LinkedService>),
     /// The addresses of some services.
     Addresses(Vec<String>),
+    /// A page of the index of a meta2 service.
+    Records {
+        /// The container ID for each `NAMESPACE/ACCOUNT/NAME`.
+        entries: BTreeMap<String, String>,
+        /// Whether more entries may follow.
+        truncated: bool,
+    },
 }
 
 /// The size of one cache of a proxy. [`AdminRequest`](crate::AdminRequest) has an example.
@@ -262,7 +269,7 @@ fn read_success(form: Form, http_status: u16, body: &[u8]) -> Result<Answer, Box
         Form::AnyServices => {
             Answer::Services(ServiceList::of_any_type(&from_slice::<Vec<_>>(body)?)?)
         }
-        Form::Records => Answer::Properties(records(body)?),
+        Form::Records => records(body)?,
         Form::Roles => roles(peers(body)?),
         Form::Info => {
             let Info { replication, version } = from_slice(body)?;
@@ -326,9 +333,10 @@ fn bodies(body: &[u8]) -> serde_json::Result<BTreeMap<String, Value>> {
 }
 
 /// One name that isn't UTF-8 must not hide a whole page.
-fn records(body: &[u8]) -> serde_json::Result<BTreeMap<String, String>> {
-    let Records { records } = serde_json::from_str(&String::from_utf8_lossy(body))?;
-    Ok(records.into_iter().map(|it| (it.container_url, it.container_id)).collect())
+fn records(body: &[u8]) -> serde_json::Result<Answer> {
+    let Records { records, truncated } = serde_json::from_str(&String::from_utf8_lossy(body))?;
+    let entries = records.into_iter().map(|it| (it.container_url, it.container_id)).collect();
+    Ok(Answer::Records { entries, truncated: truncated.unwrap_or(true) })
 }
 
 fn roles(peers: BTreeMap<String, PeerAnswer>) -> Answer {
@@ -351,10 +359,10 @@ struct Listed {
     addr: String,
 }
 
-/// Its key `truncated` is false even if there are more pages.
 #[derive(Deserialize)]
 struct Records {
     records: Vec<Record>,
+    truncated: Option<bool>,
 }
 
 #[derive(Deserialize)]

@@ -45,8 +45,8 @@ pub(crate) enum DatabaseId {
     Container(ContainerId),
 }
 
-/// A request of a [`Maintenance`](crate::meta2::Maintenance), which has an example. Only that makes
-/// such requests.
+/// A request of a [`Maintenance`](crate::meta2::Maintenance), which has an example. Nothing else
+/// makes such requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Meta2Request {
     pub(super) route: Route,
@@ -60,7 +60,7 @@ pub struct Meta2Request {
 }
 
 /// The index of a meta2 service on one rdir service.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Index {
     pub(crate) service: String,
     pub(crate) rdir: String,
@@ -69,7 +69,7 @@ pub(crate) struct Index {
 /// A container in an index.
 #[derive(Debug, Clone)]
 pub(crate) struct IndexEntry {
-    /// `NAMESPACE/ACCOUNT/NAME`. An index is ordered by it.
+    /// `NAMESPACE/ACCOUNT/NAME`. This is the sort key of an index.
     pub(crate) url: String,
     pub(crate) id: ContainerId,
 }
@@ -106,8 +106,7 @@ impl Index {
         Meta2Request { rdir: Some(self.rdir.clone()), ..request }
     }
 
-    /// Reads a page. The answer maps each URL to its ID. OpenIO 6 reads these arguments only from
-    /// a body.
+    /// Reads a page. OpenIO 6 reads these arguments only from a body.
     pub(crate) fn fetch(&self, marker: Option<&str>) -> Meta2Request {
         let mut body = json!({"limit": PAGE});
         if let Some(marker) = marker {
@@ -116,11 +115,11 @@ impl Index {
         self.request(Route::post("rdir/meta2/fetch", Form::Records), Query::default(), &body)
     }
 
-    /// Adds an entry, and creates the index if it is lost. `time` is in seconds since 1970.
-    pub(crate) fn push(&self, entry: &IndexEntry, time: u64) -> Meta2Request {
+    /// Adds an entry. `time` is in seconds since 1970. `creates` says whether to create a lost replica.
+    pub(crate) fn push(&self, entry: &IndexEntry, time: u64, creates: bool) -> Meta2Request {
         let (route, mut body) = (Route::post("rdir/meta2/push", Form::Done), entry.to_json());
         body["mtime"] = time.into();
-        self.request(route, Query::default().flag("create", true), &body)
+        self.request(route, Query::default().flag("create", creates), &body)
     }
 
     pub(crate) fn delete(&self, entry: &IndexEntry) -> Meta2Request {

@@ -27,7 +27,6 @@ pub(super) enum Form {
     Addresses,
     /// Services of another type than meta1.
     AnyServices,
-    /// Properties: the container ID of each URL in an index.
     Records,
     Roles,
     Info,

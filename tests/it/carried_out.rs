@@ -11,6 +11,7 @@ mod draining;
 mod every_fault;
 mod examples;
 mod finishing;
+mod indexes;
 mod judge;
 mod misuse;
 mod operator;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use super::container::Container;
 use super::event::{ContainerOutcome as Outcome, Event, Handled};
-use super::index::{self, Listing};
+use super::index;
+use super::listing::Listing;
 use super::operation::Operation;
 use super::start::{Source, start};
 use super::state::{Handle, State};
@@ -133,7 +134,8 @@ async fn remove_nameless(handle: &Handle, operation: &Operation) -> Result<(), H
     let (Operation::Index { service, .. }, false) = (operation, nameless.is_empty()) else {
         return Ok(());
     };
-    let (mut listing, unread) = Listing::open(handle, &index::find(handle, service).await?).await;
+    let replicas = index::find(handle, service).await?;
+    let (mut listing, unread) = Listing::open(handle, &replicas).await;
     while let Some(container) = listing.next(handle).await? {
         if let Some((id, url)) =
             container.id().filter(|id| nameless.contains(id)).zip(container.url)
@@ -141,5 +143,10 @@ async fn remove_nameless(handle: &Handle, operation: &Operation) -> Result<(), H
             index::update(handle, service, &IndexEntry { url, id }, false).await?;
         }
     }
-    unread.into_values().next().map_or(Ok(()), |message| Err(Hindrance::Failed { message }))
+    let is_unread = unread.len() == replicas.len();
+    unread
+        .into_values()
+        .next()
+        .filter(|_| is_unread)
+        .map_or(Ok(()), |message| Err(Hindrance::Failed { message }))
 }

@@ -1,11 +1,12 @@
 //! The indexes of meta2 services. Each has replicas on rdir services, which don't know of each other.
+//!
+//! OpenIO writes to the replicas that answer, and reads the first replica that answers. So one replica
+//! is enough for a change, and a lost replica must not be created: it would hide the complete replicas.
 
-use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use super::container::Container;
 use super::reference;
-use super::state::Handle;
+use super::state::{Assignment, Handle};
 use crate::proxy::{Answer, Index, IndexEntry, Meta2Request, Reference, Request};
 use crate::run::engine::{Retry, persist};
 use crate::run::report::Hindrance;
@@ -13,151 +14,148 @@ use crate::run::report::Hindrance;
 /// The time for which an rdir service that has failed isn't asked. Each container would wait for it.
 const REST: Duration = Duration::from_secs(10);
 
-/// The status for an index that was never created.
+/// The age from which the rdir services of an index are read again, as OpenIO does.
+const MAX_AGE: Duration = Duration::from_mins(1);
+
+/// The status for a replica that is lost, or was never created.
 const NO_INDEX: u16 = 404;
 
-/// The replicas of the index of a service. There are none if it has no index.
+/// The replicas of the index of a service. There are none if the service has no index.
 pub(super) async fn find(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
-    if let Some(known) = handle.with(|state| state.own.indexes.get(service).cloned()) {
-        return Ok(known);
+    match handle.with(|state| state.own.indexes.get(service).cloned()) {
+        Some(known) if handle.now() < known.read.saturating_add(MAX_AGE) => known.replicas,
+        _ => find_again(handle, service).await,
     }
-    let show = || reference::show(handle, Reference::named("_RDIR", service), "rdir");
-    let names = persist(handle, show).await?.map(|(_, known)| known.row()).unwrap_or_default();
-    Ok(handle.with(|state| {
-        let index = |name: String| {
-            let listed = state.own.rdirs.get(&name);
-            Index {
-                service: service.to_owned(),
-                rdir: listed.map_or(name, |it| it.address().to_owned()),
-            }
-        };
-        let replicas: Vec<_> = names.into_iter().map(index).collect();
-        state.own.indexes.insert(service.to_owned(), replicas.clone());
-        replicas
-    }))
 }
 
-/// Sends a request to an rdir service, and a few times again unless `accepts` its answer.
-async fn ask(
+/// Reads the assignment. If that fails, the last assignment stays.
+async fn find_again(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
+    let replicas = match handle.with(|state| state.own.indexes.get(service).cloned()) {
+        Some(known) => read_assignment(handle, service).await.or(known.replicas),
+        None => persist(handle, || read_assignment(handle, service)).await,
+    };
+    if handle.has_time() {
+        let assignment = Assignment { replicas: replicas.clone(), read: handle.now() };
+        handle.with(|state| state.own.indexes.insert(service.to_owned(), assignment));
+    }
+    replicas
+}
+
+async fn read_assignment(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
+    let shown = reference::show(handle, Reference::named("_RDIR", service), "rdir").await?;
+    let names = shown.map(|(_, known)| known.row()).unwrap_or_default();
+    let address =
+        |name: &str| handle.with(|state| Some(state.own.rdirs.get(name)?.address().to_owned()));
+    if names.iter().any(|name| address(name).is_none())
+        && let Answer::Services(all) =
+            handle.send(Request::Meta2(Meta2Request::services("rdir"))).await
+    {
+        handle.with(|state| state.own.rdirs.extend(all));
+    }
+    let index =
+        |name: String| Index { service: service.to_owned(), rdir: address(&name).unwrap_or(name) };
+    Ok(names.into_iter().map(index).collect())
+}
+
+/// Sends a request to a replica. Returns `None` if the replica is lost.
+pub(super) async fn ask(
     handle: &Handle,
     index: &Index,
     request: Meta2Request,
-    accepts: impl Fn(&Answer) -> bool,
-) -> Result<Answer, Hindrance> {
+) -> Result<Option<Answer>, Hindrance> {
     let failed = handle.with(|state| state.own.failed_rdirs.get(&index.rdir).cloned());
     if let Some((_, failure)) = failed.filter(|(end, _)| handle.now() < *end) {
         return Err(failure);
     }
-    let (request, mut retry) = (Request::Meta2(request), Retry::brief());
-    let answer = loop {
-        let answer = handle.send(request.clone()).await;
-        if accepts(&answer) {
-            return Ok(answer);
-        }
-        if !retry.again(handle).await {
-            break answer;
+    let request = Request::Meta2(request);
+    let attempt = || async {
+        match handle.send(request.clone()).await {
+            answer @ (Answer::Done | Answer::Records { .. }) => Ok(Some(answer)),
+            answer if answer.error() == Some(NO_INDEX) && answer.is_from_proxy() => Ok(None),
+            answer => Err(answer),
         }
     };
-    let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
-    if !answer.is_from_proxy() && handle.has_time() {
-        let rest = (handle.now().saturating_add(REST), failure.clone());
-        handle.with(|state| state.own.failed_rdirs.insert(index.rdir.clone(), rest));
-    }
-    Err(failure)
+    let start = handle.now();
+    Retry::brief().run(handle, attempt).await.map_err(|answer| {
+        let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
+        if !answer.is_from_proxy() && handle.has_time() {
+            // A service that hangs takes at most a tenth of the time of the run.
+            let rest = REST.max(handle.now().saturating_sub(start).saturating_mul(9));
+            let rest = (handle.now().saturating_add(rest), failure.clone());
+            handle.with(|state| state.own.failed_rdirs.insert(index.rdir.clone(), rest));
+        }
+        failure
+    })
 }
 
-/// Adds an entry to each replica of the index of a service, or deletes it there.
+pub(super) fn lost(Index { service, rdir }: &Index) -> Hindrance {
+    Hindrance::Failed { message: format!("{rdir} has lost its replica of the index of {service}") }
+}
+
+/// Whether each replica answers that it is lost.
+pub(super) async fn is_lost(handle: &Handle, replicas: &[Index]) -> bool {
+    for index in replicas {
+        if ask(handle, index, index.fetch(None)).await != Ok(None) {
+            return false;
+        }
+    }
+    true
+}
+
+/// Records for the report that the run has gone on without a replica of the index of a service.
+pub(super) fn skip(handle: &Handle, service: &str, failure: &Hindrance) {
+    handle.with(|state| {
+        state
+            .report
+            .skipped_indexes
+            .entry(service.to_owned())
+            .or_insert_with(|| failure.to_string());
+    });
+}
+
+/// Adds an entry to the index of a service, or deletes the entry. Fails if no replica takes the change.
 pub(super) async fn update(
     handle: &Handle,
     service: &str,
     entry: &IndexEntry,
     is_held: bool,
 ) -> Result<(), Hindrance> {
-    let time = handle.with(|state| state.own.time).saturating_add(handle.now().as_secs());
-    let is_absent = |answer: &Answer| answer.error() == Some(NO_INDEX) && answer.is_from_proxy();
-    let accepts = |answer: &Answer| *answer == Answer::Done || !is_held && is_absent(answer);
-    let (replicas, mut result) = (find(handle, service).await?, Ok(()));
-    if is_held && replicas.is_empty() {
-        return Err(Hindrance::Failed {
-            message: format!("no rdir service is assigned to {service}"),
-        });
+    let mut replicas = find(handle, service).await?;
+    let mut failures = write(handle, &replicas, entry, is_held).await;
+    if !failures.is_empty() && failures.len() == replicas.len() {
+        // The index may have got other rdir services.
+        let old = std::mem::replace(&mut replicas, find_again(handle, service).await?);
+        if old != replicas {
+            failures = write(handle, &replicas, entry, is_held).await;
+        }
     }
+    match failures.first() {
+        Some(failure) if failures.len() == replicas.len() => return Err(failure.clone()),
+        Some(failure) => skip(handle, service, failure),
+        None if is_held && replicas.is_empty() => {
+            let message = format!("no rdir service is assigned to {service}");
+            return Err(Hindrance::Failed { message });
+        }
+        None => {}
+    }
+    Ok(())
+}
+
+/// Sends a change to each replica. Returns the failures.
+async fn write(
+    handle: &Handle,
+    replicas: &[Index],
+    entry: &IndexEntry,
+    is_held: bool,
+) -> Vec<Hindrance> {
+    let (start, creates) = handle.with(|state| (state.own.time, state.own.creates_index));
+    let (time, mut failures) = (start.saturating_add(handle.now().as_secs()), Vec::new());
     for index in replicas {
-        let request = if is_held { index.push(entry, time) } else { index.delete(entry) };
-        result = result.and(ask(handle, &index, request, accepts).await.map(drop));
-    }
-    result
-}
-
-/// The entries of some replicas of an index, merged. It holds one page of each.
-pub(super) struct Listing(Vec<Cursor>);
-
-struct Cursor {
-    index: Index,
-    /// URLs, ascending, each with its ID.
-    entries: VecDeque<(String, String)>,
-    is_over: bool,
-}
-
-impl Cursor {
-    /// Reads pages until more than two entries are at hand, or a page has no new one.
-    ///
-    /// An rdir service skips the first entry from its marker on, whether or not that is the marker.
-    /// So the marker is an entry that the run has not had the chance to delete. It is the last but
-    /// one, in case a client deletes it.
-    async fn fill(&mut self, handle: &Handle) -> Result<(), Hindrance> {
-        while !self.is_over && self.entries.len() <= 2 {
-            let request = self.index.fetch(self.entries.front().map(|(url, _)| url.as_str()));
-            let answer = ask(handle, &self.index, request, |it| it.properties().is_some()).await?;
-            let mut page = answer.properties().cloned().unwrap_or_default();
-            page.retain(|url, _| self.entries.back().is_none_or(|(last, _)| url > last));
-            self.is_over = page.is_empty();
-            self.entries.extend(page);
+        let request = if is_held { index.push(entry, time, creates) } else { index.delete(entry) };
+        match ask(handle, index, request).await {
+            Ok(None) if is_held => failures.push(lost(index)),
+            result => failures.extend(result.err()),
         }
-        Ok(())
     }
-}
-
-impl Listing {
-    /// Reads the first pages. Also returns the rdir services that fail, each with the reason.
-    pub(super) async fn open(
-        handle: &Handle,
-        replicas: &[Index],
-    ) -> (Self, BTreeMap<String, String>) {
-        let (mut cursors, mut unread) = (Vec::new(), BTreeMap::new());
-        for index in replicas {
-            let mut cursor =
-                Cursor { index: index.clone(), entries: VecDeque::new(), is_over: false };
-            match cursor.fill(handle).await {
-                Ok(()) => cursors.push(cursor),
-                Err(failure) => _ = unread.insert(index.rdir.clone(), failure.to_string()),
-            }
-        }
-        (Self(cursors), unread)
-    }
-
-    /// The same listing from its start.
-    pub(super) fn restarted(self) -> Self {
-        let restart = |it: Cursor| Cursor { entries: VecDeque::new(), is_over: false, ..it };
-        Self(self.0.into_iter().map(restart).collect())
-    }
-
-    pub(super) async fn next(&mut self, handle: &Handle) -> Result<Option<Container>, Hindrance> {
-        for cursor in &mut self.0 {
-            let mut retry = Retry::new(handle);
-            while let Err(failure) = cursor.fill(handle).await {
-                if !retry.again(handle).await {
-                    return Err(failure);
-                }
-            }
-            handle.end_wait();
-        }
-        let first = self.0.iter().filter_map(|cursor| cursor.entries.front()).min().cloned();
-        Ok(first.map(|(url, id)| {
-            for cursor in &mut self.0 {
-                cursor.entries.pop_front_if(|(other, _)| *other == url);
-            }
-            Container::listed(url, &id)
-        }))
-    }
+    failures
 }

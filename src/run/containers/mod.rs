@@ -6,8 +6,8 @@ mod deletion;
 mod directory;
 mod event;
 mod index;
+mod listing;
 mod operation;
-
 mod reference;
 mod services;
 mod start;

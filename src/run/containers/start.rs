@@ -2,7 +2,8 @@
 
 use super::container::Container;
 use super::event::Workload;
-use super::index::{self, Listing};
+use super::index;
+use super::listing::Listing;
 use super::operation::Operation;
 use super::state::{Handle, List};
 use crate::cluster::Digits;
@@ -39,7 +40,10 @@ pub(super) async fn start(
     let mut workload = name_services(handle, operation).await?;
     let is_indexing = matches!(operation, Operation::Index { .. });
     let replicas = find_index(handle, &mut workload, is_indexing || list.is_none()).await?;
-    if !is_indexing {
+    if is_indexing {
+        let is_lost = index::is_lost(handle, &replicas).await;
+        handle.with(|state| state.own.creates_index = is_lost);
+    } else {
         let mut services = handle.with(|state| state.own.services.names());
         services.extend(workload.service.clone());
         workload.down = Vec::from_iter(check_services(handle, &services).await?.0);

@@ -42,11 +42,20 @@ pub(super) struct Containers {
     /// The rdir services of the conscience.
     pub(super) rdirs: Listed,
     /// The replicas of the index of each meta2 service that was looked up.
-    pub(super) indexes: BTreeMap<String, Vec<Index>>,
+    pub(super) indexes: BTreeMap<String, Assignment>,
+    /// Whether the run fills an index whose replicas are all lost.
+    pub(super) creates_index: bool,
     /// The rdir services that have failed, each with the time until which it isn't asked.
     pub(super) failed_rdirs: BTreeMap<String, (Duration, Hindrance)>,
     /// Deleted containers whose entries are to be removed. Only the index still has their names.
     pub(super) nameless: BTreeSet<ContainerId>,
+}
+
+/// The replicas of an index, or the reason why they are unknown.
+#[derive(Clone)]
+pub(super) struct Assignment {
+    pub(super) replicas: Result<Vec<Index>, Hindrance>,
+    pub(super) read: Duration,
 }
 
 /// What a run knows of the reference of a container.

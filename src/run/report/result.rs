@@ -1,5 +1,7 @@
 //! How far a run has come, and what it has left.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use super::hindrance::Hindrance;
@@ -55,6 +57,10 @@ pub struct RunReport {
     pub unflushed: Vec<usize>,
     /// The number of copies that ran into the time-out of the proxy.
     pub slow_copies: usize,
+    /// The meta2 services for which a run on containers has gone on without a replica of their index,
+    /// each with the first failure. That replica may be out of date.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub skipped_indexes: BTreeMap<String, String>,
     /// Whether a container has had a [problem](crate::meta2::Handled::is_problem).
     #[serde(skip)]
     pub(in crate::run) has_failed_container: bool,

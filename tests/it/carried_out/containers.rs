@@ -13,7 +13,7 @@ use super::player::Player;
 use super::schedule::{Drain, Incident, Schedule, Shape};
 use super::stage::{Stage, Subject};
 use crate::depth;
-use crate::namespace::{Namespace, RDIRS, Request, Set, container_url};
+use crate::namespace::{Namespace, Request, Set};
 use crate::notation::digits;
 
 /// All 16 containers are on `a`, `b` and `c`, and the first `used` have a write and are indexed.
@@ -75,28 +75,6 @@ pub(super) fn requests_before(route: &str) -> usize {
     let mut player = player(1);
     outcomes(&mut player, moving("a:1", Some("d:1")));
     player.routes.iter().position(|it| it == route).unwrap()
-}
-
-#[test]
-fn all_pages_of_all_replicas_of_an_index_are_moved_while_their_entries_go() {
-    for jobs in [1, 8] {
-        let mut player = player(16);
-        for (rdir, base) in [(0, base(0)), (0, base(7)), (1, base(8)), (1, base(15))] {
-            let index = player.stage.namespace.rdirs[rdir].indexes.get_mut("a:1").unwrap();
-            index.remove(&container_url(base));
-        }
-        let operation = Operation::Move { from: "a:1".to_owned(), to: None };
-        let run = Maintenance::new(operation, &options().jobs(jobs).batch(1), 0);
-        let report = play(&mut player, run).0.unwrap();
-        assert!(report.is_complete() && report.done == 16, "{report:?}");
-        let namespace = &mut player.stage.namespace;
-        for base in digits(1).bases() {
-            let row = namespace.row(base);
-            assert!(!row.has(0) && row.len() == 3 && namespace.holders(base) == row);
-            assert!((0..RDIRS).all(|rdir| namespace.indexed(rdir, base) == row));
-            assert!(namespace.reference(base).properties.is_empty());
-        }
-    }
 }
 
 #[test]
@@ -256,27 +234,6 @@ fn a_rebuild_fetches_missing_files_and_creates_none_for_a_lost_container() {
         );
     }
     assert!((0..3).all(|it| player.stage.namespace.lost(base(it)) == 0));
-}
-
-#[test]
-fn an_index_gets_what_belongs_there_and_loses_entries_only_on_request() {
-    let mut player = player(3);
-    outcomes(&mut player, of(moving("a:1", Some("d:1")), [1]));
-    let namespace = &mut player.stage.namespace;
-    namespace.reference(base(2)).is_deleted = true;
-    namespace.rdirs[0].indexes.remove("a:1");
-    namespace.rdirs[1]
-        .indexes
-        .get_mut("a:1")
-        .unwrap()
-        .insert(container_url(base(1)), base(1).cid());
-    for remove_stray in [false, true] {
-        let run =
-            of(maintenance(Operation::Index { service: "a:1".to_owned(), remove_stray }), 0..3);
-        assert_eq!(outcomes(&mut player, run), [Outcome::Indexed, Outcome::Stray, Outcome::Orphan]);
-        let has = |rdir, index| player.stage.namespace.indexed(rdir, base(index)).has(0);
-        assert_eq!([has(0, 0), has(1, 1), has(1, 2)], [true, !remove_stray, !remove_stray]);
-    }
 }
 
 #[test]

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Bound::{Included, Unbounded};
+use std::time::Duration;
 
 use itertools::Itertools;
 use meta0::Base;
@@ -26,6 +27,9 @@ const PAGE: usize = 4;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Rdir {
     pub(crate) address: String,
+    pub(crate) is_down: bool,
+    /// The time from which the directory assigns it.
+    pub(crate) assigned_at: Duration,
     /// For each service that has an index here, the ID of each URL.
     pub(crate) indexes: BTreeMap<String, BTreeMap<String, String>>,
 }
@@ -66,7 +70,11 @@ impl Namespace {
             (self.address(service).to_owned(), entries.collect())
         };
         let indexes: BTreeMap<_, _> = (0..self.hosts.len()).map(index).collect();
-        let rdir = |number| Rdir { address: format!("r{number}:1"), indexes: indexes.clone() };
+        let rdir = |number| Rdir {
+            address: format!("r{number}:1"),
+            indexes: indexes.clone(),
+            ..Rdir::default()
+        };
         self.rdirs = (0..RDIRS).map(rdir).collect();
     }
 
@@ -77,6 +85,11 @@ impl Namespace {
             index.is_some_and(|index| index.contains_key(&container_url(base)))
         };
         (0..self.hosts.len()).filter(has).collect()
+    }
+
+    /// The conscience forgets a service, and the directory forgets its index.
+    pub(crate) fn deregister(&mut self, service: Id) {
+        self.hosts[service].is_listed = false;
     }
 
     pub(crate) fn reference(&mut self, base: Base) -> &mut Reference {
@@ -99,7 +112,12 @@ impl Namespace {
             }
             _ if !request.path.starts_with("/v3.0/NS/") => return None,
             ("conscience/list", Some("meta2")) => {
-                ok(&self.listed().map(|address| json!({"addr": address})).collect())
+                // The port stands for the disk of a host, and the port 0 for a locked service.
+                let entry = |address: &str| {
+                    let tags = json!({"tag.loc": format!("rack.{}", address.replace(':', ".d"))});
+                    json!({"addr": address, "score": u8::from(!address.ends_with(":0")), "tags": tags})
+                };
+                ok(&self.listed().map(entry).collect())
             }
             ("conscience/list", Some("rdir")) => {
                 let entry = |(number, rdir): (_, &Rdir)| json!({"addr": rdir.address, "tags": {"tag.service_id": format!("rdir-{number}")}});
@@ -128,7 +146,8 @@ impl Namespace {
             (request.parameter("acct"), request.parameter("ref").unwrap_or_default());
         if account.as_deref() == Some("_RDIR") && self.listed().contains(&&*name) {
             let link = |number| json!({"seq": 1, "type": "rdir", "host": format!("rdir-{number}")});
-            let links: Value = (0..self.rdirs.len()).map(link).collect();
+            let links: Value =
+                self.rdirs.iter().positions(|it| it.assigned_at <= self.now).map(link).collect();
             return ok(&json!({"dir": [], "srv": links, "cid": "D".repeat(64)}));
         }
         let mut bases = self.digits.bases();
@@ -183,7 +202,9 @@ impl Namespace {
     }
 
     fn rdir_route(&mut self, request: Request<'_>, action: &str, body: &Value) -> Reply {
-        let indexes = &mut self.rdirs[request.proxy - PROXIES].indexes;
+        let Rdir { indexes, is_down: false, .. } = &mut self.rdirs[request.proxy - PROXIES] else {
+            return Reply::page(502);
+        };
         let service = request.parameter("vol").unwrap();
         if action == "push" && request.parameter("create").is_some() {
             indexes.entry(service.clone()).or_default();
@@ -198,13 +219,13 @@ impl Namespace {
             }
             "delete" => _ = index.remove(&text("container_url").unwrap()),
             _ => {
-                // It skips an entry even if the marker is gone, and never says that a page is truncated.
                 let start = text("marker").map_or(Unbounded, Included);
-                let page =
-                    index.range((start, Unbounded)).skip(text("marker").iter().len()).take(PAGE);
-                let records =
-                    page.map(|(url, id)| json!({"container_url": url, "container_id": id}));
-                return ok(&json!({"records": records.collect::<Value>(), "truncated": false}));
+                let mut rest = index.range((start, Unbounded));
+                // It skips an entry even if the marker is gone.
+                assert!(text("marker").is_none() || rest.next().is_some(), "rdir crashes");
+                let record = |(url, id)| json!({"container_url": url, "container_id": id});
+                let records: Value = rest.by_ref().take(PAGE).map(record).collect();
+                return ok(&json!({"records": records, "truncated": rest.next().is_some()}));
             }
         }
         Reply::no_content()

@@ -237,6 +237,12 @@ impl Move<'_, '_> {
         let has_copy = self.subject.old_copies.contains_key(self.from) && !self.is_dead();
         if self.subject.index_failure.is_none() && !has_copy {
             self.subject.index(self.from, false).await;
+            // The rdir services of a dead service may be gone too, and nothing needs its index.
+            if self.is_dead()
+                && let Some(failure) = self.subject.index_failure.take()
+            {
+                index::skip(self.subject.handle, self.from, &failure);
+            }
         }
     }
 }

@@ -21,7 +21,7 @@ use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::signals::interrupt;
-use crate::words::{agree, escaped, grouped, if_any};
+use crate::words::{agree, escaped, first_names, grouped, if_any};
 
 /// The number of bytes of a report that stay in memory.
 const IN_MEMORY: usize = 1 << 20;
@@ -37,6 +37,7 @@ struct Counts {
     failure: Option<String>,
     /// The number of containers with each outcome.
     outcomes: BTreeMap<String, usize>,
+    skipped_indexes: BTreeMap<String, String>,
 }
 
 pub(super) struct Tally<'a> {
@@ -114,11 +115,13 @@ impl<'a> Tally<'a> {
         let report = report.map_err(|error| refusal(&error, self.namespace))?;
         self.troubles.extend(unflushed_notes(self.namespace, &report));
         self.troubles.extend(self.unknown_service(&workload).filter(|_| !report.stopped));
-        let RunReport { done, left, stopped, failure, .. } = report;
+        self.advice.extend(skipped_note(&report.skipped_indexes));
+        let RunReport { done, left, stopped, failure, skipped_indexes, .. } = report;
         let unread = list_error.get().map(|error| format!("can't read the containers: {error}"));
         let counts = &mut self.counts;
         (counts.done, counts.left, counts.stopped) =
             (counts.done + done, counts.left + left, stopped);
+        counts.skipped_indexes.extend(skipped_indexes);
         counts.failure = counts.failure.take().or(failure).or(unread).or(unwritten);
         Ok(())
     }
@@ -271,4 +274,13 @@ impl<'a> Tally<'a> {
 pub(super) fn or_interrupted(verdict: Verdict) -> Result<Verdict, Failure> {
     let failure = |signal| Err(Failure::interrupted(signal, "interrupted: repeat the command"));
     interrupt().filter(|_| !verdict.is_ok()).map_or(Ok(verdict), failure)
+}
+
+fn skipped_note(failures: &BTreeMap<String, String>) -> Option<Note> {
+    let (services, failure) = (first_names(failures.keys()), failures.values().next()?);
+    let text = format!("a replica of the index of {services} may be out of date: {failure}");
+    let hint = "a dead meta2 service needs no index. For the others, start the rdir service, and run \
+                `meta0 meta2 index VOLUME`. Just before that, create a lost replica with `curl -X POST \
+                'http://RDIR/v1/rdir/meta2/create?vol=SERVICE'`";
+    Some(Note::with_hint("index", text, hint))
 }
