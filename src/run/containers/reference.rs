@@ -8,8 +8,7 @@ use std::time::Duration;
 
 use super::container::Container;
 use super::event::{ContainerOutcome, LINK_BYTES};
-use super::state::{Containers, Handle, Known};
-use crate::cluster::Digits;
+use super::state::{Comparison, Containers, Handle, Known};
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::status::NO_CONTAINER;
 use crate::proxy::{
@@ -19,7 +18,7 @@ use crate::proxy::{
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Late, only};
 use crate::run::engine::{Retry, Sent, hanging};
-use crate::run::job::{Files, Replicas};
+use crate::run::job::{Files, Properties, Replicas};
 use crate::run::report::Hindrance;
 
 /// The mark that names kept copies, until the container names them itself.
@@ -27,6 +26,10 @@ pub(super) const KEPT: &str = "kept";
 
 /// The age from which a row is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(5);
+
+/// The age until which the comparison of a base also serves its other containers. Their rows count as
+/// read at its start.
+const SHARED_AGE: Duration = Duration::from_secs(2);
 
 /// Sends a request about a reference. Returns `None` if the reference doesn't exist.
 async fn ask<T>(
@@ -72,11 +75,21 @@ pub(super) async fn find(
     handle: &Handle,
     container: &Container,
 ) -> Result<Option<(ContainerId, Known)>, Hindrance> {
-    let found = show(handle, container.reference.clone(), "meta2").await?;
-    match handle.with(|state| container.without_namespace(&state.options.namespace)) {
-        Some(reference) if found.is_none() => show(handle, reference, "meta2").await,
-        _ => Ok(found),
+    let asked = handle.now();
+    let mut found = show(handle, container.reference.clone(), "meta2").await?;
+    let shorter = handle.with(|state| container.without_namespace(&state.options.namespace));
+    if let Some(reference) = shorter.filter(|_| found.is_none()) {
+        found = show(handle, reference, "meta2").await?;
     }
+    if let Some((id, known)) = &mut found {
+        known.read = handle.with(|state| {
+            let Comparison { services, began, ended } =
+                state.own.compared.get(&state.own.base_of(*id))?;
+            let is_recent = *ended < asked && asked < began.saturating_add(SHARED_AGE);
+            (is_recent && *services == known.meta1).then_some(*began)
+        });
+    }
+    Ok(found)
 }
 
 /// Reads the links of a container. A deleted container has none.
@@ -95,8 +108,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     if let Some(proxy) = handle.with(|state| state.late.silent_proxy()).filter(|_| has_late) {
         handle.send_to(proxy, Request::Config).await;
     }
-    let base =
-        DatabaseId::Base(id.base(handle.with(|state| state.own.digits.unwrap_or(Digits::MAX))));
+    let base = DatabaseId::Base(handle.with(|state| state.own.base_of(id)));
     let (base, asked) = (Replicas { handle: handle.copy(), id: base }, handle.now());
     if known.meta1.is_empty() {
         // The answer for a missing reference names no meta1 services, and may be out of date too.
@@ -115,7 +127,13 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     if !handle.with(|state| silent.iter().all(|service| state.is_silent(service))) {
         return Err(failure("the meta1 services of the container keep stopping and starting"));
     }
+    let ended = handle.now();
     handle.with(|state| {
+        state.own.compared.retain(|_, it| ended < it.began.saturating_add(SHARED_AGE));
+        if held == known.meta1 {
+            let comparison = Comparison { services: held.clone(), began: asked, ended };
+            state.own.compared.insert(state.own.base_of(id), comparison);
+        }
         state.late.note_row(database, asked);
         let silent_meta1 = known.meta1.difference(&held).next().cloned();
         *state.own.reference(id) = Known { links, silent_meta1, read: Some(asked), ..known };
@@ -139,21 +157,13 @@ async fn compare(base: &Replicas<Containers>, services: &Peers) -> Result<Files,
     if services.len() == 1 {
         return Ok(Files { up: services.clone(), held: services.clone() });
     }
-    let files = base.files(services).await?;
-    let holders = &files.held;
-    if !has_quorum(services, |service| holders.contains(service)) {
-        return Err(failure("too few meta1 services of the container answer"));
-    }
-    let mut copies = Vec::new();
-    for service in holders {
-        copies.push(base.properties(service).await?);
-    }
-    for (service, mut own) in holders.iter().zip(copies.clone()) {
+    let (files, copies) = read_copies(base, services).await?;
+    for (service, mut own) in files.held.iter().zip(copies.clone()) {
         // Clients write meanwhile, so a copy that was read earlier is read again.
         let (mut retry, mut is_reread) = (Retry::brief(), false);
         while !copies.iter().all(|other| own.has_all_of(other)) {
             if is_reread && !retry.again(&base.handle).await {
-                // It fetches the base when it joins the election again.
+                // The service fetches the base when it joins the election again.
                 base.leave(&only(service)).await;
                 base.masters(&only(service)).await?;
                 return Err(failure(format!("the meta1 service {service} stays out of date")));
@@ -162,6 +172,40 @@ async fn compare(base: &Replicas<Containers>, services: &Peers) -> Result<Files,
         }
     }
     Ok(files)
+}
+
+/// The files of a base, and their properties in the same order. Fails without a majority.
+async fn read_copies(
+    base: &Replicas<Containers>,
+    services: &Peers,
+) -> Result<(Files, Vec<Properties>), Hindrance> {
+    let handle = &base.handle;
+    // Usually all services have the base, and its properties show that too.
+    if !handle.with(|state| services.iter().any(|service| state.is_silent(service)))
+        && !services.is_empty()
+    {
+        let start = handle.now();
+        if let Ok(copies) = read_each(base, services).await {
+            return Ok((Files { up: services.clone(), held: services.clone() }, copies));
+        }
+        hanging::find(handle, &Vec::from_iter(services.clone()), start).await;
+    }
+    let files = base.files(services).await?;
+    if !has_quorum(services, |service| files.held.contains(service)) {
+        return Err(failure("too few meta1 services of the container answer"));
+    }
+    read_each(base, &files.held).await.map(|copies| (files, copies))
+}
+
+async fn read_each(
+    base: &Replicas<Containers>,
+    services: &Peers,
+) -> Result<Vec<Properties>, Hindrance> {
+    let mut copies = Vec::new();
+    for service in services {
+        copies.push(base.properties(service).await?);
+    }
+    Ok(copies)
 }
 
 /// Whether meta1 can store a row. It truncates a longer row without an error.

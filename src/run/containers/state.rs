@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::container::Container;
 use super::event::Event;
 use super::services::Listed;
-use crate::cluster::Digits;
+use crate::cluster::{Base, Digits};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, Index, LinkedService};
 use crate::run::engine;
@@ -33,7 +33,9 @@ pub(super) struct Containers {
     /// The number of containers that tasks work on, and the references of those with a known ID.
     pub(super) active: usize,
     pub(super) references: BTreeMap<ContainerId, Known>,
-    /// The time at which the last flush of the proxies began that has ended. Only a move has one.
+    /// The latest comparisons of bases.
+    pub(super) compared: BTreeMap<Base, Comparison>,
+    /// The start of the latest complete flush of the proxies. Only a move flushes.
     pub(super) flushed: Option<Duration>,
     /// The meta2 services of the conscience.
     pub(super) services: Listed,
@@ -49,6 +51,13 @@ pub(super) struct Containers {
     pub(super) failed_rdirs: BTreeMap<String, (Duration, Hindrance)>,
     /// Deleted containers whose entries are to be removed. Only the index still has their names.
     pub(super) nameless: BTreeSet<ContainerId>,
+}
+
+/// A comparison that has found all replicas of a base up to date.
+pub(super) struct Comparison {
+    pub(super) services: Peers,
+    pub(super) began: Duration,
+    pub(super) ended: Duration,
 }
 
 /// The replicas of an index, or the reason why they are unknown.
@@ -79,6 +88,10 @@ pub(super) struct Known {
 }
 
 impl Containers {
+    pub(super) fn base_of(&self, id: ContainerId) -> Base {
+        id.base(self.digits.unwrap_or(Digits::MAX))
+    }
+
     pub(super) fn reference(&mut self, id: ContainerId) -> &mut Known {
         self.references.entry(id).or_default()
     }
