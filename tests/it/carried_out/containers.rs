@@ -4,8 +4,9 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::meta2::{ContainerOutcome as Outcome, Handled, Maintenance, Operation};
+use meta0::meta2::{Container, ContainerOutcome as Outcome, Handled, Maintenance, Operation};
 use meta0::{Base, Hindrance, RunError, RunReport};
+use serde_json::json;
 
 use super::draining::Runs;
 use super::examples::options;
@@ -348,4 +349,72 @@ fn a_stop_at_any_request_reports_no_repair_that_was_not_made() {
             assert_eq!(player.stage.namespace.holders(base).len(), 3, "{requests}: {handled:?}");
         }
     }
+}
+
+#[test]
+fn a_rebuild_brings_a_stale_copy_up_to_date() {
+    let mut player = player(1);
+    let namespace = &mut player.stage.namespace;
+    namespace.stop("c:1");
+    namespace.write(0, base(0)).unwrap();
+    namespace.start("c:1");
+    for (is_dry, writes) in [(true, 1), (false, 2)] {
+        let run =
+            maintenance(Operation::Rebuild { service: Some("a:1".to_owned()) }).dry_run(is_dry);
+        assert_eq!(
+            outcomes(&mut player, run),
+            [Outcome::Rebuilt { services: vec!["c:1".to_owned()] }]
+        );
+        assert_eq!(player.stage.namespace.on_disks(base(0), Set::of(2)).len(), writes);
+    }
+}
+
+#[test]
+fn an_operation_without_a_meaning_is_refused() {
+    let mut player = player(1);
+    let operation = Operation::Move { from: "a:1".to_owned(), to: None };
+    for run in [
+        maintenance(Operation::Rebuild { service: None }),
+        moving("a:1", Some("rack.a")),
+        moving("rack", None),
+        Maintenance::new(operation, &options().back(true), 0),
+    ] {
+        assert!(matches!(play(&mut player, run).0, Err(RunError::InvalidOperation { .. })));
+    }
+    assert_eq!(outcomes(&mut player, moving("a.d1", Some("d"))), [moved("d:1")]);
+}
+
+#[test]
+fn a_receiver_shares_a_host_only_if_no_host_is_free() {
+    let mut player = player(2);
+    let namespace = &mut player.stage.namespace;
+    namespace.start("a:2");
+    namespace.start("b:2");
+    let (report, handled) = play(&mut player, of(moving("a:1", Some("b:2")), [0]));
+    assert_eq!(handled[0].outcome, Outcome::SharedHost { peer: "b:1".to_owned() });
+    assert!(report.unwrap().has_problems() && player.stage.namespace.row(base(0)).has(0));
+    assert_eq!(outcomes(&mut player, of(moving("a:1", Some("a:2")), [1])), [moved("a:2")]);
+    for address in ["a:2", "d:1", "e:1", "f:1", "g:1"] {
+        player.stage.namespace.stop(address);
+    }
+    assert_eq!(outcomes(&mut player, of(moving("a:1", Some("b:2")), [0])), [moved("b:2")]);
+}
+
+#[test]
+fn a_link_has_at_most_255_bytes() {
+    let mut player = player(1);
+    for bytes in [256, 255] {
+        let to = "x".repeat(bytes - "a:1,b:1,c:1,:1".len()) + ":1";
+        player.stage.namespace.start(&to);
+        let expected = if bytes > 255 { Outcome::LinkTooLong } else { moved(&to) };
+        assert_eq!(outcomes(&mut player, moving("a:1", Some(&to))), [expected]);
+    }
+}
+
+#[test]
+fn containers_can_be_kept_in_sets_and_in_json() {
+    let texts = ["shop/a".to_owned(), "ab".repeat(32), "AB".repeat(32)];
+    let all: Vec<Container> = serde_json::from_value(json!(texts)).unwrap();
+    assert_eq!(json!(all.iter().unique().sorted().collect_vec()), json!([texts[2], texts[0]]));
+    assert!(serde_json::from_value::<Container>(json!("a")).is_err());
 }

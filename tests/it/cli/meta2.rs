@@ -2,10 +2,11 @@
 
 use std::fs;
 use std::io::Write;
+use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use itertools::Itertools;
 use meta0::Base;
@@ -163,6 +164,7 @@ fn a_list_may_have_comments_any_line_ends_and_any_encoding() {
     assert_eq!(lab.count_on("d:1"), 3);
     lab.write("list", "# none\n");
     assert_eq!(lab.json("move --from a:1 --list list", 0)["total"], 0);
+    assert!(lab.stdout("rebuild --list list", 0).contains("the list is empty"));
 }
 
 #[test]
@@ -172,6 +174,10 @@ fn a_wrong_list_or_service_changes_nothing() {
     for (bytes, wanted) in [
         ([first.as_bytes(), b"Name\n"].concat(), "line 2"),
         ([first.as_bytes(), b"shop/caf\xE9"].concat(), "not UTF-8"),
+        (b"\"shop/photos\"".to_vec(), "quotes"),
+        (b"+------+\n| Name |".to_vec(), "table"),
+        (format!("photos 3 {first}").into_bytes(), "-c CID"),
+        (format!("OTHER|{first}").into_bytes(), "namespace is OTHER"),
         (vec![b'a'; 5000], "longer than"),
         (b"\x1F\x8B\x08".to_vec(), "gzip"),
     ] {
@@ -248,7 +254,8 @@ fn an_index_that_fails_keeps_the_entry_for_the_next_run() {
     let fails = |request: Request<'_>| request.route().ends_with("push");
     lab.server
         .before_request(move |_, it| if fails(it) { Fate::RequestLost } else { Fate::Served });
-    assert!(lab.stdout("move --from a:1", 1).contains("an index was not corrected"));
+    let report = lab.stdout("move --from a:1", 1);
+    assert!(report.contains(": 16 moved; an index was not corrected for 16\n"), "{report}");
     lab.server.before_request(|_, _| Fate::Served);
     assert_eq!(lab.json("move --from a:1", 0)["outcomes"], json!({"elsewhere": 16}));
     assert_eq!(lab.count_on("a:1"), 0);
@@ -308,4 +315,59 @@ fn a_daemon_repeats_until_a_signal() {
     lab.wait_for("/v1/rdir/meta2/push", 3 * RDIRS);
     kill_process(Pid::from_child(&run), Signal::TERM).unwrap();
     assert_eq!(run.wait().unwrap().code(), Some(0));
+}
+
+#[test]
+fn the_lines_of_openio_and_of_a_dry_run_are_read() {
+    let lab = Lab::new();
+    let (name, id) = (container_name(base(1)), base(2).cid());
+    lab.write("list", format!("NS/shop/{name}\nNS|{id}\n{id}.2\nshop/none\n"));
+    let command = "move --from a:1 --to d:1 --list list --dry-run";
+    let lines = lab.stdout(command, 1);
+    lab.write("list", &lines);
+    assert!(lab.stdout(command, 1).lines().sorted().eq(lines.lines().sorted()), "{lines}");
+    assert_eq!(
+        lab.json(command, 1)["outcomes"],
+        json!({"moved": 2, "other_sequence": 1, "unknown": 1})
+    );
+}
+
+#[test]
+fn a_doubtful_receiver_gets_warnings_and_a_misspelled_source_is_no_success() {
+    let (lab, id) = (Lab::new(), base(1).cid());
+    lab.server.namespace().start("b:0");
+    let run = lab.meta2(&format!("move --from a:1 --to b:0 {id}")).assert().code(1);
+    let preview = String::from_utf8_lossy(&run.get_output().stderr);
+    assert!(preview.contains("score 0") && preview.contains("same host as b:1"), "{preview}");
+    assert_eq!(
+        lab.json(&format!("move --from a:2 --patience 1s {id}"), 1)["unknown_service"],
+        true
+    );
+    assert_eq!(lab.count_on("a:1"), 16);
+}
+
+#[test]
+fn a_move_and_a_rebuild_keep_their_rate() {
+    let lab = Lab::new();
+    for command in ["move --dry-run --from", "rebuild --service"] {
+        let start = Instant::now();
+        lab.stdout(&format!("{command} a:1 --rate 30"), 0);
+        assert!(start.elapsed() >= Duration::from_millis(500));
+    }
+}
+
+#[test]
+fn a_volume_is_empty_only_if_its_service_finds_no_container() {
+    let (lab, id) = (Lab::new(), base(3).cid());
+    lab.volume("d", ["NS", "meta2", "d:1"], []);
+    lab.write(&format!("d/orphans/{id}.1.meta2"), "");
+    let report = lab.stdout("index d", 0);
+    assert!(report.contains(" 0 containers") && report.contains("d/orphans/"), "{report}");
+    symlink("../disk", lab.folder.path().join("d/300")).unwrap();
+    symlink(".", lab.folder.path().join("d/loop")).unwrap();
+    assert_eq!(lab.json("index d", 1)["volumes"][0]["broken_links"]["first"], json!(["d/300"]));
+    lab.write(&format!("disk/{id}.1.meta2"), "");
+    let path = format!("d/300/{id}.1.meta2");
+    assert_eq!(lab.json("index d", 1)["containers"][0]["path"], path);
+    assert!(lab.stdout("index d", 1).ends_with(&format!("\nstray: {path}\n")));
 }
