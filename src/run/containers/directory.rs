@@ -21,10 +21,6 @@ impl InMeta1 {
         Self { replicas: Replicas { handle: handle.copy(), id: DatabaseId::Container(id) }, id }
     }
 
-    async fn refuse_deleted(&self) -> Result<(), Hindrance> {
-        Deletion { handle: &self.replicas.handle, id: self.id }.detect().await?.map_or(Ok(()), Err)
-    }
-
     /// Waits for a flush of the proxies if the row is new and has one service. Returns whether it did.
     /// A single peer takes writes without an election, so clients must reach no other.
     async fn flush_single(&self) -> bool {
@@ -83,6 +79,10 @@ impl Directory for InMeta1 {
         reference::link(&self.replicas.handle, self.id, permit).await?;
         // The next election would give a deleted container its files again.
         self.refuse_deleted().await
+    }
+
+    async fn refuse_deleted(&self) -> Result<(), Hindrance> {
+        Deletion { handle: &self.replicas.handle, id: self.id }.detect().await?.map_or(Ok(()), Err)
     }
 
     fn kept(&self) -> Peers {

@@ -18,7 +18,11 @@ pub(super) async fn act(
     match action {
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
         Action::Link(permit) => link(directory, memory, permit).await?,
-        Action::Copy(permit) => copy(replicas, memory, permit).await?,
+        Action::Copy(permit) => {
+            copy(replicas, memory, permit).await?;
+            // A copy takes long, and the next peers must not reach a new database with the same name.
+            directory.refuse_deleted().await?;
+        }
         Action::Remove(permit) => remove(replicas, permit).await?,
         Action::Announce(receiver) => {
             let request = replicas.request(|base| Request::Announce { base, receiver });

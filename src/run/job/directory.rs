@@ -32,6 +32,11 @@ pub(in crate::run) trait Directory: Send + Sync {
     /// Changes the row.
     fn link(&self, permit: Link) -> impl Future<Output = Result<(), Hindrance>> + Send;
 
+    /// Fails if a client has deleted the database since the job began.
+    fn refuse_deleted(&self) -> impl Future<Output = Result<(), Hindrance>> + Send {
+        async { Ok(()) }
+    }
+
     /// The services whose copies the directory names as kept.
     fn kept(&self) -> Peers;
 
