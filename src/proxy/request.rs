@@ -238,7 +238,20 @@ impl Request {
             | Self::Admin(_)
             | Self::Directory(_)
             | Self::Meta0(_) => true,
-            _ => false,
+            Self::Config
+            | Self::Info { .. }
+            | Self::Version { .. }
+            | Self::List { .. }
+            | Self::Flush
+            | Self::Load { .. }
+            | Self::Has { .. }
+            | Self::Status { .. }
+            | Self::Election { .. }
+            | Self::Leave { .. }
+            | Self::Properties { .. }
+            | Self::Meta0Services
+            | Self::Announce { .. }
+            | Self::Vacuum { .. } => false,
         }
     }
 

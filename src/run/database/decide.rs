@@ -1,19 +1,48 @@
 //! The step for each situation.
 
 use super::damaged::{readdress, restore, return_to_data, start_empty};
-use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent};
+use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent, only};
 use super::goal::{Goal, Kind};
 use super::permit::{self, Check, Link, RemoveFile, StorePeers};
 use super::situation::{Situation, situation};
-use super::step::{Action, Decision, Inspection, Step};
+use super::step::{Action, Decision, Inspection, Step, Then};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
 use crate::run::report::{Hindrance, Retention};
 
 /// Returns the next step for a database.
 pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
-    let step = permit::row(facts).and_then(|row| respond(&View { facts, goal, row }));
+    let step = permit::row(facts).and_then(|row| {
+        let view = View { facts, goal, row };
+        guard_single(&view, respond(&view)?)
+    });
     step.unwrap_or_else(|hindrance| Step::against(hindrance, Vec::new()))
+}
+
+/// Lets the only service of a row leave its election last. It then takes writes by itself, and a
+/// master that is left would overwrite them.
+fn guard_single(view: &View<'_>, step: Step) -> Decision {
+    let View { facts, row, .. } = *view;
+    let Some(single) = row.first().filter(|_| row.len() == 1) else { return Ok(step) };
+    let mut others = &(&facts.members(|_| true) | facts.cached(single).unwrap_or(row)) - row;
+    let hanging = others.intersection(&facts.hanging).find(|it| !facts.is_dead(it)).cloned();
+    let mut actions = Vec::new();
+    for action in step.actions {
+        match action {
+            Action::Leave(services) if services.contains(single) => {
+                if let Some(service) = hanging {
+                    return Err(Hindrance::Down { service });
+                }
+                actions.extend([&(&others | &services) - row, row.clone()].map(Action::Leave));
+            }
+            Action::Leave(ref services) => {
+                others = &others - services;
+                actions.push(action);
+            }
+            action => actions.push(action),
+        }
+    }
+    Ok(Step { actions, ..step })
 }
 
 fn respond(view: &View<'_>) -> Decision {
@@ -111,28 +140,35 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     if let Some(step) = prepare(view, lead, next)? {
         return Ok(step);
     }
-    let mut actions = Vec::new();
-    let named = &(row | &lead.stored) | &lead.cached;
-    if let Some(receiver) = next.difference(&named).find(|receiver| !facts.is_copied(receiver)) {
-        actions.extend([Action::Announce(receiver.clone()), view.copy_to(receiver)?]);
-    }
     let raise = |service: &String| {
         (facts.memory.is_raised != Fact::Known(false)).then(|| Action::Raise(service.clone()))
     };
-    if lead.cached.len() == 1 && next.len() > 1 {
-        // The master has to be ahead of the copy. The next look has the evidence.
-        if !actions.is_empty() || facts.memory.is_raised == Fact::Unknown {
-            return Ok(Step::of(actions.into_iter().chain(raise(lead.master)).collect()));
-        }
+    // The master has to be ahead of the copy. The next look has the evidence.
+    let must_raise = lead.cached.len() == 1 && next.len() > 1;
+    let named = &(row | &lead.stored) | &lead.cached;
+    if let Some(receiver) = next.difference(&named).find(|receiver| !facts.is_copied(receiver)) {
+        let mut actions = vec![Action::Announce(receiver.clone()), view.copy_to(receiver)?];
+        // A copy is useless if the peers can't change afterwards.
+        permit::check_lists(facts, goal, next)?;
+        actions.extend(raise(lead.master).filter(|_| must_raise));
+        let then = if must_raise { Then::LookAgain } else { Then::Copied(receiver.clone()) };
+        return Ok(Step { actions, then });
+    }
+    if must_raise && facts.memory.is_raised == Fact::Unknown {
+        return Ok(Step::of(Vec::from_iter(raise(lead.master))));
     }
     let single = next.first().filter(|_| next.len() == 1);
     if single.is_some() && next != row {
         // A single peer takes writes without an election, so clients must reach no other.
         return Ok(Step::of(vec![Action::Link(Link::check(facts, goal, next)?)]));
     }
+    if single.is_some_and(|single| single != lead.master) && !facts.is_flushed {
+        // A master outside the row refuses clients, and this change may have to wait for long.
+        return Ok(Step::against(Hindrance::Unflushed, vec![Action::Leave(only(lead.master))]));
+    }
     // The election changes the peers too, so it needs this check even if they are stored.
     let store = StorePeers::check(facts, goal, next)?;
-    actions.extend((lead.stored != *next).then_some(Action::StorePeers(store)));
+    let mut actions = Vec::from_iter((lead.stored != *next).then_some(Action::StorePeers(store)));
     if next != row {
         actions.push(Action::Link(Link::check(facts, goal, next)?));
     }

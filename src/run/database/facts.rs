@@ -27,6 +27,10 @@ pub(in crate::run) struct Facts {
     pub(in crate::run) row: Fact<Peers>,
     /// A service of the directory that doesn't answer. It may return with an old row.
     pub(in crate::run) silent_directory: Option<String>,
+    /// Whether each proxy has confirmed its latest flush.
+    pub(in crate::run) is_flushed: bool,
+    /// The silent services that may still run, and so may still be in the election.
+    pub(in crate::run) hanging: Peers,
     /// The services that were asked. Nothing is known of the others.
     pub(in crate::run) replicas: BTreeMap<String, Replica>,
     pub(in crate::run) depth: Depth,

@@ -17,7 +17,8 @@
 //! so its list counts as in use too.
 //!
 //! A copy overwrites its receiver whenever it arrives. So it comes first, while no list names the
-//! receiver. The receiver fetches what it lacks when it joins the election.
+//! receiver, and no permit names the receiver until the copy has ended. The receiver fetches what it
+//! lacks when it joins the election.
 //!
 //! A service that is down can't be seen, and returns with the peers that it had. So the peers never
 //! get further than one service from the list of a silent peer that stays. And an old copy stays

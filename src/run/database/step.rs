@@ -27,6 +27,7 @@ pub(in crate::run) enum Action {
     Raise(String),
     /// Makes the directory name the files of these services as kept, until the database does.
     Keep(Peers),
+    /// Fails unless each of these services confirms, or was silent before.
     Leave(Peers),
     /// Makes a service join the election.
     Join(String),
@@ -39,6 +40,8 @@ pub(in crate::run) enum Then {
     LookAgain,
     /// Adds more facts to the same look.
     Inspect(Inspection),
+    /// Adds to the same look that the copy to this receiver has ended.
+    Copied(String),
     /// The goal is reached. These old copies stay.
     End(Vec<(String, Retention)>),
     Hindered(Hindrance),

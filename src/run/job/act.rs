@@ -37,7 +37,7 @@ pub(super) async fn act(
             directory.keep(&services).await?;
             memory.kept.extend(services);
         }
-        Action::Leave(services) => replicas.leave(&services).await,
+        Action::Leave(services) => replicas.leave(&services).await?,
         Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
         // Any client that reads does this.
         Action::Create(service) => {
@@ -55,10 +55,10 @@ fn expect_done(request: &Request, answer: Answer) -> Result<(), Hindrance> {
 async fn send(
     replicas: &Replicas<impl Send + 'static>,
     request: Permitted,
-    effect: Option<Effect>,
+    effect: Effect,
 ) -> (Request, Answer) {
     let Sent { request, answer, wait } = replicas.handle.send_permitted(request).await;
-    if let Some((effect, wait)) = effect.zip(wait) {
+    if let Some(wait) = wait {
         let late = Late { request: request.action(), effect };
         replicas.handle.with(|state| state.late.add(replicas.id, late, wait));
     }
@@ -71,8 +71,11 @@ async fn store_peers(
     permit: StorePeers,
 ) -> Result<(), Hindrance> {
     forget_raise(memory);
-    memory.lists.values_mut().for_each(|lists| lists.extend(permit.new_peers()));
-    let effect = permit.new_peers().map(Effect::Peers);
+    if permit.changes_peers() {
+        memory.lists.values_mut().for_each(|lists| _ = lists.insert(permit.peers()));
+    }
+    // Even the present peers would undo a later change, if they arrived late.
+    let effect = Effect::Peers(permit.peers());
     let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
     expect_done(&request, answer).inspect(|()| memory.kept.clear())
 }
@@ -105,7 +108,7 @@ async fn copy(
 ) -> Result<(), Hindrance> {
     let (receiver, overwrites) = (permit.receiver().clone(), permit.overwrites());
     forget_raise(memory);
-    let effect = Some(Effect::File(receiver.clone()));
+    let effect = Effect::File(receiver.clone());
     let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
     match &answer {
         Answer::Done => _ = memory.copies.insert(receiver, Copied::Done),
@@ -131,7 +134,7 @@ async fn remove(
     permit: RemoveFile,
 ) -> Result<(), Hindrance> {
     let service = permit.service().clone();
-    let effect = Some(Effect::File(service.clone()));
+    let effect = Effect::File(service.clone());
     let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
     let Answer::Peers(peers) = &answer else { return Err(Hindrance::failed(&request, answer)) };
     match peers.get(&service) {

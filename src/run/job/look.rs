@@ -22,6 +22,8 @@ pub(super) async fn look(
     Ok(handle.with(|state| Facts {
         row,
         silent_directory: silent,
+        is_flushed: state.report.unflushed.is_empty(),
+        hanging: &state.services.hanging & services,
         replicas: present,
         depth: Depth::Files,
         master: Fact::Unknown,

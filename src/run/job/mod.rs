@@ -20,7 +20,7 @@ pub(super) use self::replicas::{Files, Properties, Replicas};
 pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
 use super::database::{
-    Action, Copied, Fact, Facts, Goal, Kind, Memory, Step, Then, decide, earlier_effects,
+    Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Step, Then, decide, earlier_effects,
 };
 use super::engine::{GRACE, Handle, Retry};
 use super::report::{Hindrance, Retention};
@@ -249,6 +249,13 @@ impl<D: Directory> Job<D> {
                 Then::Inspect(inspection) => {
                     inspect(self.directory.replicas(), &mut facts, inspection).await?;
                 }
+                Then::Copied(receiver) => {
+                    facts.memory = self.memory.clone();
+                    facts
+                        .replicas
+                        .entry(receiver)
+                        .and_modify(|it| it.presence = Presence::WithFile);
+                }
                 Then::LookAgain => return Ok(AfterStep::Again),
                 Then::Hindered(hindrance) => return Err(hindrance),
                 Then::End(old_copies) => {
@@ -294,7 +301,7 @@ impl<D: Directory> Job<D> {
     /// Records an action that is about to be taken.
     fn count(&mut self, action: &Action) {
         let is_change = matches!(action, Action::Link(_))
-            || matches!(action, Action::StorePeers(permit) if permit.new_peers().is_some());
+            || matches!(action, Action::StorePeers(permit) if permit.changes_peers());
         self.outcome.is_half_changed |= is_change;
         self.has_acted |= is_change || matches!(action, Action::Announce(_) | Action::Copy(_));
         if let Action::Link(_) = action {

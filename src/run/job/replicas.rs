@@ -175,11 +175,16 @@ impl<O: Send + 'static> Replicas<O> {
         Ok(peers.collect())
     }
 
-    /// The next look shows whether the services have left, so their answers don't matter.
-    pub(in crate::run) async fn leave(&self, services: &Peers) {
-        _ = self
-            .ask(self.request(|base| Request::Leave { base, services: self.askable(services) }))
-            .await;
+    /// Makes services leave the election. Fails unless each one confirms, or was silent before.
+    pub(in crate::run) async fn leave(&self, services: &Peers) -> Result<(), Hindrance> {
+        let expected = self.handle.with(|state| services - &state.silent());
+        let request =
+            self.request(|base| Request::Leave { base, services: self.askable(services) });
+        let peers = self.ask_for(request.clone(), &[status::OK, status::NO_BASE]).await?;
+        match expected.iter().find(|service| !peers.contains_key(*service)) {
+            Some(service) => Err(Hindrance::failed(&request, format!("{service} did not answer"))),
+            None => Ok(()),
+        }
     }
 
     /// The system properties of one copy. There are none if its service can't open it.

@@ -29,14 +29,21 @@ pub(super) async fn outwait<D: Directory>(
         Hindrance::Failed { .. } => {
             handle.wait(WaitFor::Success, |state, now| D::is_renewing(state).then_some(now)).await
         }
+        Hindrance::Unflushed => {
+            handle.with(|state| state.needs_flush = true);
+            false
+        }
         _ => false,
     }
 }
 
 /// Whether another attempt can end a hindrance.
 pub(super) const fn may_pass(hindrance: &Hindrance) -> bool {
-    use Hindrance::{Behind, Failed, NoMaster, OtherPeers, Unanswered};
-    matches!(hindrance, NoMaster | OtherPeers | Behind { .. } | Failed { .. } | Unanswered { .. })
+    use Hindrance::{Behind, Failed, NoMaster, OtherPeers, Unanswered, Unflushed};
+    matches!(
+        hindrance,
+        NoMaster | OtherPeers | Unflushed | Behind { .. } | Failed { .. } | Unanswered { .. }
+    )
 }
 
 /// Waits until one of some services answers, or its time is up.

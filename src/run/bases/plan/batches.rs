@@ -109,6 +109,9 @@ async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
         if handle.with(|state| state.is_renewal_due()) {
             link::renew(handle).await;
         }
+        if handle.with(|state| state.needs_flush && !state.report.unflushed.is_empty()) {
+            link::flush(handle).await;
+        }
         let links = handle.with(|state| std::mem::take(&mut state.own.jobs.links));
         if links.is_empty() {
             _ = meta0::refresh(handle).await;

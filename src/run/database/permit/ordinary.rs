@@ -75,6 +75,20 @@ impl Link {
 
 /// The condition for storing and for linking other peers.
 fn check_change(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
+    check_lists(facts, goal, next)?;
+    // A copy that arrived later would overwrite a voter.
+    let (row, lists) = (row(facts)?, facts.lists());
+    let mut receivers =
+        next.difference(row).filter(|it| !lists.iter().any(|list| list.contains(*it)));
+    require(receivers.all(|receiver| facts.is_copied(receiver)), Hindrance::OtherPeers)
+}
+
+/// The part of this condition that can hold before the copy.
+pub(in crate::run::database) fn check_lists(
+    facts: &Facts,
+    goal: &Goal<'_>,
+    next: &Peers,
+) -> Check<()> {
     let mut lists = facts.lists();
     lists.push(row(facts)?.clone());
     check_late(facts, next)?;
@@ -84,6 +98,11 @@ fn check_change(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
         check_unseen_peers(facts, goal, next)?;
     }
     check_silent_directory(facts, goal, next)?;
+    check_flush(facts, next)?;
+    if row(facts)?.len() == 1 {
+        // The second half of this move would be refused.
+        check_flush(facts, &goal.target)?;
+    }
     // Without the service that is dropped, a majority must still have every write.
     let drops = lists.iter().any(|list| !list.is_subset(next));
     require(!drops || has_quorum(next, |it| facts.is_current(it)), Hindrance::NoQuorum)
@@ -124,6 +143,12 @@ pub(super) fn check_silent_directory(facts: &Facts, goal: &Goal<'_>, next: &Peer
     let begins = goal.target != *row && goal.course.rows.contains(row);
     let goes_far = begins && has_quorum(&goal.course.rows[0], leaves);
     require(!has_single && !goes_far, Hindrance::Down { service })
+}
+
+/// Fails if a proxy may send clients to another service than this single peer, which takes writes
+/// without an election.
+fn check_flush(facts: &Facts, peers: &Peers) -> Check<()> {
+    require(facts.is_flushed || peers.len() > 1, Hindrance::Unflushed)
 }
 
 /// Fails if a late request can overwrite one of these peers, or bring back a list far from them.
@@ -186,6 +211,7 @@ impl RemoveFile {
         let (row, lead) = (row(facts)?, lead(facts)?);
         let is_settled = lead.stored == *row && lead.cached == *row;
         require(is_settled && !row.contains(service), Hindrance::OtherPeers)?;
+        check_flush(facts, row)?;
         // A late list can name the service again. And the file tells a later run to wait for it.
         refuse_late(facts, |effect| !matches!(effect, Effect::File(other) if other != service))?;
         if let Some(peer) = row.iter().find(|peer| !facts.is_current(peer)) {

@@ -52,9 +52,12 @@ impl Permitted {
 }
 
 impl StorePeers {
-    /// The new peers, if they are others than the stored ones.
-    pub(in crate::run) fn new_peers(&self) -> Option<Peers> {
-        self.changes_peers.then(|| self.peers.iter().cloned().collect())
+    pub(in crate::run) fn peers(&self) -> Peers {
+        self.peers.iter().cloned().collect()
+    }
+
+    pub(in crate::run) const fn changes_peers(&self) -> bool {
+        self.changes_peers
     }
 
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {

@@ -93,7 +93,10 @@ impl World<'_> {
         let unseen = unseen & staying;
         let given_up = if self.row & !staying & self.up() == 0 { given_up } else { 0 };
         let is_known = self.also.last_seen.is_some_and(|list| is_near(list, new));
+        let ready = lists.iter().fold(self.also.copied & self.holders(), |all, list| all | list);
         self.is_quiet_for_step(new)
+            && new & !ready == 0
+            && !(is_single(new) && self.also.is_unflushed)
             && (unseen & !given_up == 0 || is_known || lists.contains(&new))
             && lists.iter().all(|list| is_near(*list, new))
             && (lists.iter().all(|list| list & !new == 0) || is_majority(self.current(), new))
@@ -192,6 +195,7 @@ impl World<'_> {
     pub(super) fn may_remove(&self, service: Set) -> bool {
         self.is_quiet(service, |_| false)
             && self.row & service == 0
+            && !(is_single(self.row) && self.also.is_unflushed)
             && self.lists_of_master() == Some([self.row; 2])
             && self.row & !self.current() == 0
             && (self.kept() & service == 0 || self.is_given_up(service))

@@ -62,6 +62,7 @@ pub(super) enum Pending {
 pub(super) struct Circumstances {
     pub(super) is_row_unknown: bool,
     pub(super) is_directory_silent: bool,
+    pub(super) is_unflushed: bool,
     pub(super) late: Option<Pending>,
     /// The kept copies that the database names, and those that only the job knows.
     pub(super) kept: [Set; 2],
@@ -162,6 +163,8 @@ impl World<'_> {
             row: if also.is_row_unknown { Fact::Unknown } else { Fact::Known(peers(self.row)) },
             silent_directory: also.is_directory_silent.then(|| "meta0".to_owned()),
             replicas: (0..SERVICES).map(|service| (name(service), self.replica(service))).collect(),
+            is_flushed: !also.is_unflushed,
+            hanging: Peers::new(),
             depth: Depth::Master,
             master: self.master.map_or(Fact::Unknown, |(master, ..)| Fact::Known(name(master))),
             late: Vec::from_iter(also.late.map(|it| Late { request: "", effect: effect(it) })),
@@ -199,7 +202,8 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { is_container: true, ..usual },
         Circumstances { is_container: true, copied: all, kept: [0, all], ..usual },
         Circumstances { is_row_unknown: true, ..usual },
-        Circumstances { is_directory_silent: true, is_raised: true, ..usual },
+        Circumstances { is_directory_silent: true, copied: all, is_raised: true, ..usual },
+        Circumstances { is_unflushed: true, copied: all, is_raised: true, ..usual },
         Circumstances { kept: [all, 0], ..usual },
         Circumstances { kept: [0, all], ..usual },
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
