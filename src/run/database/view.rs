@@ -40,8 +40,11 @@ impl View<'_> {
         let behind: Peers =
             behind.filter(|it| facts.is_up(it) && !facts.is_current(it)).cloned().collect();
         let service = behind.first()?.clone();
-        // The next look makes only the services of the row join.
-        let joins = behind.difference(self.row).cloned().map(Action::Join);
+        // The next look makes only the services of the row join, and not a majority without files. A
+        // master invites no peer.
+        let is_outnumbered = has_quorum(self.row, |it| facts.lacks_file(it));
+        let joins = behind.iter().filter(|it| is_outnumbered || !self.row.contains(*it));
+        let joins = joins.cloned().map(Action::Join);
         let actions = [Action::Leave(&behind - &only(lead.master))].into_iter().chain(joins);
         Some(Step::against(Hindrance::Behind { service }, actions.collect()))
     }
