@@ -70,6 +70,10 @@ pub(crate) mod status {
     pub(crate) const NO_CONTAINER: u16 = 406;
     /// The service has no file of the base, or doesn't hold the base.
     pub(crate) const NO_BASE: u16 = 431;
+    /// A service has failed at its work.
+    pub(crate) const INTERNAL_ERROR: u16 = 500;
+    /// A file has failed the check before a copy.
+    pub(crate) const CORRUPT: u16 = 511;
 
     /// Whether a status means that the service did not answer.
     pub(crate) const fn is_silence(status: u16) -> bool {

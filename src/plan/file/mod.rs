@@ -293,15 +293,22 @@ impl Plan {
     }
 }
 
-/// Whether an earlier release wrote these steps: they link bases, and never check that meta0 is up
-/// to date.
+/// Whether an earlier release wrote these steps. They link bases, and never check that meta0 is up to
+/// date. Or they ask the services of the first base for their files before they confirm its row.
 fn is_outdated(steps: &[&RawValue]) -> bool {
     #[derive(Deserialize)]
-    struct Kind {
+    struct Head {
         kind: StepKind,
+        query: Option<String>,
     }
-    let kinds = || steps.iter().filter_map(|step| serde_json::from_str::<Kind>(step.get()).ok());
-    !kinds().any(|it| it.kind == StepKind::ListMeta0) && kinds().any(|it| it.kind == StepKind::Link)
+    let heads = || steps.iter().filter_map(|step| serde_json::from_str::<Head>(step.get()).ok());
+    let has = |kind| heads().any(|it| it.kind == kind);
+    let mut queries = heads().filter(|it| it.kind == StepKind::HasBase).filter_map(|it| it.query);
+    let first = queries.next().unwrap_or_default();
+    let is_confirmed_late = first
+        .split_once("&service_id=")
+        .is_some_and(|(unnamed, _)| queries.any(|it| it == unnamed));
+    is_confirmed_late || !has(StepKind::ListMeta0) && has(StepKind::Link)
 }
 
 /// The namespace in the route of a step, still encoded.

@@ -5,9 +5,9 @@ use super::state::{Bases, Handle, State, WaitingLink};
 use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::DatabaseId;
-use crate::run::database::Memory;
 use crate::run::database::permit::Link;
-use crate::run::job::{Directory, Entry, Replicas};
+use crate::run::database::{Fact, Memory};
+use crate::run::job::{Directory, Entry, Files, Replicas};
 use crate::run::report::Hindrance;
 
 pub(super) struct InMeta0 {
@@ -34,14 +34,16 @@ impl Directory for InMeta0 {
         self.replicas.handle.with(|state| state.row(self.base))
     }
 
+    /// The request that confirms the row also shows its files.
+    async fn first_files(&self, memory: &mut Memory) -> Result<Files, Hindrance> {
+        let row = self.replicas.handle.with(|state| state.known_row(self.base));
+        confirm(&self.replicas, &row, memory).await
+    }
+
     async fn look(&self, memory: &mut Memory) -> Result<Entry, Hindrance> {
         let handle = &self.replicas.handle;
         let row = handle.with(|state| state.known_row(self.base));
-        let is_new = |row: &&Peers| !row.is_empty() && memory.confirmed.as_ref() != Some(row);
-        if let Some(row) = row.known().filter(is_new) {
-            confirm(&self.replicas, row).await?;
-            memory.confirmed = Some(row.clone());
-        }
+        confirm(&self.replicas, &row, memory).await?;
         Ok(Entry { row, silent: handle.with(|state| state.own.meta0.silent.clone()) })
     }
 
@@ -78,6 +80,15 @@ impl Directory for InMeta0 {
         self.replicas.handle.with(|state| state.own.masterless.earlier_receivers())
     }
 
+    fn spare(&self, row: &Peers) -> Option<String> {
+        self.replicas.handle.with(|state| {
+            let others =
+                state.own.mapping.names().filter(|it| !row.contains(*it) && !state.is_silent(it));
+            let others: Vec<_> = others.collect();
+            Some(others[self.base.index().checked_rem(others.len())?].to_owned())
+        })
+    }
+
     fn may_abandon(&self) -> bool {
         self.replicas.handle.with(|state| state.may_abandon(self.base))
     }
@@ -93,18 +104,25 @@ impl Directory for InMeta0 {
 
 /// Fails unless the proxy has the same row. A meta0 caches its list apart from the single rows, and
 /// can serve an old one although its file is up to date.
-async fn confirm(replicas: &Replicas<Bases>, row: &Peers) -> Result<(), Hindrance> {
+async fn confirm(
+    replicas: &Replicas<Bases>,
+    row: &Fact<Peers>,
+    memory: &mut Memory,
+) -> Result<Files, Hindrance> {
+    let is_new = |row: &&Peers| !row.is_empty() && memory.confirmed.as_ref() != Some(row);
+    let Some(row) = row.known().filter(is_new) else { return Ok(Files::default()) };
     // The proxy asks each service of the row, so only a link can stand in while one hangs.
     let is_renewed = replicas.handle.with(|state| {
         let is_renewed = state.own.meta0.is_renewed && !state.own.meta0.is_doubted;
         (state.own.may_link && !state.services.hanging.is_disjoint(row)).then_some(is_renewed)
     });
-    let is_confirmed = match is_renewed {
-        Some(is_renewed) => is_renewed,
-        None => replicas.row().await? == *row,
+    let (is_confirmed, files) = match is_renewed {
+        Some(is_renewed) => (is_renewed, Files::default()),
+        None => replicas.row().await.map(|(shown, files)| (shown == *row, files))?,
     };
     if is_confirmed {
-        return Ok(());
+        memory.confirmed = Some(row.clone());
+        return Ok(files);
     }
     replicas.handle.with(|state| state.own.meta0.is_doubted = true);
     let message = "the proxy doesn't confirm the services that meta0 lists for the base";

@@ -7,7 +7,7 @@ use super::meta0;
 use super::state::Handle;
 use crate::run::engine::Retry;
 use crate::run::mark::{KEY, RunMark};
-use crate::run::report::{RunError, RunReport};
+use crate::run::report::{Hindrance, RunError, RunReport};
 
 /// The time after which a run renews its mark.
 const RENEWAL: Duration = Duration::from_mins(1);
@@ -45,25 +45,32 @@ pub(super) async fn renew(handle: &Handle) {
     let is_due = handle.with(|state| state.own.meta0.renew_mark_at <= now);
     if let Some(own) = own(handle).filter(|_| is_due) {
         handle.with(|state| state.own.meta0.renew_mark_at = now.saturating_add(RENEWAL));
-        store(handle, Some(own)).await;
+        _ = store(handle, Some(own)).await;
     }
 }
 
 /// Removes the mark, or leaves it as that of an interrupted run.
-pub(super) async fn end(handle: &Handle, report: &RunReport, was_interrupted: bool) {
+pub(super) async fn end(handle: &Handle, report: &mut RunReport, was_interrupted: bool) {
     let Some(own) = own(handle) else { return };
     let has_seen_all = !report.stopped && handle.with(|state| state.options.wave.is_none());
     let is_interrupted = report.failure.is_some()
         || report.stuck.iter().any(|stuck| stuck.half_changed)
         || was_interrupted && !has_seen_all;
-    store(handle, is_interrupted.then_some(RunMark { has_ended: true, ..own })).await;
+    let result = store(handle, is_interrupted.then_some(RunMark { has_ended: true, ..own })).await;
+    if let Err(failure) = result
+        && report.is_complete()
+        && handle.with(|state| state.own.meta0.mark.is_some())
+    {
+        report.failure = Some(format!("its mark stays in meta0: {failure}"));
+    }
 }
 
-async fn store(handle: &Handle, mark: Option<RunMark>) {
+async fn store(handle: &Handle, mark: Option<RunMark>) -> Result<(), Hindrance> {
     let text = mark.and_then(|mark| serde_json::to_string(&mark).ok()).unwrap_or_default();
     // Another run may have begun while this one could not renew its mark.
     if check(handle).is_ok() {
         let store = || meta0::store(handle, [(KEY.to_owned(), text.clone())].into());
-        _ = Retry::brief().run(handle, store).await;
+        Retry::brief().run(handle, store).await?;
     }
+    Ok(())
 }

@@ -112,7 +112,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     let (base, asked) = (Replicas { handle: handle.copy(), id: base }, handle.now());
     if known.meta1.is_empty() {
         // The answer for a missing reference names no meta1 services, and may be out of date too.
-        known.meta1 = base.row().await?;
+        known.meta1 = base.row().await?.0;
     }
     let compared = compare(&base, &known.meta1).await;
     let Known { links, meta1, .. } = show_links(handle, id).await?;

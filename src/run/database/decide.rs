@@ -3,6 +3,7 @@
 use super::damaged::{readdress, restore, return_to_data, start_empty};
 use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent, only};
 use super::goal::{Goal, Kind};
+use super::integrity::{check_before_removal, check_survivor, elect_heir, resign};
 use super::permit::{self, Check, Link, RemoveFile, StorePeers};
 use super::situation::{Situation, situation};
 use super::step::{Action, Decision, Inspection, Step, Then};
@@ -140,6 +141,10 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     if let Some(step) = prepare(view, lead, next)? {
         return Ok(step);
     }
+    if let Some(step) = resign(view, lead, next) {
+        permit::check_lists(facts, goal, next)?;
+        return Ok(step);
+    }
     let raise = |service: &String| {
         (facts.memory.is_raised != Fact::Known(false)).then(|| Action::Raise(service.clone()))
     };
@@ -158,7 +163,10 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
         return Ok(Step::of(Vec::from_iter(raise(lead.master))));
     }
     let single = next.first().filter(|_| next.len() == 1);
-    if single.is_some() && next != row {
+    if let Some(single) = single.filter(|_| next != row) {
+        if let Some(step) = check_survivor(view, lead, single)? {
+            return Ok(step);
+        }
         // A single peer takes writes without an election, so clients must reach no other.
         return Ok(Step::of(vec![Action::Link(Link::check(facts, goal, next)?)]));
     }
@@ -172,7 +180,7 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     if next != row {
         actions.push(Action::Link(Link::check(facts, goal, next)?));
     }
-    actions.extend(view.elect(lead, next));
+    actions.extend(elect_heir(view, lead, next).unwrap_or_else(|| view.elect(lead, next)));
     // The old copy must never win an election, and the writes of a single replica raise no version.
     actions.extend(single.and_then(raise));
     Ok(Step::of(actions))
@@ -261,32 +269,56 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     if kept != lead.content.kept {
         return Ok(Step::of(vec![Action::StorePeers(StorePeers::again(facts, false)?)]));
     }
-    let others = &(&goal.former | &kept) - row;
+    let mut others = &(&goal.former | &kept) - row;
+    // The spare of a check, which may have been that of an earlier run.
+    let is_spare = |it: &String| {
+        goal.kind == Kind::Move
+            && facts.has_file(it)
+            && !row.contains(it)
+            && !goal.course.services().contains(it)
+    };
+    others.extend(lead.content.receiver.clone().filter(is_spare));
     view.wait_for(&(row | &others))?;
     if let Some(step) = view.catch_up(lead, Some(row)) {
         return Ok(step);
     }
     wait_for_late_peers(facts)?;
-    let (mut actions, mut old_copies) = (Vec::new(), Vec::new());
+    let (mut removable, mut old_copies) = (Peers::new(), Vec::new());
     for service in others.into_iter().filter(|service| !facts.lacks_file(service)) {
-        if kept.contains(&service) && !goal.gives_up_kept(&service) {
+        if permit::is_kept(facts, goal, lead, &service) {
             old_copies.push((service, Retention::Kept));
         } else if !row.iter().all(|peer| facts.is_up(peer)) {
             old_copies.push((service, Retention::PeerDown));
         } else if !facts.is_up(&service) {
             old_copies.push((service, Retention::Down));
         } else {
-            actions.push(Action::Remove(RemoveFile::check(facts, goal, &service)?));
+            removable.insert(service);
         }
     }
-    if facts.late.is_empty()
-        && lead.content.receiver.as_ref().is_some_and(|it| !row.contains(it) || goal.adds(row, it))
-        && goal.kind != Kind::Repair
-    {
-        // Otherwise each later run would wait for that copy.
-        actions.push(Action::Announce(String::new()));
+    if let Some(step) = check_before_removal(view, lead, &removable)? {
+        return Ok(step);
     }
+    let remove = |service| RemoveFile::check(facts, goal, service).map(Action::Remove);
+    let mut actions = removable.iter().map(remove).collect::<Check<Vec<_>>>()?;
+    actions.extend(forget_receiver(view, lead)?);
     // The database has to forget the kept copies that are removed.
     let is_last = actions.is_empty() || kept.is_empty();
     Ok(if is_last { Step::end(actions, old_copies) } else { Step::of(actions) })
+}
+
+/// The action that deletes the name of the receiver, for whose copy each later run would wait.
+fn forget_receiver(view: &View<'_>, lead: &Lead<'_>) -> Check<Option<Action>> {
+    let View { facts, goal, row } = *view;
+    // A repair can run beside a move, whose name it has to leave.
+    let is_own = goal.kind != Kind::Repair || !facts.memory.checked.is_empty();
+    let Some(receiver) = lead.content.receiver.as_ref().filter(|_| is_own) else { return Ok(None) };
+    // A silent receiver may hold its copy in a socket, or have a file that a later run has to find.
+    if !facts.is_up(receiver)
+        && !row.contains(receiver)
+        && (row.len() == 1 || !facts.late.is_empty())
+    {
+        return Ok(None);
+    }
+    permit::refuse_late(facts, |effect| matches!(effect, Effect::File(it) if it == receiver))?;
+    Ok(Some(Action::Announce(String::new())))
 }

@@ -119,6 +119,14 @@ pub(in crate::run) enum Effect {
 pub(in crate::run) struct Memory {
     /// The copies that it has sent, by receiver.
     pub(in crate::run) copies: BTreeMap<String, Copied>,
+    /// The senders whose files have passed the check that OpenIO makes before a copy.
+    pub(in crate::run) checked: Peers,
+    /// The senders of the copies that were refused.
+    pub(in crate::run) refused: Peers,
+    /// The receivers that may have fetched the unchecked file of the service that leaves.
+    pub(in crate::run) suspects: Peers,
+    /// Whether it has made a master that leaves the database resign.
+    pub(in crate::run) has_resigned: bool,
     /// Services with kept copies that the database doesn't name yet.
     pub(in crate::run) kept: Peers,
     /// For each service whose copy it has read: the lists of peers that the service had then, and
@@ -262,7 +270,7 @@ impl Facts {
     }
 
     /// Whether a service was seen with the file of the master: its version and its peers.
-    pub(super) fn is_current(&self, service: &str) -> bool {
+    pub(in crate::run) fn is_current(&self, service: &str) -> bool {
         let peers = |service: &str| self.content(service).and_then(|it| it.peers.as_ref());
         let master = self.master.known().and_then(|master| peers(master));
         self.has_file(service)

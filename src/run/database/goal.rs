@@ -15,6 +15,8 @@ pub(in crate::run) struct Goal<'a> {
     pub(in crate::run) original: &'a Peers,
     /// The services whose files are to be removed at the target.
     pub(in crate::run) former: Peers,
+    /// A service outside the row that can take a copy, so that OpenIO checks the sender.
+    pub(in crate::run) spare: Option<&'a String>,
     /// Whether the job still follows the course, and so waits for services. If not, it only ends
     /// what has begun.
     pub(in crate::run) is_advancing: bool,

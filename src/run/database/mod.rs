@@ -58,6 +58,7 @@ mod damaged;
 mod decide;
 mod facts;
 mod goal;
+mod integrity;
 pub(super) mod permit;
 mod situation;
 mod step;

@@ -29,6 +29,8 @@ pub(in crate::run) enum Action {
     Keep(Peers),
     /// Fails unless each of these services confirms, or was silent before.
     Leave(Peers),
+    /// Makes the master leave, so that another member becomes the master.
+    Resign(String),
     /// Makes a service join the election.
     Join(String),
     /// Makes a single replica create its file.

@@ -51,7 +51,11 @@ impl View<'_> {
 
     /// The action that gives a receiver the database.
     pub(super) fn copy_to(&self, receiver: &String) -> Check<Action> {
-        let permit = CopyFile::check(self.facts, self.goal, receiver)?;
+        self.copy(CopyFile::check(self.facts, self.goal, receiver)?)
+    }
+
+    pub(super) fn copy(&self, permit: CopyFile) -> Check<Action> {
+        let receiver = permit.receiver();
         match self.facts.memory.copies.get(receiver) {
             // A second one would take as long.
             Some(Copied::Slow { .. }) => Err(Hindrance::SlowCopy { service: receiver.clone() }),
@@ -59,11 +63,17 @@ impl View<'_> {
         }
     }
 
+    /// The services that have to leave the election before it can have the peers `next`.
+    pub(super) fn outdated_members(&self, next: &Peers) -> Peers {
+        let mut outdated = self.facts.members(|peers| peers != next);
+        // A peer that was down can have returned, with peers that are older still.
+        outdated.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
+        outdated
+    }
+
     /// Ends the elections with other peers, so that the next one has the peers `next`.
     pub(super) fn elect(&self, lead: &Lead<'_>, next: &Peers) -> Vec<Action> {
-        let mut stale = self.facts.members(|peers| peers != next);
-        // A peer that was down can have returned, with peers that are older still.
-        stale.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
+        let mut stale = self.outdated_members(next);
         // If the master leaves last, the next master already has the new peers. But a single
         // replica takes writes as soon as it has left, so no other may be master then.
         let last = stale.take(next.first().filter(|_| next.len() == 1).unwrap_or(lead.master));

@@ -38,6 +38,10 @@ pub(super) async fn act(
             memory.kept.extend(services);
         }
         Action::Leave(services) => replicas.leave(&services).await?,
+        Action::Resign(master) => {
+            replicas.leave(&only(&master)).await?;
+            memory.has_resigned = true;
+        }
         Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
         // Any client that reads does this.
         Action::Create(service) => {
@@ -51,14 +55,16 @@ fn expect_done(request: &Request, answer: Answer) -> Result<(), Hindrance> {
     if answer == Answer::Done { Ok(()) } else { Err(Hindrance::failed(request, answer)) }
 }
 
-/// Sends a request that has a permit. Without a clear answer, its effect may still come.
+/// Sends a request that has a permit. Without a clear answer, its effect may still come. `has_ended`
+/// knows the errors that end this kind of request.
 async fn send(
     replicas: &Replicas<impl Send + 'static>,
     request: Permitted,
     effect: Effect,
+    has_ended: fn(&Answer) -> bool,
 ) -> (Request, Answer) {
     let Sent { request, answer, wait } = replicas.handle.send_permitted(request).await;
-    if let Some(wait) = wait {
+    if let Some(wait) = wait.filter(|_| !has_ended(&answer)) {
         let late = Late { request: request.action(), effect };
         replicas.handle.with(|state| state.late.add(replicas.id, late, wait));
     }
@@ -76,7 +82,7 @@ async fn store_peers(
     }
     // Even the present peers would undo a later change, if they arrived late.
     let effect = Effect::Peers(permit.peers());
-    let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
+    let (request, answer) = send(replicas, permit.request(replicas.id), effect, |_| false).await;
     expect_done(&request, answer).inspect(|()| memory.kept.clear())
 }
 
@@ -106,20 +112,53 @@ async fn copy(
     memory: &mut Memory,
     permit: CopyFile,
 ) -> Result<(), Hindrance> {
-    let (receiver, overwrites) = (permit.receiver().clone(), permit.overwrites());
+    let (sender, receiver) = (permit.sender().clone(), permit.receiver().clone());
+    let (overwrites, is_check, is_only_file) =
+        (permit.overwrites(), permit.is_check(), permit.is_only_file());
     forget_raise(memory);
     let effect = Effect::File(receiver.clone());
-    let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
+    let (request, answer) = send(replicas, permit.request(replicas.id), effect, is_refusal).await;
+    let refused =
+        Hindrance::Refused { service: receiver.clone(), message: format!("admin/copy: {answer}") };
+    let failed = Hindrance::Failed {
+        message: format!("admin/copy from {sender} to {receiver} failed: {answer}"),
+    };
     match &answer {
-        Answer::Done => _ = memory.copies.insert(receiver, Copied::Done),
+        Answer::Done => {
+            memory.copies.insert(receiver, Copied::Done);
+            memory.checked.insert(sender);
+            Ok(())
+        }
         Answer::Error { status, message } if is_timeout(*status, message) => {
             replicas.handle.with(|state| state.report.slow_copies += 1);
             memory.copies.insert(receiver, Copied::Slow { overwrites });
-            return Err(Hindrance::Unanswered { request: request.action().to_owned() });
+            Err(Hindrance::Unanswered { request: request.action().to_owned() })
         }
-        _ => {}
+        _ if !is_refusal(&answer) => Err(failed),
+        // The sender has checked its file and begun to send it, and the receiver can't write.
+        Answer::Error { message, .. } if message == "Handler error" => {
+            memory.checked.insert(sender);
+            if is_check { Ok(()) } else { Err(refused) }
+        }
+        // The next attempt has another sender, or one that has fetched a good file.
+        _ if !is_only_file && memory.refused.insert(sender.clone()) => Err(failed),
+        Answer::Error { status: status::CORRUPT, .. } => {
+            Err(Hindrance::Damaged { service: sender })
+        }
+        _ => Err(refused),
     }
-    expect_done(&request, answer)
+}
+
+/// Whether a service has ended its work on a file with an error. It answers only after that work.
+fn is_refusal(answer: &Answer) -> bool {
+    let is_error = |status, message| {
+        [status::INTERNAL_ERROR, status::CORRUPT].contains(&status) && !is_timeout(status, message)
+    };
+    match answer {
+        Answer::Error { status, message } => is_error(*status, message) && answer.is_from_proxy(),
+        Answer::Peers(peers) => peers.values().any(|it| is_error(it.status, &it.message)),
+        _ => false,
+    }
 }
 
 /// Whether a copy began and ran out of time. The receiver has the same deadline as the proxy. If it
@@ -135,10 +174,17 @@ async fn remove(
 ) -> Result<(), Hindrance> {
     let service = permit.service().clone();
     let effect = Effect::File(service.clone());
-    let (request, answer) = send(replicas, permit.request(replicas.id), effect).await;
+    let (request, answer) = send(replicas, permit.request(replicas.id), effect, |it| {
+        it.error().is_none() && is_refusal(it)
+    })
+    .await;
     let Answer::Peers(peers) = &answer else { return Err(Hindrance::failed(&request, answer)) };
     match peers.get(&service) {
         Some(peer) if [status::OK, status::NO_BASE].contains(&peer.status) => Ok(()),
+        Some(peer) if is_refusal(&answer) => {
+            let message = format!("admin/remove: status {}, {}", peer.status, peer.message);
+            Err(Hindrance::Refused { service, message })
+        }
         Some(peer) if !is_silence(peer.status) => {
             let answer = format!("{service} answered {}, {}", peer.status, peer.message);
             Err(Hindrance::failed(&request, answer))

@@ -1,6 +1,6 @@
 //! What a job needs of the directory of its database: meta0 for a base, and meta1 for a container.
 
-use super::replicas::Replicas;
+use super::replicas::{Files, Replicas};
 use crate::plan::Peers;
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};
@@ -26,6 +26,12 @@ pub(in crate::run) trait Directory: Send + Sync {
     /// The row that the run has seen or linked last.
     fn row(&self) -> Peers;
 
+    /// The files of the row, at the first look. A proxy repeats its request to all named services if one
+    /// lacks the file, so the receiver is asked apart.
+    fn first_files(&self, _: &mut Memory) -> impl Future<Output = Result<Files, Hindrance>> + Send {
+        async { self.replicas().files(&self.row()).await }
+    }
+
     /// The row, if the directory is up to date.
     fn look(&self, memory: &mut Memory) -> impl Future<Output = Result<Entry, Hindrance>> + Send;
 
@@ -49,6 +55,11 @@ pub(in crate::run) trait Directory: Send + Sync {
     /// The receivers that an earlier run has named in the directory.
     fn announced(&self) -> Peers {
         Peers::new()
+    }
+
+    /// A service outside this row that can take a copy for a moment.
+    fn spare(&self, _: &Peers) -> Option<String> {
+        None
     }
 
     /// Whether the operator was told that the database continues without its dead services.

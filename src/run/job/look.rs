@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::directory::{Directory, Entry};
-use super::replicas::{Properties, Replicas};
+use super::replicas::{Files, Properties, Replicas};
 use crate::plan::Peers;
 use crate::run::database::{
     Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only,
@@ -15,9 +15,11 @@ pub(super) async fn look(
     directory: &impl Directory,
     services: &Peers,
     memory: &mut Memory,
+    is_first: bool,
 ) -> Result<Facts, Hindrance> {
     let replicas @ Replicas { handle, id } = directory.replicas();
-    let present = presences(replicas, services).await?;
+    let seen = if is_first { directory.first_files(memory).await? } else { Files::default() };
+    let present = presences(replicas, services, seen).await?;
     let Entry { row, silent } = directory.look(memory).await?;
     Ok(handle.with(|state| Facts {
         row,
@@ -32,11 +34,13 @@ pub(super) async fn look(
     }))
 }
 
+/// `files` are the answers that this look has had already.
 async fn presences(
     replicas: &Replicas<impl Send + 'static>,
     services: &Peers,
+    mut files: Files,
 ) -> Result<BTreeMap<String, Replica>, Hindrance> {
-    let files = replicas.files(services).await?;
+    files.extend(replicas.files(&(services - &files.up)).await?);
     let presence =
         |service: &String| match (files.up.contains(service), files.held.contains(service)) {
             (_, true) => Presence::WithFile,
@@ -119,7 +123,7 @@ async fn add_services(
     mut services: Peers,
 ) -> Result<(), Hindrance> {
     services.retain(|service| !facts.replicas.contains_key(service));
-    facts.replicas.extend(presences(replicas, &services).await?);
+    facts.replicas.extend(presences(replicas, &services, Files::default()).await?);
     add_elections(replicas, facts, &services).await
 }
 
@@ -132,7 +136,14 @@ async fn add_copies(
 ) -> Result<(), Hindrance> {
     let first = replicas.properties(&master).await?;
     let cached = facts.cached(&master).cloned().unwrap_or_default();
-    let named = first.peers.iter().chain([&first.kept, &cached]).flatten().cloned().collect();
+    let named = first
+        .peers
+        .iter()
+        .chain([&first.kept, &cached])
+        .flatten()
+        .chain(&first.receiver)
+        .cloned()
+        .collect();
     add_services(replicas, facts, named).await?;
     let mut slaves = facts.row.known().map_or_else(Peers::new, |row| row | &cached);
     slaves.retain(|service| *service != master && facts.has_file(service));

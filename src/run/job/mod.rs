@@ -51,6 +51,8 @@ pub(super) struct Job<D> {
     strays: Peers,
     /// The parts of the progress that the job has yet to report.
     parts: usize,
+    /// See [`Goal::spare`].
+    spare: Option<String>,
     memory: Memory,
     /// Whether the job has changed the database, so that the signs of a change may be its own.
     has_acted: bool,
@@ -99,12 +101,19 @@ impl<D: Directory> Job<D> {
         let can_raise = directory.replicas().handle.with(|state| !state.services.lack_vacuum);
         let kept = directory.kept();
         let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
+        // Only a change from two replicas to one leaves a file that no copy has just made.
+        let pair = changes.checked_sub(1).and_then(|before| course.rows.get(before..=changes));
+        let pair = pair.filter(|rows| rows[0].len() == 2 && rows[1].len() == 1);
+        let spare = pair.and_then(|rows| {
+            directory.spare(&rows[0]).or_else(|| (&course.rows[0] - &rows[0]).pop_first())
+        });
         Self {
             directory,
             course,
             kind,
             aim: Aim::Forward(changes),
             strays: Peers::new(),
+            spare,
             parts,
             memory: Memory { kept, is_raised, ..Memory::default() },
             has_acted: false,
@@ -222,7 +231,7 @@ impl<D: Directory> Job<D> {
         }
     }
 
-    /// The row, and the number of receivers that have their copy. A new value is progress.
+    /// The row, and the number of services that have got a copy. A new value is progress.
     fn milestone(&self) -> (Peers, usize) {
         (self.row(), self.memory.copies.values().filter(|it| **it == Copied::Done).count())
     }
@@ -230,8 +239,9 @@ impl<D: Directory> Job<D> {
     /// Looks at the database, and takes the next step.
     async fn step(&mut self) -> Result<AfterStep, Hindrance> {
         // A job waits for its turn in its first request.
-        let services = &self.course.services() | &self.strays;
-        let facts = look(&self.directory, &services, &mut self.memory).await;
+        let mut services = &self.course.services() | &self.strays;
+        services.extend(self.spare.clone());
+        let facts = look(&self.directory, &services, &mut self.memory, !self.has_looked).await;
         let is_joined = self.course.point(&self.row()).is_some_and(|point| point.is_joined);
         let is_first = !std::mem::replace(&mut self.has_looked, true);
         if is_first && !is_joined && self.handle().with(|state| state.stop.is_some()) {
@@ -272,6 +282,7 @@ impl<D: Directory> Job<D> {
     }
 
     fn decide(&mut self, facts: &mut Facts, is_joined: bool) -> Step {
+        self.note_fetches(facts);
         let Replicas { handle, id } = self.directory.replicas();
         if let Fact::Known(is_changing) = facts.is_changing() {
             self.outcome.is_half_changed = is_changing || is_joined;
@@ -283,6 +294,7 @@ impl<D: Directory> Job<D> {
         }
         let goal = self.goal(facts);
         facts.memory.kept.clone_from(&self.memory.kept);
+        facts.memory.checked.clone_from(&self.memory.checked);
         if !self.has_acted {
             let announced = self.directory.announced();
             facts.late = handle.with(|state| {
@@ -296,6 +308,17 @@ impl<D: Directory> Job<D> {
             facts.memory.kept.extend(&goal.former - &goal.target);
         }
         decide(facts, &goal)
+    }
+
+    /// Records the files that may have been fetched without a check.
+    fn note_fetches(&mut self, facts: &Facts) {
+        let Some(master) = facts.master.known() else { return };
+        self.memory.checked.retain(|service| facts.is_current(service));
+        if let Some(CoursePoint { done, is_joined: true }) = self.course.point(&self.row())
+            && !self.course.rows[done + 1].contains(master)
+        {
+            self.memory.suspects.extend(&self.course.rows[done + 1] - &self.course.rows[done]);
+        }
     }
 
     /// Records an action that is about to be taken.
@@ -337,6 +360,7 @@ impl<D: Directory> Job<D> {
                 target: target.clone(),
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former: former.chain(&self.strays).cloned().collect(),
+                spare: self.spare.as_ref(),
                 is_advancing: matches!(self.aim, Aim::Forward(_)),
                 may_abandon: may_abandon && may_begin,
                 is_lazy: D::IS_LAZY,

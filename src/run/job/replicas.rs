@@ -22,6 +22,21 @@ pub(in crate::run) struct Files {
     pub(in crate::run) held: Peers,
 }
 
+impl Files {
+    fn new(peers: &BTreeMap<String, PeerAnswer>) -> Self {
+        let with = |statuses: &[u16]| {
+            let peers = peers.iter().filter(|(_, peer)| statuses.contains(&peer.status));
+            peers.map(|(name, _)| name.clone()).collect()
+        };
+        Self { up: with(&[status::OK, status::NO_BASE]), held: with(&[status::OK]) }
+    }
+
+    pub(super) fn extend(&mut self, other: Self) {
+        self.up.extend(other.up);
+        self.held.extend(other.held);
+    }
+}
+
 /// What one copy of a base stores about itself.
 #[derive(Debug, Clone)]
 pub(in crate::run) struct Properties {
@@ -113,32 +128,33 @@ impl<O: Send + 'static> Replicas<O> {
 
     pub(in crate::run) async fn files(&self, services: &Peers) -> Result<Files, Hindrance> {
         let request = self.request(|base| Request::Has { base, services: self.askable(services) });
-        let peers = self.ask_for(request, &[status::OK, status::NO_BASE]).await?;
-        let held = peers.iter().filter(|(_, peer)| peer.status == status::OK);
-        Ok(Files {
-            held: held.map(|(name, _)| name.clone()).collect(),
-            up: peers.into_keys().collect(),
-        })
+        Ok(Files::new(&self.ask_for(request, &[status::OK, status::NO_BASE]).await?))
     }
 
     /// The same for any number of services.
     pub(in crate::run) async fn all_files(&self, services: &Peers) -> Result<Files, Hindrance> {
         let (mut all, services) = (Files::default(), Vec::from_iter(services));
         for some in services.chunks(SERVICES) {
-            let files = self.files(&some.iter().copied().cloned().collect()).await?;
-            all.up.extend(files.up);
-            all.held.extend(files.held);
+            all.extend(self.files(&some.iter().copied().cloned().collect()).await?);
         }
         Ok(all)
     }
 
-    /// The services that the proxy asks if none is named.
-    pub(in crate::run) async fn row(&self) -> Result<Peers, Hindrance> {
+    /// The services that the proxy asks if none is named, and their files.
+    pub(in crate::run) async fn row(&self) -> Result<(Peers, Files), Hindrance> {
         let request = self.request(|base| Request::Has { base, services: Vec::new() });
-        match self.handle.send(request.clone()).await {
-            Answer::Peers(peers) => Ok(peers.into_keys().collect()),
-            answer => Err(Hindrance::failed(&request, answer)),
-        }
+        let peers = match self.handle.send(request.clone()).await {
+            Answer::Peers(peers) => peers,
+            answer => return Err(Hindrance::failed(&request, answer)),
+        };
+        self.handle.lock(|exchange, state| {
+            // Only a request that names a service reaches it for sure.
+            for (service, peer) in peers.iter().filter(|(_, it)| it.status != status::AVOIDED) {
+                state.heard(service, peer.status, exchange.now);
+            }
+        });
+        let files = Files::new(&peers);
+        Ok((peers.into_keys().collect(), files))
     }
 
     /// Makes services join the election. Returns the masters that they name.

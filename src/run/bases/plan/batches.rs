@@ -50,9 +50,9 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
         let earlier = own.masterless.earlier_receivers();
         own.masterless.obsolete(|service| late.is_quiet(service, earlier.contains(service)))
     });
-    if !obsolete.is_empty() {
-        // If they stay, a later run waits or keeps too much, and deletes them.
-        _ = meta0::store(handle, obsolete).await;
+    if !handle.with(|state| state.report.failure.is_some()) {
+        // If they stay, the report has the failure, and the next run deletes them.
+        _ = meta0::record(handle, obsolete).await;
     }
     report(handle, agenda, &changes)
 }

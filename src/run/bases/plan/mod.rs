@@ -43,8 +43,8 @@ pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     }
     drop(plan);
     let was_interrupted = running::begin(handle).await?;
-    let report = batches::carry_out(handle, &agenda).await;
-    running::end(handle, &report, was_interrupted).await;
+    let mut report = batches::carry_out(handle, &agenda).await;
+    running::end(handle, &mut report, was_interrupted).await;
     Ok(report)
 }
 

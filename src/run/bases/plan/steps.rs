@@ -8,9 +8,10 @@ use super::batches;
 use crate::cluster::{Base, Level, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError, has_quorum};
-use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
+use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, REFUSED, SLAVE};
 use crate::proxy::{
-    AdminRequest, Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, Request, Step, percent_encode,
+    AdminRequest, Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, Step,
+    percent_encode,
 };
 use crate::run::bases::meta0::VERSION_KEY;
 use crate::run::bases::state::Bases;
@@ -26,7 +27,7 @@ impl Plan {
     ///
     /// `topology` tells which services are up *today*. A service that it doesn't have counts as
     /// down. The bases of [`Plan::bases_without_steps`] are left out. Services are named by their
-    /// address, and the first one of a base that is up stands for its master.
+    /// address, and the first one of a base that is up and stays stands for its master.
     ///
     /// A move has about 30 steps. They are made on demand.
     ///
@@ -55,6 +56,7 @@ impl Plan {
     ///     r#"{"00AF":["a","b","c","d"]}"#,
     ///     r#"{"system":{"sys.peers":"b,c,d"}}"#,
     ///     r#"{"00AF":["b","c","d"]}"#,
+    ///     r#"{"system":{"sys.meta0.copy":""}}"#,
     /// ]));
     /// let copy = steps.iter().find(|step| step.kind() == StepKind::Copy).ok_or("no copy")?;
     /// assert_eq!(copy.route(), "/v3.0/NS/admin/copy");
@@ -172,6 +174,9 @@ struct Database {
     files: Peers,
     stored: Peers,
     kept: String,
+    receiver: String,
+    /// The services after the plan.
+    last: Peers,
     version: u32,
     /// The peers of its election, if it has one.
     cached: Option<Peers>,
@@ -257,14 +262,27 @@ impl Rehearsal {
                 }
                 () => row.clone(),
             };
-            Database { files, stored: row.clone(), kept: String::new(), version: 1, cached: None }
+            Database {
+                files,
+                stored: row.clone(),
+                kept: String::new(),
+                receiver: String::new(),
+                last: course.last().clone(),
+                version: 1,
+                cached: None,
+            }
         });
         if matches!(request, Request::Has { services, .. } if services.is_empty()) {
-            let peer = PeerAnswer { status: OK, message: String::new(), election: None };
-            return Answer::Peers(row.into_iter().map(|service| (service, peer.clone())).collect());
+            let peer = |service: &String| {
+                let status = if database.files.contains(service) { OK } else { NO_BASE };
+                let status = if is_up(service) { status } else { REFUSED };
+                (service.clone(), PeerAnswer { status, message: String::new(), election: None })
+            };
+            return Answer::Peers(row.iter().map(peer).collect());
         }
         let answer = database.answer(request, &row, is_up);
-        if matches!(request, Request::Remove { .. })
+        if matches!(request, Request::Remove { .. } | Request::Announce { .. })
+            && database.receiver.is_empty()
             && database.files == row
             && database.kept.is_empty()
         {
@@ -282,6 +300,7 @@ impl Database {
                 let system = [
                     (PEERS_KEY, &*peers),
                     (KEPT_KEY, &self.kept),
+                    (RECEIVER_KEY, &self.receiver),
                     ("version:main.admin", &self.version.to_string()),
                 ];
                 return Answer::Properties(
@@ -292,6 +311,7 @@ impl Database {
                 self.stored = peers.iter().cloned().collect();
                 self.kept = kept.as_ref().map_or(std::mem::take(&mut self.kept), |it| it.join(","));
             }
+            Request::Announce { receiver, .. } => self.receiver.clone_from(receiver),
             Request::Vacuum { .. } => self.version += 1,
             Request::Copy { to, .. } => _ = self.files.insert(to.clone()),
             Request::Remove { service, .. } => _ = self.files.remove(service),
@@ -310,7 +330,8 @@ impl Database {
             return Answer::Done;
         }
         let members = self.cached.iter().flatten();
-        let master = members.clone().find(|service| is_up(service));
+        let master =
+            members.clone().filter(|it| is_up(it)).min_by_key(|it| !self.last.contains(*it));
         let peer = |service: &String| {
             let (status, message) = match request {
                 Request::Has { .. } if !self.files.contains(service) => (NO_BASE, None),

@@ -17,5 +17,5 @@ mod request;
 
 pub(super) use self::damaged::{check_dead, check_old_data};
 pub(in crate::run) use self::deleted::{Remains, Unlink};
-pub(super) use self::ordinary::{Check, check_lists, refuse_late, row};
+pub(super) use self::ordinary::{Check, check_lists, is_kept, refuse_late, row};
 pub(in crate::run) use self::request::{CopyFile, Link, Permitted, RemoveFile, StorePeers};

@@ -3,7 +3,7 @@
 use super::request::{CopyFile, Link, RemoveFile, StorePeers};
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Fact, Facts, Lead, is_adjacent};
-use crate::run::database::goal::Goal;
+use crate::run::database::goal::{Goal, Kind};
 use crate::run::report::Hindrance;
 
 pub(in crate::run::database) type Check<T> = Result<T, Hindrance>;
@@ -184,7 +184,9 @@ impl CopyFile {
         let can_send =
             |it: &&String| if lead.is_some() { facts.is_current(it) } else { facts.has_file(it) };
         let mut senders: Vec<_> = row.iter().filter(can_send).collect();
-        senders.sort_by_key(|sender| Some(*sender) != goal.sender(row));
+        senders.sort_by_key(|it| {
+            (Some(*it) != goal.sender(row), lead.is_some() && !goal.target.contains(*it))
+        });
         // A survivor that leaves has no vote in the next election, and may have the newest copy.
         let stay = |it: &&String| lead.is_none().then(|| goal.changes_until_gone(row, it));
         let first = senders.iter().map(stay).min();
@@ -198,7 +200,20 @@ impl CopyFile {
             };
             require(senders.iter().all(is_free), Hindrance::Kept { service: receiver.clone() })?;
         }
-        Ok(Self { sender: (*sender).clone(), receiver: receiver.clone(), overwrites })
+        let (sender, is_only_file) = ((*sender).clone(), senders.len() == 1);
+        Ok(Self { sender, receiver: receiver.clone(), overwrites, is_only_file, is_check: false })
+    }
+
+    /// A copy that makes OpenIO check the file of a peer. It overwrites only a file that could be removed.
+    pub(in crate::run::database) fn to_check(
+        facts: &Facts,
+        goal: &Goal<'_>,
+        peer: &String,
+        receiver: &String,
+    ) -> Check<Self> {
+        require(row(facts)?.contains(peer), Hindrance::OtherPeers)?;
+        check_dispensable(facts, goal, receiver)?;
+        Ok(Self { sender: peer.clone(), is_check: true, ..Self::check(facts, goal, receiver)? })
     }
 }
 
@@ -208,20 +223,51 @@ impl RemoveFile {
         goal: &Goal<'_>,
         service: &String,
     ) -> Check<Self> {
-        let (row, lead) = (row(facts)?, lead(facts)?);
-        let is_settled = lead.stored == *row && lead.cached == *row;
-        require(is_settled && !row.contains(service), Hindrance::OtherPeers)?;
-        check_flush(facts, row)?;
-        // A late list can name the service again. And the file tells a later run to wait for it.
-        refuse_late(facts, |effect| !matches!(effect, Effect::File(other) if other != service))?;
-        if let Some(peer) = row.iter().find(|peer| !facts.is_current(peer)) {
-            return Err(Hindrance::Behind { service: peer.clone() });
+        check_dispensable(facts, goal, service)?;
+        // A version doesn't show that a file is readable.
+        let row = row(facts)?;
+        if let Some(single) =
+            row.difference(&facts.memory.checked).next().filter(|_| row.len() == 1)
+        {
+            return Err(Hindrance::Failed {
+                message: format!("OpenIO has not checked the file on {single}"),
+            });
         }
-        let is_kept = facts.kept(lead.content).contains(service);
-        let is_free = !is_kept || goal.gives_up_kept(service);
-        require(is_free, Hindrance::Kept { service: service.clone() })?;
         Ok(Self { service: service.clone() })
     }
+}
+
+/// Fails unless each service of the row has all writes that another service may have.
+fn check_dispensable(facts: &Facts, goal: &Goal<'_>, service: &String) -> Check<()> {
+    let (row, lead) = (row(facts)?, lead(facts)?);
+    let is_settled = lead.stored == *row && lead.cached == *row;
+    require(is_settled && !row.contains(service), Hindrance::OtherPeers)?;
+    check_flush(facts, row)?;
+    // A late list can name the service again. And the file tells a later run to wait for it.
+    refuse_late(facts, |effect| !matches!(effect, Effect::File(other) if other != service))?;
+    if let Some(peer) = row.iter().find(|peer| !facts.is_current(peer)) {
+        return Err(Hindrance::Behind { service: peer.clone() });
+    }
+    require(!is_kept(facts, goal, &lead, service), Hindrance::Kept { service: service.clone() })
+}
+
+/// Whether the file of a service outside the row may have writes that the master lacks, and the
+/// operator has not given it up.
+pub(in crate::run::database) fn is_kept(
+    facts: &Facts,
+    goal: &Goal<'_>,
+    lead: &Lead<'_>,
+    service: &str,
+) -> bool {
+    let Lead { content, cached, .. } = lead;
+    // A single replica that has lost its file creates an empty one, without the traces of a move.
+    let is_new = cached.len() == 1 && content.peers.is_none() && content.receiver.is_none();
+    // An acknowledged write is on a majority. So only that many stray files can be the whole database
+    // of a row that somebody has replaced without a copy.
+    let strays = &(&facts.holders() & &goal.former) - cached;
+    let is_replaced = goal.kind == Kind::Repair && 2 * strays.len() > cached.len();
+    (facts.kept(content).contains(service) || facts.has_file(service) && (is_new || is_replaced))
+        && !goal.gives_up_kept(service)
 }
 
 pub(super) fn require(condition: bool, otherwise: Hindrance) -> Check<()> {

@@ -33,6 +33,10 @@ pub(in crate::run) struct CopyFile {
     pub(super) sender: String,
     pub(super) receiver: String,
     pub(super) overwrites: bool,
+    /// Whether no other service has the file of the sender.
+    pub(super) is_only_file: bool,
+    /// Whether the copy only serves to make OpenIO check the file of the sender.
+    pub(super) is_check: bool,
 }
 
 /// Deletes the file of a service.
@@ -106,6 +110,18 @@ impl Link {
 }
 
 impl CopyFile {
+    pub(in crate::run) const fn sender(&self) -> &String {
+        &self.sender
+    }
+
+    pub(in crate::run) const fn is_only_file(&self) -> bool {
+        self.is_only_file
+    }
+
+    pub(in crate::run) const fn is_check(&self) -> bool {
+        self.is_check
+    }
+
     pub(in crate::run) const fn receiver(&self) -> &String {
         &self.receiver
     }

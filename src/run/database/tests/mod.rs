@@ -76,7 +76,7 @@ fn check_decisions(step: usize) {
 
 /// Asks for every permit in every `step`th world, whatever a decision would do there.
 fn check_permits(step: usize) {
-    let mut granted = [0; 12];
+    let mut granted = [0; 13];
     for_each_world(step, |world| {
         let (facts, course) = (&world.facts(), world.course());
         let goal = &world.goal(&course);
@@ -92,6 +92,9 @@ fn check_permits(step: usize) {
         }
         for service in (0..SERVICES).map(name) {
             grant(4, CopyFile::check(facts, goal, &service).map(Action::Copy));
+            for peer in &peers(world.row) {
+                grant(12, CopyFile::to_check(facts, goal, peer, &service).map(Action::Copy));
+            }
             grant(5, RemoveFile::check(facts, goal, &service).map(Action::Remove));
         }
         grant(6, Link::to_master(facts).map(Action::Link));

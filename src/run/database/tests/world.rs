@@ -67,6 +67,7 @@ pub(super) struct Circumstances {
     /// The kept copies that the database names, and those that only the job knows.
     pub(super) kept: [Set; 2],
     pub(super) copied: Set,
+    pub(super) checked: Set,
     /// The list that all services had at an earlier look.
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
@@ -117,6 +118,7 @@ impl World<'_> {
             target: peers(self.target),
             original: &course.rows[0],
             former: peers(0b11111),
+            spare: None,
             is_advancing: true,
             may_abandon: !is_unannounced && !self.also.is_container,
             is_lazy: !self.also.is_container,
@@ -170,6 +172,7 @@ impl World<'_> {
             late: Vec::from_iter(also.late.map(|it| Late { request: "", effect: effect(it) })),
             memory: Memory {
                 copies: peers(also.copied).into_iter().map(|it| (it, Copied::Done)).collect(),
+                checked: peers(also.checked),
                 kept: peers(also.kept[1]),
                 lists: (0..SERVICES)
                     .filter_map(|it| Some((name(it), [peers(also.last_seen?)].into())))
@@ -203,12 +206,12 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { is_container: true, copied: all, kept: [0, all], ..usual },
         Circumstances { is_row_unknown: true, ..usual },
         Circumstances { is_directory_silent: true, copied: all, is_raised: true, ..usual },
-        Circumstances { is_unflushed: true, copied: all, is_raised: true, ..usual },
+        Circumstances { is_unflushed: true, copied: all, checked: all, is_raised: true, ..usual },
         Circumstances { kept: [all, 0], ..usual },
         Circumstances { kept: [0, all], ..usual },
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { is_unannounced: true, ..none }) },
-        Circumstances { copied: all, is_raised: true, ..usual },
+        Circumstances { copied: all, checked: all, is_raised: true, ..usual },
         allowed(Permissions { clients_stopped: true, ..none }),
     ];
     list.extend(lists[..2.min(lists.len())].iter().map(|&seen| Circumstances {
@@ -220,6 +223,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
     let late = late.chain(lists.iter().map(|list| Pending::Peers(*list)));
     list.extend(late.map(|late| Circumstances {
         late: Some(late),
+        checked: all,
         copied: all,
         is_raised: true,
         ..allowed(Permissions { clients_stopped: true, ..none })
