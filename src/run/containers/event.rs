@@ -130,6 +130,9 @@ pub struct Handled {
     /// The reason why an index was not corrected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index_failure: Option<String>,
+    /// See [`StuckBase::restart`](crate::run::StuckBase::restart).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub restart: Vec<String>,
 }
 
 impl Handled {

@@ -123,9 +123,13 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     let Files { up, held } = compared?;
     // A service that has returned meanwhile may have answered, even if it still counts as hanging.
     let silent = Vec::from_iter(&known.meta1 - &up);
-    hanging::probe(handle, &silent).await;
-    if !handle.with(|state| silent.iter().all(|service| state.is_silent(service))) {
-        return Err(failure("the meta1 services of the container keep stopping and starting"));
+    let running = hanging::probe(handle, &silent).await;
+    let has_returned =
+        |it: &&String| running.contains(*it) || !handle.with(|state| state.is_silent(it));
+    if let Some(service) = silent.iter().find(has_returned) {
+        return Err(failure(format!(
+            "the meta1 service {service} keeps restarting, or its disk hangs"
+        )));
     }
     let ended = handle.now();
     handle.with(|state| {
@@ -183,12 +187,9 @@ async fn read_copies(
     // Usually all services have the base, and its properties show that too.
     if !handle.with(|state| services.iter().any(|service| state.is_silent(service)))
         && !services.is_empty()
+        && let Ok(copies) = read_each(base, services).await
     {
-        let start = handle.now();
-        if let Ok(copies) = read_each(base, services).await {
-            return Ok((Files { up: services.clone(), held: services.clone() }, copies));
-        }
-        hanging::find(handle, &Vec::from_iter(services.clone()), start).await;
+        return Ok((Files { up: services.clone(), held: services.clone() }, copies));
     }
     let files = base.files(services).await?;
     if !has_quorum(services, |service| files.held.contains(service)) {

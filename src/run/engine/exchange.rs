@@ -279,7 +279,7 @@ impl<S: Send> Handle<S> {
     }
 
     /// The time by the [`Clock`] of this task.
-    pub(super) fn own_time(&self) -> Duration {
+    pub(in crate::run) fn own_time(&self) -> Duration {
         self.lock(|exchange, _| exchange.now.saturating_sub(exchange.clock(self.task).queued))
     }
 

@@ -1,17 +1,18 @@
-//! Services that hang, or whose host is off.
+//! Services that hang, whose disk hangs, or whose host is off.
 //!
 //! A proxy waits up to a minute for such a service, and asks no other meanwhile. So the requests of
 //! jobs leave it out, and it counts as silent. Tasks of its own keep asking it.
 
 use std::time::Duration;
 
+use super::deadline::POLL;
 use super::state::Handle;
 use crate::plan::Peers;
-use crate::proxy::status::{OK, is_silence};
+use crate::proxy::status::{OK, READ_TIMEOUT, is_silence};
 use crate::proxy::{Answer, DatabaseId, Request};
 
-/// The pause between two requests to a service that hangs.
-const PAUSE: Duration = Duration::from_millis(500);
+/// The time in which a service that works answers for one file. A proxy gives `Info` 5 s.
+const SHORT: Duration = Duration::from_secs(6);
 
 /// The time after which a request that failed has probably waited for a service.
 const LONG: Duration = Duration::from_secs(10);
@@ -23,36 +24,51 @@ pub(in crate::run) fn askable<O: Send + 'static>(
     services: &Peers,
 ) -> Vec<String> {
     let hanging = handle.with(|state| &state.services.hanging & services);
-    for service in
-        hanging.iter().filter(|it| !handle.with(|state| state.services.watched.contains_key(*it)))
-    {
-        // A proxy gives the first up after 5 s. Only the second reaches a service that it takes for down.
-        let has = Request::about(id, |base| Request::Has { base, services: vec![service.clone()] });
-        let requests = [info(service), has];
-        let since = handle.now();
-        handle.with(|state| state.services.watched.insert(service.clone(), since));
-        for request in requests {
-            handle.start(0, |handle| Box::pin(watch(handle, service.clone(), request, since)));
-        }
+    for service in &hanging {
+        watch(handle, id, service);
     }
     services.difference(&hanging).cloned().collect()
 }
 
-/// Repeats a request until its service hangs no more. `since` is the time at which this watch began.
-async fn watch<O: Send + 'static>(
+/// Starts the tasks that ask a service for a file until it answers, unless they are running.
+fn watch<O: Send + 'static>(handle: &Handle<O>, id: DatabaseId, service: &String) {
+    let since = handle.now();
+    if handle.with(|state| state.services.watched.contains_key(service)) {
+        return;
+    }
+    handle.with(|state| state.services.watched.insert(service.clone(), since));
+    // `Info` times out soon, so it notices a return first. But only `Has` reaches a service that the
+    // proxy takes for down.
+    for asks_info in [true, false] {
+        handle.start(0, |handle| {
+            Box::pin(keep_asking(handle, id, service.clone(), since, asks_info))
+        });
+    }
+}
+
+/// `since` is the time at which this watch began. With `asks_info`, the service is asked for the file
+/// only after it has answered `Info`.
+async fn keep_asking<O: Send + 'static>(
     handle: Handle<O>,
+    id: DatabaseId,
     service: String,
-    request: Request,
     since: Duration,
+    asks_info: bool,
 ) {
     let is_due = || handle.with(|state| state.services.watched.get(&service) == Some(&since));
+    let has = Request::about(id, |base| Request::Has { base, services: vec![service.clone()] });
+    let mut is_running = false;
     while is_due() {
-        let answer = handle.send_aside(request.clone()).await;
-        // The other request may have had a later answer.
+        let request = if asks_info && !is_running { info(&service) } else { has.clone() };
+        let answer = handle.send_aside(request).await;
+        // The other task may have had a later answer.
         if is_due() {
             note(&handle, &service, &answer);
         }
-        handle.sleep(PAUSE).await;
+        is_running = matches!(answer, Answer::Info { .. });
+        if !is_running {
+            handle.sleep(POLL).await;
+        }
     }
 }
 
@@ -62,31 +78,55 @@ fn info(service: &str) -> Request {
 
 /// Records what an answer shows of the only service that was asked.
 fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer: &Answer) {
-    let status = match *answer {
-        Answer::Info { .. } => OK,
-        Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => peer.status,
-        Answer::Error { status, .. } if is_silence(status) => status,
-        _ => return,
-    };
-    handle.lock(|exchange, state| state.heard(service, status, exchange.now));
+    handle.lock(|exchange, state| match *answer {
+        Answer::Info { .. } => state.heard_without_disk(service, OK, exchange.now),
+        Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => {
+            state.heard(service, peer.status, exchange.now);
+        }
+        Answer::Error { status, .. } if is_silence(status) => {
+            state.heard_without_disk(service, status, exchange.now);
+        }
+        _ => {}
+    });
 }
 
-/// Asks some services whether they are up.
-pub(in crate::run) async fn probe<O: Send + 'static>(handle: &Handle<O>, services: &[String]) {
+/// Asks some services whether they are up. Returns those that answer.
+pub(in crate::run) async fn probe<O: Send + 'static>(
+    handle: &Handle<O>,
+    services: &[String],
+) -> Peers {
     let answers = handle.send_all(services.iter().map(|it| (None, info(it))).collect()).await;
-    services.iter().zip(answers).for_each(|(service, answer)| note(handle, service, &answer));
+    services.iter().zip(&answers).for_each(|(service, answer)| note(handle, service, answer));
+    let up = services.iter().zip(answers).filter(|(_, it)| matches!(it, Answer::Info { .. }));
+    up.map(|(service, _)| service.clone()).collect()
 }
 
 /// Finds the services that made a request fail, if it took long since `start`. The error of a proxy
-/// doesn't name them.
+/// doesn't name them, so each is asked by itself.
 pub(in crate::run) async fn find<O: Send + 'static>(
     handle: &Handle<O>,
+    id: DatabaseId,
     services: &[String],
     start: Duration,
 ) {
-    let is_found =
-        handle.with(|state| services.iter().any(|it| state.services.hanging.contains(it)));
-    if !is_found && handle.now() >= start.saturating_add(LONG) {
-        probe(handle, services).await;
+    if handle.own_time() < start.saturating_add(LONG) {
+        return;
     }
+    let mut open = Peers::from_iter(services.iter().cloned());
+    for service in services {
+        watch(handle, id, service);
+    }
+    let end = handle.now().saturating_add(SHORT);
+    while !open.is_empty() && handle.now() < end {
+        handle.sleep(POLL).await;
+        handle.with(|state| {
+            open.retain(|it| state.services.watched.contains_key(it) && !state.is_silent(it))
+        });
+    }
+    handle.lock(|exchange, state| {
+        // If a service has not even answered `Info`, the proxy hangs.
+        for service in &open & &state.services.diskless {
+            state.heard(&service, READ_TIMEOUT, exchange.now);
+        }
+    });
 }

@@ -134,7 +134,9 @@ impl<D: Directory> Job<D> {
             Ok(AfterStep::Skipped) => return None,
             result => result.err(),
         };
-        Some(Outcome { hindrance, old_copies: job.outcome.old_copies, ..Outcome::default() })
+        job.outcome.hindrance = hindrance;
+        job.diagnose(0, false);
+        Some(Outcome { is_half_changed: false, ..job.outcome })
     }
 
     fn handle(&self) -> &Handle<D::Own> {
@@ -177,13 +179,7 @@ impl<D: Directory> Job<D> {
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
         let row = self.row();
         let done = self.course.point(&row).unwrap_or_default().done;
-        if self.outcome.hindrance == Some(Hindrance::NoMaster) {
-            let members: Peers =
-                self.course.rows.iter().take(done + 2).flatten().cloned().collect();
-            self.outcome.restart = self.handle().with(|state| {
-                &(&(&members - &row) - &state.silent()) | &(&members & &state.services.hanging)
-            });
-        }
+        self.diagnose(done, self.has_reached(aim));
         self.outcome.done = done;
         self.outcome.lacked = self.handle().with(|state| {
             state.progress.begun += usize::from(self.parts == PARTS);
@@ -192,6 +188,17 @@ impl<D: Directory> Job<D> {
             self.course.services().into_iter().filter(|service| state.is_silent(service)).collect()
         });
         Some(self.outcome)
+    }
+
+    /// Finds the cause behind the hindrance of a database that has made `done` changes.
+    fn diagnose(&mut self, done: usize, has_arrived: bool) {
+        let Some(hindrance) = self.outcome.hindrance.take() else { return };
+        let rows = self.course.rows.iter().take(done + 2 - usize::from(has_arrived));
+        let members: Peers = rows.flatten().cloned().collect();
+        let dropped = if has_arrived { &members - &self.row() } else { Peers::new() };
+        let (hindrance, restart) =
+            self.handle().with(|state| state.diagnose(hindrance, &members, &dropped));
+        (self.outcome.hindrance, self.outcome.restart) = (Some(hindrance), restart);
     }
 
     /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.

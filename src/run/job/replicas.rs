@@ -92,18 +92,22 @@ impl<O: Send + 'static> Replicas<O> {
         if request.services().is_empty() {
             return Ok(BTreeMap::new());
         }
-        let start = self.handle.now();
+        let start = self.handle.own_time();
         let mut peers = match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => peers,
             answer => {
-                hanging::find(&self.handle, request.services(), start).await;
+                hanging::find(&self.handle, self.id, request.services(), start).await;
                 return Err(Hindrance::failed(&request, answer));
             }
         };
         self.handle.lock(|exchange, state| {
             for service in request.services() {
                 let status = peers.get(service).map_or(status::REFUSED, |peer| peer.status);
-                state.heard(service, status, exchange.now);
+                if request.action() == "admin/has" || is_silence(status) {
+                    state.heard(service, status, exchange.now);
+                } else {
+                    state.heard_without_disk(service, status, exchange.now);
+                }
             }
         });
         peers.retain(|name, peer| request.services().contains(name) && !is_silence(peer.status));
@@ -210,9 +214,13 @@ impl<O: Send + 'static> Replicas<O> {
     ) -> Result<BTreeMap<String, String>, Hindrance> {
         let request =
             self.request(|base| Request::Properties { base, service: service.to_owned() });
+        let start = self.handle.own_time();
         match self.handle.send(request.clone()).await {
             Answer::Properties(system) => Ok(system),
-            answer => Err(Hindrance::failed(&request, answer)),
+            answer => {
+                hanging::find(&self.handle, self.id, request.services(), start).await;
+                Err(Hindrance::failed(&request, answer))
+            }
         }
     }
 

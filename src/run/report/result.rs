@@ -95,8 +95,8 @@ pub struct StuckBase {
     pub reason: Hindrance,
     /// Whether it is left in the middle of a change. Only a run of the same plan can end that.
     pub half_changed: bool,
-    /// If it has no master: its services that hang, and those that have left it. A service that hung
-    /// can block the election until it is restarted.
+    /// The services to start if it has no quorum, or to restart if it has no master. A service that has
+    /// hung can block the election, even after it has left the base.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub restart: Vec<String>,
 }

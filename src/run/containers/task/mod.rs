@@ -34,6 +34,7 @@ pub(super) async fn visit(
         outcome,
         old_copies: BTreeMap::new(),
         index_failure: None,
+        restart: Vec::new(),
     };
     let id = match occupy(handle, container).await {
         Ok(id) => id,
@@ -49,6 +50,8 @@ pub(super) async fn visit(
             index(&mut subject, service, *remove_stray).await.map(Some)
         }
     };
+    let mut outcome = outcome.unwrap_or_else(Some);
+    let restart = diagnose(&subject, operation, outcome.as_mut());
     let known = handle.with(|state| {
         state.late.forget_row(DatabaseId::Container(id));
         state.own.references.remove(&id)
@@ -57,10 +60,31 @@ pub(super) async fn visit(
         container: id.to_string(),
         sequence,
         name: known.and_then(|known| known.name),
-        outcome: outcome.unwrap_or_else(Some)?,
+        outcome: outcome?,
+        restart,
         old_copies: subject.old_copies,
         index_failure: subject.index_failure.map(|failure| failure.to_string()),
     })
+}
+
+/// Gives a stuck container the cause behind its hindrance. Returns the services to restart.
+fn diagnose(
+    subject: &Subject<'_>,
+    operation: &Operation,
+    outcome: Option<&mut Outcome>,
+) -> Vec<String> {
+    let Some(Outcome::Stuck { reason, .. }) = outcome else { return Vec::new() };
+    let row = subject.known().row();
+    let mut members = row.clone();
+    if let Operation::Move { from, to } = operation {
+        members.extend(to.iter().chain([from]).cloned());
+    }
+    let has_left = matches!(operation, Operation::Move { from, .. } if !row.contains(from));
+    let dropped = members.difference(&row).filter(|_| has_left).cloned().collect();
+    let restart;
+    (*reason, restart) =
+        subject.handle.with(|state| state.diagnose(reason.clone(), &members, &dropped));
+    Vec::from_iter(restart)
 }
 
 /// Reads the reference of a container. A list can name it twice, and then one task waits for the other.
