@@ -9,9 +9,6 @@ use crate::cluster::Topology;
 /// after 60 s, and a link then takes a few more. No option changes this time.
 pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
 
-/// The time after its last progress at which a database is given up, besides the patience.
-pub(super) const DEADLINE: Duration = Duration::from_mins(4);
-
 /// The options of a [`Run`](crate::Run), which has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]

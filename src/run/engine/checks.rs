@@ -40,14 +40,19 @@ pub(in crate::run) async fn check_services<O: Send>(
         if is_inconclusive(&answer) && !is_down(&answer) {
             answer = ask(handle, 0, &info(&service)).await;
         }
+        if let Answer::Info { replication: Some(_), version: version @ None } = &mut answer {
+            let request = Request::Version { service: service.clone() };
+            match ask(handle, 0, &request).await {
+                Answer::Info { version: shown, .. } => *version = shown,
+                failure if is_down(&failure) => answer = failure,
+                failure => return Err(RunError::proxy(0, &request, &failure)),
+            }
+        }
         let version = match answer {
             Answer::Info { replication: Some(mode), .. } if mode == "NONE" => {
                 return Err(RunError::NoReplication { service });
             }
             Answer::Info { replication: Some(_), version: Some(version) } => version,
-            Answer::Info { replication: Some(_), version: None } => {
-                read_version(handle, &service).await?
-            }
             answer if is_down(&answer) => {
                 if answer.error().is_some_and(is_hanging) {
                     handle.with(|state| state.services.hanging.insert(service.clone()));
@@ -78,14 +83,6 @@ fn is_down(answer: &Answer) -> bool {
     let is_unreachable =
         is_silence(*status) || *status == BAD_REQUEST || message.contains("client creation");
     is_unreachable && answer.is_from_proxy()
-}
-
-async fn read_version<O: Send>(handle: &Handle<O>, service: &str) -> Result<String, RunError> {
-    let request = Request::Version { service: service.to_owned() };
-    match ask(handle, 0, &request).await {
-        Answer::Info { version: Some(version), .. } => Ok(version),
-        answer => Err(RunError::proxy(0, &request, &answer)),
-    }
 }
 
 fn numbers(version: &str) -> Vec<u32> {

@@ -10,12 +10,15 @@
 use std::time::Duration;
 
 use super::state::{Handle, State, WaitFor};
-use crate::run::options::DEADLINE;
 use crate::run::report::Hindrance;
 
-/// The last part of the time until the deadline, which is kept for taking a change back. The rest
-/// is enough for a request that times out, and for the wait until it can't take effect.
-const RESERVE: Duration = Duration::from_secs(90);
+/// The time for the next progress, besides the patience. It is enough for a request that times out,
+/// and for the wait until that request can't take effect.
+const ALLOWANCE: Duration = Duration::from_secs(150);
+
+/// The further time for taking a change back. The 4 minutes of
+/// [`RunOptions::patience`](crate::RunOptions::patience) are both, and 20 s for the end of the run.
+const RESERVE: Duration = Duration::from_secs(70);
 
 /// The minimum patience. An election needs some attempts even if nothing fails.
 const LEAST: Duration = Duration::from_secs(3);
@@ -52,6 +55,11 @@ impl Retry {
         Self { patience: BRIEF, since: None, pause: PAUSES[0] }
     }
 
+    /// Counts from now on, for attempts that follow a failure.
+    pub(in crate::run) fn after_failure<O: Send>(self, handle: &Handle<O>) -> Self {
+        Self { since: Some(handle.own_time()), ..self }
+    }
+
     pub(in crate::run) const fn has_failed(&self) -> bool {
         self.since.is_some()
     }
@@ -84,7 +92,9 @@ impl Retry {
         loop {
             let result = attempt().await;
             if result.is_ok() || !self.again(handle).await {
-                handle.end_wait_of(&self);
+                if self.has_failed() {
+                    handle.end_wait();
+                }
                 return result;
             }
         }
@@ -103,7 +113,7 @@ impl<O: Send> Handle<O> {
     /// Starts the time of this task anew. Call it when its database begins, or makes progress.
     pub(in crate::run) fn renew_deadline(&self) {
         let patience = self.with(|state| state.options.patience);
-        self.set_time_left(patience.saturating_add(DEADLINE).saturating_sub(RESERVE));
+        self.set_time_left(patience.saturating_add(ALLOWANCE));
         self.end_wait();
     }
 
@@ -124,12 +134,6 @@ impl<O: Send> Handle<O> {
 
     pub(in crate::run) fn end_wait(&self) {
         self.with(|state| state.waits.remove(&self.task));
-    }
-
-    fn end_wait_of(&self, retry: &Retry) {
-        if retry.has_failed() {
-            self.end_wait();
-        }
     }
 
     /// Waits while `end` returns the expected end of the wait, and the task has time. Returns whether

@@ -33,7 +33,7 @@ pub(in crate::run) fn askable<O: Send + 'static>(
 /// Starts the tasks that ask a service for a file until it answers, unless they are running.
 fn watch<O: Send + 'static>(handle: &Handle<O>, id: DatabaseId, service: &String) {
     let since = handle.now();
-    if handle.with(|state| state.services.watched.contains_key(service)) {
+    if handle.with(|state| state.is_watched(service)) {
         return;
     }
     handle.with(|state| state.services.watched.insert(service.clone(), since));
@@ -79,12 +79,16 @@ fn info(service: &str) -> Request {
 /// Records what an answer shows of the only service that was asked.
 fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer: &Answer) {
     handle.lock(|exchange, state| match *answer {
-        Answer::Info { .. } => state.heard_without_disk(service, OK, exchange.now),
+        Answer::Info { .. } if state.is_watched(service) => {
+            state.services.diskless.insert(service.to_owned());
+        }
+        Answer::Info { .. } => state.heard(service, OK, exchange.now),
         Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => {
             state.heard(service, peer.status, exchange.now);
         }
         Answer::Error { status, .. } if is_silence(status) => {
-            state.heard_without_disk(service, status, exchange.now);
+            state.services.diskless.remove(service);
+            state.heard(service, status, exchange.now);
         }
         _ => {}
     });
@@ -119,9 +123,7 @@ pub(in crate::run) async fn find<O: Send + 'static>(
     let end = handle.now().saturating_add(SHORT);
     while !open.is_empty() && handle.now() < end {
         handle.sleep(POLL).await;
-        handle.with(|state| {
-            open.retain(|it| state.services.watched.contains_key(it) && !state.is_silent(it))
-        });
+        handle.with(|state| open.retain(|it| state.is_watched(it) && !state.is_silent(it)));
     }
     handle.lock(|exchange, state| {
         // If a service has not even answered `Info`, the proxy hangs.

@@ -3,6 +3,7 @@
 
 pub(super) mod checks;
 mod deadline;
+mod diagnosis;
 mod exchange;
 pub(super) mod flush;
 pub(super) mod hanging;

@@ -54,7 +54,7 @@ pub(in crate::run) struct Services {
     pub(in crate::run) hanging: Peers,
     /// Those that tasks of their own keep asking, each with the time at which these began.
     pub(super) watched: BTreeMap<String, Duration>,
-    /// The watched ones that answer the requests which need no disk.
+    /// The watched ones that have answered their latest `Info`, which needs no disk.
     pub(super) diskless: Peers,
     /// Whether one runs OpenIO 4, which can't compact a database.
     pub(in crate::run) lack_vacuum: bool,
@@ -107,40 +107,9 @@ impl<O> State<O> {
         }
     }
 
-    /// The same for a request that needs no disk. Its answer doesn't end a watch.
-    pub(in crate::run) fn heard_without_disk(&mut self, service: &str, status: u16, now: Duration) {
-        if !is_silence(status) && self.services.watched.contains_key(service) {
-            self.services.diskless.insert(service.to_owned());
-        } else {
-            self.services.diskless.remove(service);
-            self.heard(service, status, now);
-        }
-    }
-
-    /// Returns the cause behind a hindrance, and the services to start or restart. `members` are the
-    /// services of the database before and after its change. `dropped` are those that have left it.
-    pub(in crate::run) fn diagnose(
-        &self,
-        hindrance: Hindrance,
-        members: &Peers,
-        dropped: &Peers,
-    ) -> (Hindrance, Peers) {
-        let (silent, hanging) = (self.silent(), &self.services.hanging);
-        let suspects = match &hindrance {
-            Hindrance::Down { service } => Peers::from([service.clone()]),
-            Hindrance::NoQuorum | Hindrance::NoFile => members & &silent,
-            // A service deletes its orphan node when it joins the election, which a dropped one can't.
-            Hindrance::NoMaster => [members & hanging, dropped - &silent, members.clone()]
-                .into_iter()
-                .find(|it| !it.is_empty())
-                .unwrap_or_default(),
-            _ => Peers::new(),
-        };
-        match (&(&suspects & hanging) & &self.services.diskless).pop_first() {
-            Some(service) => (Hindrance::DiskHangs { service }, Peers::new()),
-            None if matches!(hindrance, Hindrance::Down { .. }) => (hindrance, Peers::new()),
-            None => (hindrance, suspects),
-        }
+    /// Whether tasks keep asking a service for a file. An answer that needs no disk doesn't end this.
+    pub(in crate::run) fn is_watched(&self, service: &str) -> bool {
+        self.services.watched.contains_key(service)
     }
 
     pub(in crate::run) fn is_silent(&self, service: &str) -> bool {

@@ -61,6 +61,8 @@ pub(super) struct Job<D> {
     /// The silent services for which the job may wait, by its latest look.
     awaited: Peers,
     outcome: Outcome,
+    /// The rows that it has reached for its aim, each with the number of finished copies. A new pair is progress.
+    milestones: BTreeSet<(Peers, usize)>,
 }
 
 /// The result of a job, for the report.
@@ -120,6 +122,7 @@ impl<D: Directory> Job<D> {
             has_looked: false,
             awaited: Peers::new(),
             outcome: Outcome::default(),
+            milestones: BTreeSet::new(),
         }
     }
 
@@ -204,12 +207,15 @@ impl<D: Directory> Job<D> {
     /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.
     async fn reach(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
         let (mut retry, mut is_idling, mut cause) = (Retry::lasting(patience), false, None);
-        let mut reached = BTreeSet::from([self.milestone()]);
+        if self.has_looked {
+            retry = retry.after_failure(self.handle());
+        }
+        self.milestones = BTreeSet::from([self.milestone()]);
         loop {
+            let before = self.milestones.len();
             let result = self.step().await;
-            let has_advanced = reached.insert(self.milestone());
+            let has_advanced = self.milestones.len() > before;
             if has_advanced {
-                self.handle().renew_deadline();
                 (retry, is_idling, cause) = (Retry::lasting(patience), false, None);
             }
             let hindrance = match result {
@@ -221,7 +227,13 @@ impl<D: Directory> Job<D> {
                 Ok(end) => return Ok(end),
                 // The deadline has cut this step short, so the one before shows the cause.
                 Err(hindrance) if !self.handle().has_time() => {
-                    return Err(cause.unwrap_or(hindrance));
+                    let is_cut = matches!(
+                        hindrance,
+                        Hindrance::Failed { .. }
+                            | Hindrance::Unanswered { .. }
+                            | Hindrance::Behind { .. }
+                    );
+                    return Err(cause.filter(|_| is_cut).unwrap_or(hindrance));
                 }
                 Err(hindrance) => hindrance,
             };
@@ -238,7 +250,6 @@ impl<D: Directory> Job<D> {
         }
     }
 
-    /// The row, and the number of services that have got a copy. A new value is progress.
     fn milestone(&self) -> (Peers, usize) {
         (self.row(), self.memory.copies.values().filter(|it| **it == Copied::Done).count())
     }
@@ -261,6 +272,9 @@ impl<D: Directory> Job<D> {
             for action in actions {
                 self.count(&action);
                 act(&self.directory, &mut self.memory, action).await?;
+                if self.milestones.insert(self.milestone()) {
+                    self.handle().renew_deadline();
+                }
             }
             match then {
                 Then::Inspect(inspection) => {

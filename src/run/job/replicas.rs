@@ -103,10 +103,11 @@ impl<O: Send + 'static> Replicas<O> {
         self.handle.lock(|exchange, state| {
             for service in request.services() {
                 let status = peers.get(service).map_or(status::REFUSED, |peer| peer.status);
-                if request.action() == "admin/has" || is_silence(status) {
+                if request.action() == "admin/has"
+                    || is_silence(status)
+                    || !state.is_watched(service)
+                {
                     state.heard(service, status, exchange.now);
-                } else {
-                    state.heard_without_disk(service, status, exchange.now);
                 }
             }
         });

@@ -76,11 +76,10 @@ fn diagnose(
     let Some(Outcome::Stuck { reason, .. }) = outcome else { return Vec::new() };
     let row = subject.known().row();
     let mut members = row.clone();
-    if let Operation::Move { from, to } = operation {
-        members.extend(to.iter().chain([from]).cloned());
+    if let Operation::Move { from, .. } = operation {
+        members.insert(from.clone());
     }
-    let has_left = matches!(operation, Operation::Move { from, .. } if !row.contains(from));
-    let dropped = members.difference(&row).filter(|_| has_left).cloned().collect();
+    let dropped = &members - &row;
     let restart;
     (*reason, restart) =
         subject.handle.with(|state| state.diagnose(reason.clone(), &members, &dropped));

@@ -1,0 +1,55 @@
+//! Finds the cause behind the last failure of a database, from all that the run has heard.
+
+use super::state::State;
+use crate::plan::{Peers, has_quorum};
+use crate::run::report::Hindrance;
+
+impl<O> State<O> {
+    /// Returns the cause behind a hindrance, and the services to start or restart. `members` are the
+    /// services of the database before and after its change. `dropped` are those that have left it.
+    pub(in crate::run) fn diagnose(
+        &self,
+        hindrance: Hindrance,
+        members: &Peers,
+        dropped: &Peers,
+    ) -> (Hindrance, Peers) {
+        let (silent, hanging) = (members & &self.silent(), &self.services.hanging);
+        let hindrance = self
+            .culprit(&hindrance, members)
+            .map_or(hindrance, |service| Hindrance::Down { service });
+        let suspects = match &hindrance {
+            Hindrance::Down { service } => Peers::from([service.clone()]),
+            Hindrance::NoQuorum | Hindrance::NoFile => silent,
+            // A service deletes its orphan node when it joins the election, which a dropped one can't.
+            Hindrance::NoMaster => [members & hanging, dropped - &silent, members - &silent]
+                .into_iter()
+                .find(|it| !it.is_empty())
+                .unwrap_or_default(),
+            _ => Peers::new(),
+        };
+        match (&(&suspects & hanging) & &self.services.diskless).pop_first() {
+            Some(service) => (Hindrance::DiskHangs { service }, Peers::new()),
+            None if matches!(hindrance, Hindrance::Down { .. }) => (hindrance, Peers::new()),
+            None => (hindrance, suspects),
+        }
+    }
+
+    /// The silent service that explains a failure. A run works around those that are down from its
+    /// start, as long as the others are a majority.
+    fn culprit(&self, hindrance: &Hindrance, members: &Peers) -> Option<String> {
+        let is_blocked = !has_quorum(members, |service| !self.is_silent(service));
+        (members & &self.silent()).into_iter().find(|service| {
+            let (is_new, hangs) =
+                (!self.services.dead.contains(service), self.services.hanging.contains(service));
+            match hindrance {
+                Hindrance::Failed { message } => {
+                    is_blocked || is_new && (hangs || message.contains(service))
+                }
+                Hindrance::SlowCopy { .. } | Hindrance::Unanswered { .. } => is_new,
+                Hindrance::NoMaster => (is_new || is_blocked) && !hangs,
+                Hindrance::Behind { .. } => is_blocked,
+                _ => false,
+            }
+        })
+    }
+}
