@@ -6,6 +6,7 @@
 
 mod audit;
 mod containers;
+mod defect;
 mod deletions;
 mod draining;
 mod every_fault;
@@ -13,9 +14,11 @@ mod examples;
 mod finishing;
 mod indexes;
 mod judge;
+mod lasting;
 mod misuse;
 mod operator;
 mod player;
+mod progress;
 mod rare;
 mod schedule;
 mod stage;

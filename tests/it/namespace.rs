@@ -13,6 +13,7 @@
 //! | `directory` | links, and what services and proxies remember of the mapping |
 //! | `containers`, `deletion` | the routes of a namespace whose databases are containers, their indexes, and their deletion |
 //! | `freeze` | services and proxies that hang, and the requests that wait for them |
+//! | `defects` | faults of disks and proxies that last until an operator removes them |
 //! | `history` | what is recorded for a judge |
 //! | `clients` | reads and writes of clients |
 //! | `message`, `proxy`, `properties` | requests and replies, and the routes |
@@ -33,6 +34,7 @@ macro_rules! note {
 mod clients;
 mod containers;
 mod database;
+mod defects;
 mod deletion;
 mod directory;
 mod election;
@@ -57,6 +59,7 @@ use meta0::{Base, Digits, PrefixMapping};
 
 pub(crate) use self::containers::{RDIRS, Rdir, container_name, container_url};
 pub(crate) use self::database::File;
+pub(crate) use self::defects::FOREVER;
 pub(crate) use self::deletion::{Deletion, Sequel};
 pub(crate) use self::freeze::CALLER_TIMEOUT;
 pub(crate) use self::history::{Destruction, Event, Fact, Flaw, Fork, ForkKind, Means};
@@ -67,6 +70,7 @@ pub(crate) use self::settings::{Dice, Faults, Release, Settings};
 pub(crate) use self::writes::Writes;
 
 use self::database::Database;
+use self::defects::Defects;
 use self::directory::Link;
 use self::freeze::{Held, Sleeper};
 use self::meta0s::Meta0s;
@@ -120,6 +124,7 @@ pub(crate) struct Namespace {
     /// Whether the next copy arrives after the time-out of the proxy.
     pub(crate) delays_a_copy: bool,
     pub(crate) rdirs: Vec<Rdir>,
+    pub(crate) defects: Defects,
     digits: Digits,
     hosts: Vec<Host>,
     /// The services that are neither stopped nor frozen.
@@ -161,6 +166,7 @@ impl Namespace {
             events: Vec::new(),
             trace: None,
             rdirs: Vec::new(),
+            defects: Defects::default(),
             digits: mapping.digits(),
             hosts: Vec::new(),
             delays_a_link: false,
@@ -203,6 +209,7 @@ impl Namespace {
             return;
         }
         note!(self, "{address} stops");
+        self.defects.orphaned.remove(service);
         self.up.remove(service);
         self.absent.insert(service);
         self.hosts[service].known_at = self.now + self.dice.seconds_up_to(self.settings.faults.lag);
@@ -352,8 +359,9 @@ impl Namespace {
         self.databases[base.index()].master
     }
 
-    /// A service stops, and starts at once.
+    /// A service stops, and starts at once. A frozen one thaws first.
     pub(crate) fn restart(&mut self, service: Id) {
+        self.thaw(Sleeper::Service(service));
         let address = self.address(service).to_owned();
         self.stop(&address);
         self.start(&address);

@@ -160,6 +160,11 @@ pub(super) fn finished(
     Ok(())
 }
 
+/// After status 0, no property of a run is left, except the names of kept copies.
+pub(super) fn leaves_nothing(namespace: &Namespace, base: Base) -> Verdict<()> {
+    namespace.leftovers(base).first().map_or(Ok(()), |key| fail("a property of a run is left", key))
+}
+
 /// A base has one master, and takes writes through each proxy.
 fn works(namespace: &mut Namespace, base: Base, peers: Set) -> Verdict<()> {
     let kind = if namespace.settings.has_containers { "meta2" } else { "meta1" };

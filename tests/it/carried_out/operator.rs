@@ -38,6 +38,7 @@ impl<'a> Operator<'a> {
     /// Plays the schedule. A loss is reported before a request that only broke its condition.
     pub(super) fn play(&mut self) -> Verdict<()> {
         let verdict = match self.schedule.drain {
+            _ if self.schedule.is_lasting => self.play_lasting(),
             Some(drain) => self.play_drain(drain),
             None => self.play_plans(),
         };
@@ -115,7 +116,7 @@ impl<'a> Operator<'a> {
         self.player.calm_down(Faults { races: self.schedule.faults.races, ..Faults::default() })
     }
 
-    fn run(&mut self, options: &RunOptions, leg: &Leg) -> Verdict<Option<Outcome>> {
+    pub(super) fn run(&mut self, options: &RunOptions, leg: &Leg) -> Verdict<Option<Outcome>> {
         let Stage { namespace, plan, .. } = &self.player.stage;
         let mut options = options.clone();
         if let Some(seconds) = self.schedule.patience {
@@ -132,7 +133,8 @@ impl<'a> Operator<'a> {
 
     pub(super) fn options(&self, is_back: bool) -> RunOptions {
         let Schedule { jobs, batch, allows_changed, .. } = *self.schedule;
-        let options = RunOptions::new("NS").proxies(PROXIES).jobs(jobs).batch(batch);
+        let proxies = if self.schedule.has_unnamed_proxy { 1 } else { PROXIES };
+        let options = RunOptions::new("NS").proxies(proxies).jobs(jobs).batch(batch);
         let mark = RunMark::new("plan", "here", self.player.stage.namespace.now().as_secs());
         let options = options.back(is_back).allow_changed(allows_changed);
         let options =

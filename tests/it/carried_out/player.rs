@@ -1,12 +1,13 @@
 //! Runs the procedure on a namespace in virtual time, with clients and incidents.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use meta0::{
     Answer, Base, Call, Next, PrefixMapping, Preview, Run, RunError, RunOptions, RunReport,
 };
 
+use super::defect::Defect;
 use super::judge::{Verdict, fail};
 use super::schedule::Incident;
 use super::stage::{Stage, short_link, short_list};
@@ -38,6 +39,13 @@ pub(super) struct Player {
     pub(super) preview: Option<Preview>,
     /// The route of each request of the last run.
     pub(super) routes: Vec<String>,
+    /// The lasting faults that have begun, until the operator removes them.
+    pub(super) defects: Vec<Defect>,
+    /// How often the last run has sent each copy and each link, by path and body.
+    pub(super) changes: BTreeMap<[String; 2], u32>,
+    /// The longest time in which the last run sent no new copy or link, and the start of the latest.
+    pub(super) longest_lull: Duration,
+    lull_start: Duration,
     /// The services that incidents have stopped or frozen, in this order.
     down: VecDeque<Id>,
     /// The number of times that a master restarts during the next copy.
@@ -110,6 +118,10 @@ impl Player {
             sent: None,
             preview: None,
             routes: Vec::new(),
+            defects: Vec::new(),
+            changes: BTreeMap::new(),
+            longest_lull: Duration::ZERO,
+            lull_start: Duration::ZERO,
             down: VecDeque::new(),
             restarts: 0,
             watch: Watch::default(),
@@ -152,9 +164,15 @@ impl Player {
             is_killed: false,
         };
         self.routes.clear();
+        self.changes.clear();
+        (self.longest_lull, self.lull_start) = (Duration::ZERO, start);
         self.watch.see_start(&self.stage);
         for _ in 0..TURNS * self.stage.subjects.len().max(1) {
             let now = self.stage.namespace.now();
+            self.longest_lull = self.longest_lull.max(now.saturating_sub(self.lull_start));
+            if self.longest_lull > Duration::from_hours(1) {
+                break;
+            }
             match attempt.run.next(now.saturating_sub(start)) {
                 Next::Send(call) => {
                     let until = now + self.dice.time_up_to(LATENCY);
@@ -281,6 +299,10 @@ impl Player {
             Incident::Down(place) => self.stop(place, None),
             Incident::Freeze(place, seconds) => self.stop(place, Some(time(seconds))),
             Incident::Up => self.start_all(),
+            Incident::Defect(defect) => {
+                defect.begin(&mut self.stage);
+                self.defects.push(defect);
+            }
             Incident::Stall(seconds) => self.pass(time(seconds))?,
             Incident::FreezeProxy(seconds) => namespace.freeze_proxy(proxy, time(seconds)),
             Incident::FreezeMeta0(service) => namespace.freeze_meta0(service),
@@ -321,6 +343,13 @@ impl Player {
         let request = Request { proxy, method: call.method(), path, body };
         if let Some(sent) = &mut self.sent {
             sent.push([request.method, request.path, body].map(str::to_owned));
+        }
+        if ["admin/copy", "admin/meta0_force", "reference/force"].contains(&request.route()) {
+            let count = self.changes.entry([path, body].map(str::to_owned)).or_default();
+            *count += 1;
+            if *count == 1 {
+                self.lull_start = self.stage.namespace.now();
+            }
         }
         let reply = self.stage.namespace.send(request);
         if let Some(base) =

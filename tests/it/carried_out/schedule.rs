@@ -8,6 +8,7 @@ use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::defect::Defect;
 use crate::namespace::{Faults, Release};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -44,6 +45,10 @@ pub(super) struct Schedule {
     pub(super) sequel: Option<Sequel>,
     /// If it is set, the databases are containers, and this takes the place of the plan.
     pub(super) drain: Option<Drain>,
+    /// Whether the operator names only the first proxy. Clients use both.
+    pub(super) has_unnamed_proxy: bool,
+    /// Whether the faults of the first leg last until a report names them.
+    pub(super) is_lasting: bool,
 }
 
 /// A move of all containers off a service. Services are given by their number.
@@ -176,6 +181,8 @@ pub(super) enum Incident {
     /// The run is asked to stop at a clean point.
     Stop,
     Kill,
+    /// A fault begins that lasts.
+    Defect(Defect),
 }
 
 impl Schedule {

@@ -27,6 +27,8 @@ pub(crate) struct File {
     /// For each [flaw](super::Flaw), the acknowledged writes that it lacks because of it. No request
     /// shows them.
     pub(crate) missed: [Writes; 3],
+    /// Whether a page is zeroed. Only a copy checks this.
+    pub(crate) is_damaged: bool,
 }
 
 impl File {
@@ -39,6 +41,7 @@ impl File {
         keys: Vec::new(),
         branch: 0,
         missed: [Writes::NONE; 3],
+        is_damaged: false,
     };
 
     /// Whether a table has a higher version in the other file. This can hold both ways.

@@ -70,7 +70,9 @@ impl Namespace {
         };
         let database = &mut self.databases[base];
         database.member(service).exists = true;
-        database.delete_orphan(service);
+        if !self.defects.orphaned.has(service) {
+            database.delete_orphan(service);
+        }
         if peers.len() == 1 {
             return Some(peers);
         }

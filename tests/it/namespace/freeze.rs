@@ -142,6 +142,7 @@ impl Namespace {
         note!(self, "{sleeper:?} thaws");
         if let Sleeper::Service(service) = sleeper {
             self.up.insert(service);
+            self.defects.hung.remove(service);
             let host = &mut self.hosts[service];
             (host.known_at, host.reloads_at) = (self.now, host.reloads_at.max(self.now));
         }

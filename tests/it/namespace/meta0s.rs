@@ -30,7 +30,7 @@ pub(super) struct Meta0s {
     /// While `meta0_list` is replayed, the number of links that it shows.
     replayed: Option<usize>,
     /// The system properties. They are replicated as any write.
-    properties: BTreeMap<String, String>,
+    pub(super) properties: BTreeMap<String, String>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]

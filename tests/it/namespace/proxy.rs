@@ -86,6 +86,9 @@ impl Namespace {
     }
 
     fn route(&mut self, request: Request<'_>) -> Reply {
+        if let Some(reply) = self.lose_request(request) {
+            return reply;
+        }
         if self.settings.has_containers
             && let Some(reply) = self.container_route(request)
         {
@@ -150,7 +153,7 @@ impl Namespace {
             return reply;
         }
         let service = self.id(&address);
-        if self.sleeps(Sleeper::Service(service)) {
+        if self.sleeps(Sleeper::Service(service)) && !self.needs_no_disk(service, request) {
             return Reply::error(504, 7, "Timeout").after(Duration::from_secs(5));
         }
         if let Err(Said(status, message, _)) = self.connect(service, request) {
@@ -176,7 +179,7 @@ impl Namespace {
             Err(Said::status(2, "[errno=111] Connection refused"))
         } else if !self.seems_up(service) && !bypasses {
             Err(Said::status(8, "Request avoided, service probably down"))
-        } else if is_frozen {
+        } else if is_frozen && !self.needs_no_disk(service, request) {
             let timeout = self.settings.copy_timeout * if bypasses { 2 } else { 1 };
             self.hold(Sleeper::Service(service), request, timeout);
             // After its own deadline, the proxy names no service and asks no other.
@@ -279,7 +282,12 @@ impl Namespace {
             let Said(status, message, body) = said.unwrap_or_else(|said| said);
             match status {
                 431 => self.decache(request.proxy, *base, Prefix::First),
-                500 | 503 => takes = self.settings.election_timeout,
+                // Each service waits for the election, until the proxy gives up.
+                500 => {
+                    takes = takes.min(2 * self.settings.election_timeout)
+                        + self.settings.election_timeout
+                }
+                503 => takes = self.settings.election_timeout,
                 _ => {}
             }
             let (before, address) =

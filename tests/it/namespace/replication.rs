@@ -151,7 +151,7 @@ impl Namespace {
 
     /// Replaces the file of a slave by that of its master. This can fail.
     pub(super) fn overwrite(&mut self, base: usize, master: Id, slave: Id) {
-        if self.dice.chance(self.settings.faults.failed_fetches) {
+        if self.dice.chance(self.settings.faults.failed_fetches) || self.defects.full.has(slave) {
             note!(
                 self,
                 "  {} fails to get the file of {}",
@@ -179,6 +179,9 @@ impl Namespace {
         let file = self.databases[base].file(from).cloned();
         if file.is_none() {
             return Reply::error(404, 431, "sqlite3_open error");
+        }
+        if let Some(refusal) = self.refuse_copy(base, from, to) {
+            return refusal;
         }
         self.record(base, Fact::Copy { at: self.now });
         let work = Work::Transfer(Transfer { base, from, to, file });

@@ -1,0 +1,101 @@
+//! Faults of disks and proxies that last until an operator removes them.
+
+use std::time::Duration;
+
+use meta0::Base;
+
+use super::Namespace;
+use super::database::Orphan;
+use super::message::{Reply, Request};
+use super::set::{Id, Set};
+
+/// Longer than any schedule.
+pub(crate) const FOREVER: Duration = Duration::from_hours(1000);
+
+/// The time after which a caller gives up a flush.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(8);
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Defects {
+    /// The services whose volumes have no room for a file.
+    pub(crate) full: Set,
+    /// A proxy that serves clients, and gets no flush.
+    pub(crate) unflushed: Option<usize>,
+    /// A service that gets no request to leave an election, and the time at which this ends.
+    pub(crate) deaf: Option<(Id, Duration)>,
+    /// The frozen services that still answer the requests which need no disk.
+    pub(super) hung: Set,
+    /// The services whose orphan nodes only a restart deletes.
+    pub(super) orphaned: Set,
+}
+
+impl Namespace {
+    /// The disk of a service hangs. The conscience doesn't notice.
+    pub(crate) fn hang_disk(&mut self, service: Id) {
+        if self.up.has(service) {
+            self.freeze(service, FOREVER);
+            self.hosts[service].known_at = FOREVER;
+            self.defects.hung.insert(service);
+        }
+    }
+
+    /// A page of a file is zeroed. Its versions and its peers stay readable.
+    pub(crate) fn damage_file(&mut self, base: Base, service: Id) {
+        if let Some(file) = &mut self.databases[base.index()].replica(service).file {
+            file.is_damaged = true;
+        }
+    }
+
+    /// A service leaves a node behind the present members of an election.
+    pub(crate) fn add_orphan(&mut self, base: Base, service: Id) {
+        let database = &mut self.databases[base.index()];
+        database.orphan = Some(Orphan { service, ahead: database.queue.iter().copied().collect() });
+        self.defects.orphaned.insert(service);
+    }
+
+    /// Whether a frozen service answers a request all the same.
+    pub(super) fn needs_no_disk(&self, service: Id, request: Request<'_>) -> bool {
+        self.defects.hung.has(service)
+            && ["forward/info", "forward/version", "admin/debug", "admin/leave"]
+                .contains(&request.route())
+    }
+
+    /// The reply to a request that a defect keeps from its proxy.
+    pub(super) fn lose_request(&self, request: Request<'_>) -> Option<Reply> {
+        let Defects { unflushed, deaf, .. } = self.defects;
+        let lost = Reply::new(Reply::NO_ANSWER, String::new());
+        if unflushed == Some(request.proxy) && request.route().starts_with("cache/flush") {
+            return Some(lost.after(FLUSH_TIMEOUT));
+        }
+        let (service, _) =
+            deaf.filter(|(_, end)| self.now < *end && request.route() == "admin/leave")?;
+        request.parameter("service_id")?.contains(self.address(service)).then_some(lost)
+    }
+
+    /// The sender checks its file, and sets a damaged one aside. Only then does the receiver write.
+    pub(super) fn refuse_copy(&mut self, base: usize, from: Id, to: Id) -> Option<Reply> {
+        if self.databases[base].file(from)?.is_damaged {
+            self.databases[base].take_file(from);
+            self.leave(base, from);
+            self.settle(base);
+            return Some(Reply::error(503, 511, "invalid or corrupt database file: (11)"));
+        }
+        self.defects.full.has(to).then(|| Reply::error(500, 500, "Handler error"))
+    }
+
+    /// A proxy restarts with an empty cache.
+    pub(crate) fn restart_proxy(&mut self, proxy: usize) {
+        self.defects.unflushed.take_if(|it| *it == proxy);
+        self.flushes[proxy] += 1;
+    }
+
+    /// The keys that runs have left for a database: in its files, its reference, or meta0.
+    pub(crate) fn leftovers(&self, base: Base) -> Vec<&String> {
+        let database = &self.databases[base.index()];
+        let files = database.files().filter(|(service, _)| (database.row & self.up).has(*service));
+        let keys = files.flat_map(|(_, file)| &file.keys).map(|(key, value)| (key, value));
+        let all = keys.chain(&database.reference.properties).chain(&self.meta0s.properties);
+        let is_ours = |key: &str| key.contains("meta0.") && !key.contains("meta0.kept");
+        all.filter(|(key, value)| is_ours(key) && !value.is_empty()).map(|(key, _)| key).collect()
+    }
+}
