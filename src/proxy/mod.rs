@@ -39,7 +39,7 @@ pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 /// properties `meta2.*` with the container.
 pub(crate) const MARK_PREFIX: &str = "meta2.meta0.";
 
-/// The rest of a key after [`MARK_PREFIX`], or after the prefix of release 0.3.
+/// The rest of a key after [`MARK_PREFIX`], or after the prefix of release 0.2.
 pub(crate) fn mark_in(key: &str) -> Option<&str> {
     key.strip_prefix(MARK_PREFIX).or_else(|| key.strip_prefix("meta0."))
 }

@@ -132,6 +132,10 @@ impl Move<'_, '_> {
         let job = Job::new(self.subject.directory(), course.clone(), Kind::Move, 1, 0);
         let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies);
+        if let Some(reason) = result.hindrance.take_if(|_| !self.subject.handle.has_time()) {
+            // The claim stays, as after a kill.
+            return Err(Outcome::Stuck { reason, half_changed: true });
+        }
         let deletion = Deletion { handle: self.subject.handle, id: self.subject.id };
         if !result.is_settled {
             match deletion.conclude(&claim.peers).await {

@@ -24,11 +24,13 @@ const IN_COMMAND: usize = 50;
 struct Group {
     count: usize,
     first: Vec<String>,
+    restart: BTreeSet<String>,
 }
 
 impl Group {
     fn add(&mut self, handled: &Handled) {
         self.count += 1;
+        self.restart.extend(handled.restart.iter().cloned());
         // A command would read such a name as an option.
         let name = handled.name.as_ref().filter(|name| !name.starts_with('-'));
         self.first
@@ -196,7 +198,7 @@ impl Groups {
                 );
             }
             Outcome::Stuck { reason, .. } => {
-                return stuck_hint(Stuck::Containers, reason, &BTreeSet::new());
+                return stuck_hint(Stuck::Containers, reason, &group.restart);
             }
             _ => "repeat the command",
         };
