@@ -10,7 +10,7 @@ use meta0::meta2::{
 use meta0::{Answer, Call, Hindrance, Next, Preview, RunReport};
 
 use super::judge::{self, Verdict, Way, fail};
-use super::operator::{CALM, Operator, REPEATS};
+use super::operator::{CALM, COMMANDS, Operator};
 use super::player::Procedure;
 use super::schedule::{Drain, Incident, Leg, Scope, State};
 use super::stage::{ADDRESSES, Stage, Subject};
@@ -125,6 +125,13 @@ impl Operator<'_> {
             _ => vec![mover(if leg.is_back { drain.other } else { drain.from })],
         });
         let is_killed = self.player.drive(&mut runs, &leg.incidents)?.is_none();
+        // A list names each container twice.
+        self.judge_time(2 * self.player.stage.subjects.len() + 1, leg)?;
+        for it in &runs.handled {
+            if let Outcome::Stuck { reason, .. } = &it.outcome {
+                self.judge_cause(reason)?;
+            }
+        }
         self.player.note(|| format!("{:?}", runs.handled));
         self.routes = std::mem::take(&mut self.player.routes);
         self.player.pass(Duration::from_secs(leg.pause.into()))?;
@@ -157,13 +164,17 @@ impl Operator<'_> {
         if runs.handled.iter().any(is_single) {
             self.stop_clients(true);
         }
-        self.restart_jamming();
+        for it in &runs.handled {
+            if let Outcome::Stuck { reason, .. } = &it.outcome {
+                self.restart_named(reason, &it.restart);
+            }
+        }
         Ok((report, runs.handled))
     }
 
     /// The containers with a quorum leave a service that stays dead.
     fn drain_dead(&mut self, drain: Drain) -> Verdict<()> {
-        for _ in 0..REPEATS {
+        for _ in 0..COMMANDS {
             if self.calm_move(Drain { has_receiver: false, ..drain }, drain.from)?.0.is_complete() {
                 break;
             }
@@ -178,7 +189,7 @@ impl Operator<'_> {
     /// Repeats the moves from some services until all are complete.
     fn finish_drains(&mut self, mut drain: Drain, services: &[Id]) -> Verdict<()> {
         let mut problems = Vec::new();
-        for _ in 0..REPEATS {
+        for _ in 0..COMMANDS {
             let mut is_complete = true;
             for &from in services {
                 let (report, left) = self.calm_move(drain, from)?;

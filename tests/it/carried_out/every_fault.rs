@@ -136,7 +136,15 @@ fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Pl
 
 #[track_caller]
 fn assert_all_hold(levels: &[Faults]) {
-    let starts = [Release::Master, Release::V6].into_iter().flat_map(kinds).collect_vec();
+    assert_hold(&starts().collect_vec(), levels);
+}
+
+fn starts() -> impl Iterator<Item = Schedule> {
+    [Release::Master, Release::V6].into_iter().flat_map(kinds)
+}
+
+#[track_caller]
+fn assert_hold(starts: &[Schedule], levels: &[Faults]) {
     let tally = Tally::of_parts(starts.len(), |part, play| extend(&starts[part], levels, play));
     tally.print();
     tally.assert_within(|excuse| match excuse {
@@ -169,4 +177,10 @@ fn no_pair_of_faults_loses_a_write() {
 #[ignore = "takes many minutes"]
 fn no_triple_of_the_main_faults_at_changes_loses_a_write() {
     assert_all_hold(&[main_faults, main_faults, main_faults]);
+}
+
+#[test]
+#[ignore = "takes hours"]
+fn no_pair_of_faults_loses_a_write_of_a_single_replica() {
+    assert_hold(&starts().filter(|it| it.replicas == 1).collect_vec(), &[all_faults, all_faults]);
 }

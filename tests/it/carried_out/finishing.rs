@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use meta0::{Hindrance, Run, RunError, RunMark};
+use meta0::{Hindrance, Retention, Run, RunError, RunMark};
 
+use super::defect::Defect;
 use super::examples::{complete, mapping, moving, options, player, run};
 use super::player::Player;
 use super::schedule::Incident;
@@ -104,6 +105,34 @@ fn a_change_is_counted_only_when_the_replicas_have_it() {
     let report = player.play(&options(), &incidents).unwrap().unwrap().unwrap();
     assert!(!player.stage.namespace.row(player.stage.subjects[0].base).has(0));
     assert_eq!((report.done, report.left), (0, 1), "{report:?}");
+}
+
+#[test]
+fn a_single_replica_with_a_damaged_file_is_named_and_not_moved_as_empty() {
+    let before = mapping(1, "A: a");
+    let mut player =
+        player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
+    let base = player.stage.subjects[0].base;
+    player.stage.namespace.damage_file(base, 0);
+    let report = run(&mut player, &options()).unwrap();
+    assert_eq!(report.stuck[0].reason, Hindrance::Damaged { service: "a:1".into() });
+    assert!(player.stage.namespace.row(base).has(0));
+}
+
+#[test]
+fn an_old_copy_outlasts_a_single_replica_that_was_created_anew() {
+    let before = mapping(1, "A: a");
+    let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
+    let mut player = fresh();
+    run(&mut player, &options()).unwrap();
+    let check = player.routes.iter().rposition(|route| route == "admin/copy").unwrap();
+    let (mut player, damage) = (fresh(), Incident::Defect(Defect::ZeroedPages(3)));
+    let report = player.play(&options(), &[(check, damage)]).unwrap().unwrap().unwrap();
+    assert_eq!(report.stuck[0].reason, Hindrance::Damaged { service: "d:1".into() });
+    let base = report.stuck[0].base;
+    player.stage.namespace.read(0, base).unwrap();
+    assert_eq!(run(&mut player, &options()).unwrap().old_copies[0].reason, Retention::Kept);
+    assert_eq!(player.stage.namespace.file(base, 0).unwrap().writes.len(), 1);
 }
 
 /// The mark that the namespace shows.

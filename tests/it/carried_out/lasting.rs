@@ -8,25 +8,24 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use meta0::meta2::{Container, Maintenance, Operation};
+use meta0::{Hindrance, Retention};
 use serde_json::{Value, json};
 
 use super::defect::Defect;
 use super::draining::Runs;
 use super::judge::{self, Verdict, Way, fail};
-use super::operator::{CALM, Operator};
+use super::operator::{CALM, COMMANDS, Operator};
 use super::schedule::{Incident, Leg, Scope};
 use super::stage::{ADDRESSES, Stage, Subject};
 use crate::namespace::{CALLER_TIMEOUT, Release};
-
-/// The number of commands that may be needed once the faults are over.
-pub(super) const COMMANDS: usize = 3;
 
 /// What a command has printed.
 struct Told {
     /// Each has a `reason`.
     problems: Vec<Value>,
-    /// Whether its status is 0, and it names no old copy.
-    is_done: bool,
+    is_complete: bool,
+    /// Whether it asks for a repeat when all services are up: for old copies, or for unseen bases.
+    wants_repeat: bool,
 }
 
 impl Operator<'_> {
@@ -39,20 +38,24 @@ impl Operator<'_> {
         let again = Leg { scope: first.scope, ..Leg::default() };
         let mut told = self.command(first)?;
         self.routes = std::mem::take(&mut self.player.routes);
+        let mut wants_repeat = told.wants_repeat;
         // Each turn removes a fault, so this ends.
         while self.remove_named(&told)? && !self.player.defects.is_empty() {
             told = self.command(&again)?;
+            wants_repeat |= told.wants_repeat;
         }
         for defect in std::mem::take(&mut self.player.defects) {
             defect.end(&mut self.player.stage);
         }
+        let mut is_done = told.is_complete && !wants_repeat;
         for _ in 0..COMMANDS {
-            if !told.is_done {
-                told = self.command(&again)?;
+            if !is_done {
+                let told = self.command(&again)?;
                 self.remove_named(&told)?;
+                is_done = told.is_complete && !told.wants_repeat;
             }
         }
-        if !told.is_done {
+        if !is_done {
             return fail("three commands don't end in health", "");
         }
         self.judge_health(first)
@@ -83,13 +86,34 @@ impl Operator<'_> {
 
     /// Fails if the last run got nowhere for longer than the manual allows for this number of
     /// databases, one after the other.
-    pub(super) fn judge_time(&self, databases: usize, stalls: Duration) -> Verdict<()> {
+    pub(super) fn judge_time(&self, databases: usize, leg: &Leg) -> Verdict<()> {
+        let stalls = leg
+            .incidents
+            .iter()
+            .map(|(_, it)| if let Incident::Stall(seconds) = *it { u64::from(seconds) } else { 0 });
         let each = self.patience() + Duration::from_mins(4) + CALLER_TIMEOUT;
         let lull = self.player.longest_lull;
-        if lull > each * u32::try_from(databases).unwrap() + stalls {
+        if lull > each * u32::try_from(databases).unwrap() + Duration::from_secs(stalls.sum()) {
             return fail("a run takes longer than the manual says", format!("{lull:?}"));
         }
         Ok(())
+    }
+
+    /// Fails if the last run blames a service that was never away, or a disk, in a schedule whose disks
+    /// have no faults.
+    pub(super) fn judge_cause(&mut self, reason: &Hindrance) -> Verdict<()> {
+        let namespace = &mut self.player.stage.namespace;
+        let is_true = match reason {
+            // The services of the directory have names of their own.
+            Hindrance::Down { service } => {
+                service.starts_with('m') || namespace.was_absent(service)
+            }
+            Hindrance::Refused { .. } | Hindrance::Damaged { .. } | Hindrance::DiskHangs { .. } => {
+                false
+            }
+            _ => true,
+        };
+        if is_true { Ok(()) } else { fail("a report names no fault that was injected", reason) }
     }
 
     fn command(&mut self, leg: &Leg) -> Verdict<Told> {
@@ -101,7 +125,7 @@ impl Operator<'_> {
         } else {
             (self.run(&self.options(false), leg)?, Vec::new())
         };
-        self.judge_time(1, Duration::ZERO)?;
+        self.judge_time(1, leg)?;
         if let Some((request, _)) = self.player.changes.iter().find(|(_, count)| **count > 3) {
             return fail("a run keeps sending the same request", request.join(" "));
         }
@@ -114,13 +138,14 @@ impl Operator<'_> {
                 .chain(handled.iter().filter(|it| it.is_problem()).map(|it| json!(it)))
                 .chain(report.unflushed.iter().map(|_| json!({"reason": {"kind": "unflushed"}})))
                 .chain(report.failure.iter().map(|it| json!({"reason": it})));
-        let has_copies =
-            !report.old_copies.is_empty() || handled.iter().any(|it| !it.old_copies.is_empty());
+        let has_copies = report.old_copies.iter().any(|it| it.reason != Retention::Kept)
+            || handled.iter().any(|it| !it.old_copies.is_empty());
         let has_unseen =
             self.player.preview.iter().flat_map(|it| &it.audit).any(|it| !it.unseen.is_empty());
         Ok(Told {
             problems: problems.collect(),
-            is_done: report.is_complete() && !has_copies && !has_unseen,
+            is_complete: report.is_complete(),
+            wants_repeat: has_copies || has_unseen,
         })
     }
 

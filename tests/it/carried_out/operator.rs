@@ -1,10 +1,10 @@
 //! The operator of a schedule starts its runs, follows the hints of the program, and starts the
-//! services that are down.
+//! services that are down. Of the bases, it knows only what the reports say.
 
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::{Run, RunMark, RunOptions, RunReport};
+use meta0::{Hindrance, Run, RunMark, RunOptions, RunReport};
 
 use super::judge::{self, Breach, Verdict, Way, fail, kind_of};
 use super::player::{Outcome, Player};
@@ -15,8 +15,8 @@ use crate::namespace::{Faults, PROXIES, Set};
 /// Long enough for copies and links to end, and for all services to load their prefixes.
 pub(super) const CALM: Duration = Duration::from_secs(62);
 
-/// The number of times that the operator repeats a command.
-pub(super) const REPEATS: usize = 5;
+/// The number of commands that may be needed once the faults are over.
+pub(super) const COMMANDS: usize = 3;
 
 pub(super) struct Operator<'a> {
     pub(super) player: Player,
@@ -105,6 +105,11 @@ impl<'a> Operator<'a> {
             self.player.watch.may_remove_kept |= leg.removes_kept;
             let options = self.options(is_back).remove_kept(leg.removes_kept);
             let outcome = self.run(&options, leg)?;
+            // The checks and the links have a patience of their own, and count as one more database.
+            self.judge_time(self.player.stage.subjects.len() + 1, leg)?;
+            for stuck in outcome.iter().flatten().flat_map(|report| &report.stuck) {
+                self.judge_cause(&stuck.reason)?;
+            }
             self.routes = std::mem::take(&mut self.player.routes);
             if let Some(Ok(report)) = outcome
                 && let Some(options) = self.follow_hints(&options, &report)
@@ -191,12 +196,18 @@ impl<'a> Operator<'a> {
         services.iter().for_each(|service| self.player.stage.namespace.start(ADDRESSES[service]));
     }
 
-    /// Restarts the services that jam an election. Returns whether there were some.
-    pub(super) fn restart_jamming(&mut self) -> bool {
-        let Stage { namespace, subjects, .. } = &mut self.player.stage;
-        let jamming = subjects.iter().fold(Set::EMPTY, |all, it| all | namespace.jamming(it.base));
-        (jamming & namespace.up()).iter().for_each(|service| namespace.restart(service));
-        !jamming.is_empty()
+    /// Restarts the services that the hint for a stuck database names. Returns whether the hint asks
+    /// for a repeat.
+    pub(super) fn restart_named(&mut self, reason: &Hindrance, restart: &[String]) -> bool {
+        let named = match reason {
+            Hindrance::NoMaster => restart,
+            Hindrance::Behind { service } => std::slice::from_ref(service),
+            _ => return matches!(reason, Hindrance::Unanswered { .. }),
+        };
+        let namespace = &mut self.player.stage.namespace;
+        let named = namespace.set(named.iter().map(String::as_str));
+        (named & namespace.up()).iter().for_each(|service| namespace.restart(service));
+        true
     }
 
     /// Undisturbed runs complete the plan, and the result is judged.
@@ -215,6 +226,9 @@ impl<'a> Operator<'a> {
         if report.is_complete() && subjects.iter().any(|it| namespace.is_stale(it.base)) {
             return fail("a meta0 is stale after a complete run", "");
         }
+        if report.is_complete() && report.old_copies.is_empty() {
+            subjects.iter().try_for_each(|it| judge::leaves_nothing(namespace, it.base))?;
+        }
         // Services load missing bases by themselves, and those that a stale meta0 has hidden.
         namespace.pass(CALM);
         let way = Way { ends_back, removes_kept };
@@ -227,18 +241,20 @@ impl<'a> Operator<'a> {
         self.player.pass(Duration::ZERO).map(|()| report)
     }
 
-    /// Repeats the command while its report, or a jammed election, gives a reason. Returns the last
+    /// Repeats the command while its report gives a reason. Returns the last
     /// outcome, and whether that run was to remove kept copies.
     fn repeat(&mut self, is_back: bool) -> Verdict<(Outcome, bool)> {
         let mut options = self.options(is_back);
-        for repeats_left in (0..=REPEATS).rev() {
+        for repeats_left in (0..COMMANDS).rev() {
             self.player.pass(CALM)?;
             self.player.note(|| format!("=== undisturbed run, back: {is_back}"));
             let outcome = self.player.play(&options, &[])?.unwrap();
             let next = outcome.as_ref().ok().and_then(|report| self.follow_hints(&options, report));
-            let is_unanswered =
-                outcome.as_ref().is_ok_and(|report| kinds(report).contains(&"unanswered".into()));
-            if !(self.restart_jamming() || is_unanswered || next.is_some()) || repeats_left == 0 {
+            let mut wants_repeat = next.is_some();
+            for stuck in outcome.iter().flat_map(|report| &report.stuck) {
+                wants_repeat |= self.restart_named(&stuck.reason, &stuck.restart);
+            }
+            if !wants_repeat || repeats_left == 0 {
                 return Ok((outcome, options == options.clone().remove_kept(true)));
             }
             options = next.unwrap_or(options);

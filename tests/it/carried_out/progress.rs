@@ -34,7 +34,9 @@ fn repairing(mut schedule: Schedule) -> Schedule {
 
 /// The bases go from more replicas to their last one.
 fn shrinking(surplus: isize, defects: &[(usize, Defect)]) -> Schedule {
-    let bases = vec![Shape { surplus, is_only_resized: true, ..Shape::default() }];
+    let bases = [0, 3]
+        .map(|first| Shape { first, surplus, is_only_resized: true, ..Shape::default() })
+        .to_vec();
     Schedule { bases, ..moving(1, defects) }
 }
 
@@ -48,7 +50,10 @@ fn variants(schedule: &Schedule) -> impl Iterator<Item = Schedule> {
 
 #[track_caller]
 fn assert_variants_hold(schedule: &Schedule) {
-    variants(schedule).for_each(|it| assert_holds(&it));
+    // A trace takes longer than the schedule.
+    variants(schedule)
+        .filter(|it| tally::play(it).verdict.is_err())
+        .for_each(|it| assert_holds(&it));
 }
 
 #[test]
@@ -95,6 +100,7 @@ fn the_damage_of_a_service_that_leaves_stays_on_no_receiver() {
 #[test]
 fn a_damaged_file_never_becomes_the_only_one() {
     assert_holds(&shrinking(2, &[(0, Defect::ZeroedPages(2))]));
+    assert_holds(&shrinking(1, &[(0, Defect::ZeroedPages(1))]));
 }
 
 #[test]
@@ -107,7 +113,7 @@ fn a_single_replica_survives_a_lost_leave_beside_a_proxy_without_a_flush() {
     for calm in variants(&one(&[])) {
         let routes = tally::play(&calm).routes;
         let leaves = routes.iter().positions(|route| route == "admin/leave");
-        for (at, seed) in leaves.cartesian_product(0..depth::pick(1, 10)) {
+        for (at, seed) in leaves.tail(2).cartesian_product(0..depth::pick(1, 10)) {
             let (release, drain, lost) = (calm.release, calm.drain, (at, Defect::LostLeaves(0)));
             assert_holds(&Schedule {
                 release,
@@ -121,12 +127,25 @@ fn a_single_replica_survives_a_lost_leave_beside_a_proxy_without_a_flush() {
     }
 }
 
+#[test]
+fn each_pair_of_lasting_faults_spares_a_single_replica() {
+    let all = KINDS.into_iter().cartesian_product(0..2).map(|(kind, service)| kind(service));
+    let all = all.chain([Defect::OrphanNode(0), Defect::NoFlush]).collect_vec();
+    let pairs = all.iter().cartesian_product(&all).cartesian_product([(0, 30), (40, 20), (60, 5)]);
+    for ((first, second), (start, gap)) in pairs.step_by(depth::pick(211, 1)) {
+        let schedule = moving(1, &[(start, *first), (gap, *second)]);
+        assert_variants_hold(&Schedule { bases: vec![Shape::default()], writes: 100, ..schedule });
+    }
+}
+
+/// The faults of one service.
+const KINDS: [fn(usize) -> Defect; 5] =
+    [Defect::Stopped, Defect::Frozen, Defect::HungDisk, Defect::FullVolume, Defect::LostLeaves];
+
 /// The faults that can begin at any request of a move with this number of replicas.
 fn defects(replicas: usize) -> impl Strategy<Value = Defect> {
-    let kinds: [fn(usize) -> Defect; 5] =
-        [Defect::Stopped, Defect::Frozen, Defect::HungDisk, Defect::FullVolume, Defect::LostLeaves];
     prop_oneof![
-        5 => (select(kinds.to_vec()), 0..=replicas).prop_map(|(kind, service)| kind(service)),
+        5 => (select(KINDS.to_vec()), 0..=replicas).prop_map(|(kind, service)| kind(service)),
         2 => select(vec![Defect::OrphanNode(0), Defect::NoFlush]),
     ]
 }

@@ -139,6 +139,12 @@ impl Namespace {
         self.runs
     }
 
+    /// Whether a service was unreachable at some time of the latest run.
+    pub(crate) fn was_absent(&mut self, address: &str) -> bool {
+        let service = self.id(address);
+        self.absent.has(service)
+    }
+
     /// Another plan begins. None of its links is the way back of a base that started empty.
     pub(crate) fn begin_plan(&mut self) {
         self.databases.iter_mut().for_each(|database| database.before_empty = Set::EMPTY);
