@@ -25,26 +25,46 @@ impl Preview {
         !self.risks().is_empty()
     }
 
-    /// A line for each risk. Those for data come first.
-    fn risks(&self) -> Vec<String> {
+    /// A sentence for each risk, after the name of its field. The risks for data come first.
+    #[must_use]
+    pub fn risks(&self) -> Vec<(&'static str, String)> {
         // A new field has to be judged here.
         #[rustfmt::skip]
         let Self {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
             foreign, single, stale_meta0, meta0_failure, mark, audit,
         } = self;
+        let way_back = "returning to old copies, without the writes since the empty start. A client's \
+                        request can overwrite these copies";
         let risks = [
-            bases(restored, "restored from a replica that may lack the latest writes"),
-            bases(starting_empty, "dead, and starting empty"),
-            bases(returning, "returning to old copies, without the writes since the empty start"),
-            bases(single, "a single replica, whose move can lose writes"),
-            bases(blocked, "no change is possible with the services that are up"),
-            bases(foreign, "left out, since somebody else made changes there"),
-            services(down, "down"),
-            services(hanging, "hanging, so that writes wait"),
-            services(stale_meta0, "meta0 may serve an old mapping"),
-            meta0_failure.as_ref().map(|it| format!("meta0 could not be compared: {}", Shown(it))),
-            mark.as_ref().map(|it| format!("a run is under way, or was interrupted: {it}")),
+            (
+                "restored",
+                bases(
+                    restored,
+                    "no quorum, and restored from a replica that may lack the latest writes",
+                ),
+            ),
+            ("starting_empty", bases(starting_empty, "dead, and starting empty")),
+            ("returning", bases(returning, way_back)),
+            ("single", bases(single, "a single replica, whose move on OpenIO 4 can lose writes")),
+            ("blocked", bases(blocked, "can't change with the services that are up")),
+            ("foreign", bases(foreign, "left out, since somebody else made changes there")),
+            ("down", services(down, "down")),
+            ("hanging", services(hanging, "hanging, so that writes to their bases wait")),
+            (
+                "stale_meta0",
+                services(stale_meta0, "meta0 is out of date, and the run updates it first"),
+            ),
+            (
+                "meta0_failure",
+                meta0_failure
+                    .as_ref()
+                    .map(|it| format!("meta0 could not be compared: {}", Shown(it))),
+            ),
+            (
+                "mark",
+                mark.as_ref().map(|it| format!("a run is under way, or was interrupted: {it}")),
+            ),
         ];
         let of_audit = audit.iter().flat_map(|audit| {
             [
@@ -54,7 +74,8 @@ impl Preview {
                 bases(&audit.unseen, "not seen on all services"),
             ]
         });
-        of_audit.chain(risks).flatten().collect()
+        let all = of_audit.map(|text| ("audit", text)).chain(risks);
+        all.filter_map(|(field, text)| Some((field, text?))).collect()
     }
 }
 
@@ -67,7 +88,7 @@ impl fmt::Display for Preview {
         if self.done_before > 0 {
             write!(f, "; {} made before", grouped(self.done_before as u64))?;
         }
-        self.risks().iter().try_for_each(|risk| write!(f, "\n{risk}"))
+        self.risks().iter().try_for_each(|(_, risk)| write!(f, "\n{risk}"))
     }
 }
 

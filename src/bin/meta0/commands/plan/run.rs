@@ -25,7 +25,7 @@ use crate::planning::Journal;
 use crate::report::{Report, Verdict};
 use crate::signals::interrupt;
 use crate::terminal::wrap;
-use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural, some_bases};
+use crate::words::{agree, escaped, first_bases, grouped, if_any, plural, some_bases};
 
 const HELP: &str = "\
 Example: look at what it would do, then do it:
@@ -344,53 +344,26 @@ impl Reporter<'_> {
     }
 
     fn risks(&self, preview: &Preview) -> Vec<Note> {
-        let down = agree(preview.down.len(), "service is", "services are");
-        let down = Note::new("down", format!("{down} down: {}", first_names(&preview.down)));
-        let mut notes = Vec::from_iter((!preview.down.is_empty()).then_some(down));
-        if !preview.hanging.is_empty() {
-            let hang = agree(preview.hanging.len(), "service hangs", "services hang");
-            let text = format!(
-                "{hang}, so each write to these bases waits: {}",
-                first_names(&preview.hanging)
-            );
-            let hint = "kill such a service, or make the conscience list it as down";
-            notes.push(Note::with_hint("hanging", text, hint));
-        }
-        let mut add = |about, bases: Option<String>, more: &str| {
-            notes.extend(bases.map(|bases| Note::new(about, bases + more)));
+        let note = |(field, text)| match field {
+            "returning" | "single" if !self.args.clients_stopped => Some(Note::with_hint(
+                LAST_COPIES,
+                text,
+                "these bases change only with --clients-stopped",
+            )),
+            "restored" | "starting_empty" | "returning" | "single" => {
+                Some(Note::new(LAST_COPIES, text))
+            }
+            "hanging" => Some(Note::with_hint(
+                field,
+                text,
+                "kill such a service, or make the conscience list it as down",
+            )),
+            "mark" => {
+                preview.mark.as_ref().filter(|it| !it.is_same_plan(&self.mark)).map(mark_note)
+            }
+            _ => Some(Note::new(field, text)),
         };
-        let bases = some_bases(&preview.restored, "base has no quorum", "bases have no quorum");
-        add(
-            LAST_COPIES,
-            bases,
-            ". Each is restored from a replica that may lack the latest writes",
-        );
-        let (one, several) = ("dead base starts empty", "dead bases start empty");
-        add(LAST_COPIES, some_bases(&preview.starting_empty, one, several), "");
-        let (one, several) = ("base returns to its old copies", "bases return to their old copies");
-        let unless =
-            if self.args.clients_stopped { "" } else { ", but only with --clients-stopped" };
-        let risk = format!(
-            "{unless}. A request of a client during the link can overwrite these copies. Clients \
-             will not see what was written since the empty start"
-        );
-        add(LAST_COPIES, some_bases(&preview.returning, one, several), &risk);
-        let bases =
-            some_bases(&preview.single, "base has a single replica", "bases have a single replica");
-        let risk = if self.args.clients_stopped {
-            ". On OpenIO 4, a write of a client during its move can be lost"
-        } else {
-            ". On OpenIO 4, it is moved only with --clients-stopped: a write during its move can be lost"
-        };
-        add(LAST_COPIES, bases, risk);
-        let bases = some_bases(&preview.blocked, "base can't change", "bases can't change");
-        add("blocked", bases, " with the services that are up");
-        let bases = some_bases(&preview.foreign, "base is left out", "bases are left out");
-        add("foreign", bases, ", since somebody else made changes there");
-        let other = preview.mark.as_ref().filter(|mark| !mark.is_same_plan(&self.mark));
-        notes.extend(other.map(mark_note));
-        let stale = stale_meta0_note(&preview.stale_meta0);
-        notes.extend(stale.map(|it| Note::new(it.about, it.text + ". The run first updates them")));
+        let mut notes: Vec<_> = preview.risks().into_iter().filter_map(note).collect();
         notes.extend(conf_note(self.namespace));
         let no_sites = "the list of services can't be read, so copies are sent from any site";
         notes.extend((!self.has_sites).then(|| Note::new("sites", no_sites)));
