@@ -26,8 +26,8 @@ use super::engine::{GRACE, Handle, Retry};
 use super::report::{Hindrance, Retention};
 use crate::plan::{Course, CoursePoint, Peers};
 
-/// The parts of a change in the progress of a run: before each of its two links, and after them.
-pub(super) const PARTS: usize = 3;
+/// The parts of a change in the progress of a run: its two links, and the work around them.
+pub(super) const PARTS: usize = 5;
 
 /// Where a job brings its database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -270,8 +270,12 @@ impl<D: Directory> Job<D> {
         loop {
             let Step { actions, then } = self.decide(&mut facts, is_joined);
             for action in actions {
+                let is_link = matches!(action, Action::Link(_));
                 self.count(&action);
                 act(&self.directory, &mut self.memory, action).await?;
+                if is_link {
+                    self.report_part();
+                }
                 if self.milestones.insert(self.milestone()) {
                     self.handle().renew_deadline();
                 }
@@ -349,13 +353,18 @@ impl<D: Directory> Job<D> {
         self.outcome.is_half_changed |= is_change;
         self.has_acted |= is_change || matches!(action, Action::Announce(_) | Action::Copy(_));
         if let Action::Link(_) = action {
-            let (is_first, part) = (self.parts == PARTS, usize::from(self.parts > 1));
-            self.parts -= part;
-            self.handle().with(|state| {
-                state.progress.begun += usize::from(is_first);
-                state.progress.parts_done += part;
-            });
+            self.report_part();
         }
+    }
+
+    /// Adds a part to the progress of the run. The last part is reported at the end of the job.
+    fn report_part(&mut self) {
+        let (is_first, part) = (self.parts == PARTS, usize::from(self.parts > 1));
+        self.parts -= part;
+        self.handle().with(|state| {
+            state.progress.begun += usize::from(is_first);
+            state.progress.parts_done += part;
+        });
     }
 
     fn goal(&self, facts: &Facts) -> Goal<'_> {

@@ -6,7 +6,6 @@ use std::fmt;
 use super::preview::{Audit, Preview};
 use super::result::{RunProgress, RunReport};
 use crate::cluster::Base;
-use crate::run::options::LATE_TIME;
 use crate::util::{Shown, first_few, grouped, plural};
 
 /// The number of bases or services that a line names.
@@ -103,15 +102,17 @@ impl fmt::Display for Audit {
 
 impl fmt::Display for RunProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { changes, begun, done, waiting, .. } = *self;
+        let Self { changes, begun, done, wait_seconds, .. } = *self;
         write!(f, "{} of {} done", grouped(done.min(changes) as u64), count(changes, "change"))?;
-        if begun > done {
+        let waits = [
+            (self.waiting, "waiting for late requests"),
+            (self.waiting_for_services, "waiting for a service"),
+            (self.retrying, "retrying after a failure"),
+        ];
+        if let Some((count, reason)) = waits.into_iter().find(|(count, _)| *count > 0) {
+            write!(f, "; {} {reason}, {wait_seconds} s left", grouped(count as u64))?;
+        } else if begun > done {
             write!(f, ", {} more begun", grouped((begun - done) as u64))?;
-        }
-        if waiting > 0 {
-            let (bases, seconds) = (count(waiting, "base"), LATE_TIME.as_secs());
-            let wait = if waiting == 1 { "waits" } else { "wait" };
-            write!(f, "; {bases} {wait} up to {seconds} s for requests that may still arrive")?;
         }
         Ok(())
     }

@@ -59,11 +59,11 @@ fn progress_prints_and_serializes() {
     let mut progress = RunProgress::default();
     (progress.changes, progress.begun, progress.done) = (2_000, 80, 10);
     assert_eq!(progress.to_string(), "10 of 2,000 changes done, 70 more begun");
-    progress.waiting = 1;
-    assert!(progress.to_string().contains("; 1 base waits up to 65 s "));
+    (progress.waiting, progress.wait_seconds) = (1, 42);
+    assert!(progress.to_string().ends_with("; 1 waiting for late requests, 42 s left"));
     assert_eq!(
         serde_json::to_value(progress).unwrap(),
         json!({"changes": 2000, "begun": 80, "done": 10, "parts": 0, "parts_done": 0, "waiting": 1,
-            "waiting_for_services": 0, "retrying": 0, "wait_seconds": 0})
+            "waiting_for_services": 0, "retrying": 0, "wait_seconds": 42})
     );
 }

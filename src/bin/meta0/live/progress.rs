@@ -4,13 +4,12 @@ use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
 use meta0::RunProgress;
+use terminal_size::terminal_size_of;
 
 use crate::output::is_quiet;
 use crate::signals::interrupt;
 
 const BAR: usize = 20;
-
-const CONTAINER: &str = "container";
 
 /// Erases the line of a terminal.
 const ERASE: &str = "\r\x1B[K";
@@ -39,7 +38,8 @@ impl ProgressBar {
         let text =
             line(progress, self.unit, Some(self.start.elapsed()).filter(|_| !self.is_stopping));
         if self.is_terminal {
-            self.write(&format!("[{}] {text}", bar(progress)));
+            let width = terminal_size_of(io::stderr()).map_or(80, |(width, _)| width.0.into());
+            self.write(&fitted(progress, &text, width));
         } else {
             self.write(&format!("{text}\n"));
         }
@@ -50,6 +50,7 @@ impl ProgressBar {
         // The limit applies only after the first change, so that each run makes progress. It doesn't
         // apply after the last one, so that the final checks run.
         let is_late = limit.is_some_and(|limit| self.start.elapsed() >= limit)
+            && progress.parts_done > 0
             && (1..progress.changes).contains(&progress.begun);
         let is_due = !self.is_stopping && (is_late || interrupt().is_some());
         if is_due {
@@ -91,13 +92,24 @@ fn bar(RunProgress { changes, done, parts, parts_done, .. }: RunProgress) -> Str
     "#".repeat(done) + &"+".repeat(begun - done) + &"-".repeat(BAR - begun)
 }
 
+/// The line for a terminal, with the bar if there is room. A line that wraps can't be erased.
+fn fitted(progress: RunProgress, text: &str, width: usize) -> String {
+    let with_bar = format!("[{}] {text}", bar(progress));
+    if with_bar.len() < width {
+        with_bar
+    } else {
+        text.chars().take(width.saturating_sub(1)).collect()
+    }
+}
+
 /// The progress in words. If `elapsed` is given, the remaining time is estimated too.
 fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String {
-    let RunProgress { parts, parts_done, waiting, .. } = progress;
-    // An audit counts bases in place of changes.
-    let done = progress.to_string().replacen("change", unit, 1);
-    if waiting > 0 {
-        return if unit == CONTAINER { done.replacen("base", unit, 1) } else { done };
+    let RunProgress { parts, parts_done, waiting, waiting_for_services, retrying, .. } = progress;
+    // The changes of a batch end together, so only the parts show that the work advances.
+    let percent = (100 * parts_done / parts.max(1)).min(100);
+    let done = format!("{percent} %: {}", progress.to_string().replacen("change", unit, 1));
+    if waiting + waiting_for_services + retrying > 0 {
+        return done;
     }
     let left = elapsed.and_then(|elapsed| {
         let parts_left = parts.saturating_sub(parts_done) as u128;
@@ -127,11 +139,11 @@ mod tests {
         let mut progress = RunProgress::default();
         (progress.changes, progress.parts) = (2000, 6000);
         let minute = Some(Duration::from_mins(1));
-        assert_eq!(line(progress, "change", minute), "0 of 2,000 changes done");
+        assert_eq!(line(progress, "change", minute), "0 %: 0 of 2,000 changes done");
         (progress.done, progress.parts_done) = (10, 80);
         assert_eq!(
             line(progress, "change", minute),
-            "10 of 2,000 changes done, about 1 h 14 min left"
+            "1 %: 10 of 2,000 changes done, about 1 h 14 min left"
         );
     }
 
@@ -141,6 +153,15 @@ mod tests {
         (progress.changes, progress.begun, progress.done) = (100, 80, 10);
         (progress.parts, progress.parts_done) = (300, 150);
         assert_eq!(bar(progress), "##++++++++----------");
-        assert_eq!(line(progress, "change", None), "10 of 100 changes done, 70 more begun");
+        assert_eq!(line(progress, "change", None), "50 %: 10 of 100 changes done, 70 more begun");
+    }
+
+    #[test]
+    fn a_wait_with_its_countdown_fits_the_terminal() {
+        let mut progress = RunProgress::default();
+        (progress.changes, progress.waiting, progress.wait_seconds) = (4000, 600, 42);
+        let text = line(progress, "change", None);
+        assert!((1..130).all(|width| fitted(progress, &text, width).len() < width));
+        assert!(fitted(progress, &text, 80).ends_with("600 waiting for late requests, 42 s left"));
     }
 }
