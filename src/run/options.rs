@@ -25,6 +25,7 @@ pub struct RunOptions {
     pub(super) allow_changed: bool,
     pub(super) clients_stopped: bool,
     pub(super) mark: Option<RunMark>,
+    pub(super) killed: Option<RunMark>,
     pub(super) sites: Option<Topology>,
 }
 
@@ -45,6 +46,7 @@ impl RunOptions {
             allow_changed: false,
             clients_stopped: false,
             mark: None,
+            killed: None,
             sites: None,
         }
     }
@@ -140,5 +142,12 @@ impl RunOptions {
     #[must_use]
     pub fn mark(self, mark: RunMark) -> Self {
         Self { mark: Some(mark), ..self }
+    }
+
+    /// Confirms that the run with this mark has ended, so that this run need not wait until the mark
+    /// expires. A renewed mark counts again.
+    #[must_use]
+    pub fn killed(self, mark: RunMark) -> Self {
+        Self { killed: Some(mark), ..self }
     }
 }

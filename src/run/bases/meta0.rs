@@ -16,7 +16,7 @@ use crate::proxy::{
     AdminRequest, Answer, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
 use crate::run::engine::{Retry, persist};
-use crate::run::mark;
+use crate::run::mark::{self, RunMark};
 use crate::run::report::Hindrance;
 use crate::util::first_few;
 
@@ -158,8 +158,13 @@ fn note_mark(handle: &Handle, answers: &[Answer]) {
         _ => None,
     });
     let newest = all.max_by_key(|it| it.get("version:main.admin").and_then(|it| version_in(it)));
-    let mark = newest.and_then(|system| serde_json::from_str(system.get(mark::KEY)?).ok());
-    handle.with(|state| state.own.meta0.mark = mark);
+    let mark: Option<RunMark> =
+        newest.and_then(|system| serde_json::from_str(system.get(mark::KEY)?).ok());
+    handle.with(|state| {
+        let is_killed = mark == state.options.killed;
+        state.own.meta0.mark =
+            mark.map(|it| RunMark { has_ended: it.has_ended || is_killed, ..it });
+    });
 }
 
 /// Makes meta0 services join their election again. They then fetch the file of the master.

@@ -8,6 +8,7 @@ use meta0::{Next, Preview, Run, RunError, RunReport};
 
 use crate::failure::Failure;
 use crate::live::Namespace;
+use crate::live::mark::is_killed;
 use crate::live::progress::ProgressBar;
 use crate::live::proxies::Proxies;
 use crate::output::print_text;
@@ -48,7 +49,12 @@ impl Driver {
                         self.run.answer(&call, answer);
                     }
                 }
-                Next::Confirm(preview) => return Event::Preview(Box::new(preview)),
+                Next::Confirm(mut preview) => {
+                    if let Some(mark) = &mut preview.mark {
+                        mark.has_ended |= is_killed(mark);
+                    }
+                    return Event::Preview(Box::new(preview));
+                }
                 Next::Done(result) => return Event::End(result),
             }
         }

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use gethostname::gethostname;
 use meta0::{Plan, Preview, Run, RunError, RunMark, RunOptions, RunReport, Step, StepKind};
 use percent_encoding::percent_decode_str;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
@@ -15,7 +14,8 @@ use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, TargetArgs, at_least, u
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::{
-    Driver, Event, Namespace, confirm, duration, leftover_notes, rounded, stuck_notes, unix_time,
+    Driver, Event, Namespace, confirm, duration, is_killed, leftover_notes, own_mark, rounded,
+    stuck_notes, unix_time,
 };
 use crate::notes::meta0::{stale_meta0_note, unseen_meta0_note};
 use crate::notes::running::{conf_note, mark_note, unflushed_notes};
@@ -129,17 +129,17 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     // The user has to name the namespace or a proxy. A plan file alone never causes a request.
     live.require("plan run")?;
     live.namespace = Some(namespace_name(&file, &plan, live.namespace.as_ref())?);
-    let (namespace, mark) = (live.find("plan run")?, args.mark());
+    let (namespace, mark) = (live.find("plan run")?, own_mark(&args.plan, unix_time()));
     let sites = namespace.topology();
     let has_sites = sites.is_some();
     let options = sites.into_iter().fold(args.options(&namespace), RunOptions::sites);
     // A dry run only tells of another run.
-    let run = Run::new(&plan, &if args.dry_run { options } else { options.mark(mark.clone()) });
+    let options = if args.dry_run { options } else { options.mark(mark.clone()) };
     let waves = plan.waves().len();
     let subject = Reporter { args, namespace: &namespace, waves, mark, has_sites };
-    let mut driver = Driver::new(run, &namespace, args.jobs);
+    let (event, mut driver) = check(&plan, options, &namespace, args.jobs);
     drop(plan);
-    let preview = match driver.until_event(|_| {}) {
+    let preview = match event {
         Event::Preview(preview) => preview,
         Event::End(result) => {
             return result.map_err(|error| subject.refusal(&error)).map(|_| Verdict::DONE);
@@ -171,13 +171,21 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     })
 }
 
-impl RunArgs {
-    /// The mark of this run. Like its journal, it is the same for all links to the plan.
-    fn mark(&self) -> RunMark {
-        let plan = self.plan.canonicalize().unwrap_or_else(|_| self.plan.clone());
-        RunMark::new(plan.to_string_lossy(), gethostname().to_string_lossy(), unix_time())
+/// Makes the checks of a run. The mark of a run that was killed on this machine doesn't fail them.
+fn check(plan: &Plan, options: RunOptions, namespace: &Namespace, jobs: u16) -> (Event, Driver) {
+    let check = |options: &RunOptions| {
+        let mut driver = Driver::new(Run::new(plan, options), namespace, jobs);
+        (driver.until_event(|_| {}), driver)
+    };
+    match check(&options) {
+        (Event::End(Err(RunError::Running { mark })), _) if is_killed(&mark) => {
+            check(&options.killed(mark))
+        }
+        checked => checked,
     }
+}
 
+impl RunArgs {
     fn options(&self, namespace: &Namespace) -> RunOptions {
         let options = namespace
             .options()
@@ -305,7 +313,7 @@ impl Reporter<'_> {
                     .hint(format!("check that this is a proxy of the namespace {name}{without}"))
             }
             RunError::Running { mark } => failure(error).hint(format!(
-                "{}. The mark of a killed run expires after 5 minutes",
+                "{}. The mark of a run on another machine expires after 5 minutes",
                 mark_note(mark).hint.unwrap_or_default()
             )),
             RunError::OtherDigits { namespace, .. } => {
