@@ -108,7 +108,8 @@ impl RunOptions {
     }
 
     /// Also removes or overwrites the old copies of bases that were restored or started empty.
-    /// These copies may have data that exists nowhere else.
+    /// These copies may have data that exists nowhere else. So may the stray files of an audit, if they
+    /// are as many as a quorum.
     #[must_use]
     pub fn remove_kept(self, remove_kept: bool) -> Self {
         Self { remove_kept, ..self }

@@ -33,16 +33,14 @@ Exit status:
 /// The maximum number of services that get a line of their own.
 const LINES: usize = 10;
 
-const UNCOMPARED: &str = "OpenIO doesn't show what a stray file contains. If the mapping was ever \
-                          changed without copying the bases, save these files first";
-
 /// Compare the mapping of a running namespace with the files that its services have.
 ///
 /// The report lists missing files, files on services outside the mapping, and destroyed or unused bases.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "namespace proxy rules repair yes format")))]
+#[command(mut_args(|option| order(option, "namespace proxy rules repair yes cron format")))]
 #[command(mut_args(hide_rules))]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct AuditArgs {
     #[command(flatten)]
     rules: RuleArgs,
@@ -58,7 +56,8 @@ pub(crate) struct AuditArgs {
     #[arg(short, long, requires = "repair", help_heading = "Repair")]
     yes: bool,
 
-    /// Also remove the old copies of bases that were restored or started empty
+    /// Also remove the stray files that may have writes of their own: those of bases that were
+    /// restored, started empty, or given other services without a copy
     #[arg(long, requires = "repair", help_heading = "Repair")]
     remove_kept: bool,
 
@@ -66,6 +65,10 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Other options")]
     #[arg(value_parser = up_to(9999))]
     jobs: u16,
+
+    /// Print nothing if the exit status is 0
+    #[arg(long, conflicts_with = "repair", help_heading = "Output")]
+    cron: bool,
 
     /// Format of the report
     #[arg(long, value_enum, default_value_t, help_heading = "Output")]
@@ -129,11 +132,16 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
         let verdict = Verdict::ok_if(findings.is_empty());
         let next = (changes > audit.stranded.len() && run.is_none())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
-        let text = format!("{verdict}: {summary}\n{problems}{}", next.unwrap_or_default());
+        let text = format!(
+            "{verdict}: {}{summary}\n{problems}{}",
+            worst(&findings, &down),
+            next.unwrap_or_default()
+        );
         let notes: Vec<_> = findings.into_iter().chain(run).collect();
         return match args.format {
             MonitorFormat::Nagios => plugin_status(&audit, verdict, summary, &notes).print(false),
             MonitorFormat::Prometheus => metrics(&json, verdict).print(verdict, false),
+            _ if args.cron && verdict.is_ok() => Ok(verdict),
             format => {
                 Report::new("audit", verdict, text).notes(notes).print(&json, format.plain(), false)
             }
@@ -145,8 +153,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
         );
     }
     confirm(args.yes, |asks| {
-        let warning = (!audit.stray.is_empty()).then(|| Note::new("stray", UNCOMPARED));
-        let text = format!("{summary}\n{problems}{}", to_text(&warning));
+        let text = format!("{summary}\n{problems}");
         if asks || !is_quiet() { print_text(&wrap(text, true), true) } else { Ok(()) }
     })?;
     let report = driver.carry_out(None).map_err(|error| refusal(&error, &namespace))?;
@@ -169,7 +176,8 @@ fn print_repair(
     };
     let failure = report.failure.iter().map(|it| Note::new("failure", format!("gave up: {it}")));
     let notes = failure.chain(destroyed_note(audit)).chain(stuck_notes(report));
-    let notes: Vec<_> = notes.chain(leftover_notes(report)).collect();
+    let unseen = findings(audit, json.down).into_iter().filter(|note| note.about == "unseen");
+    let notes: Vec<_> = notes.chain(unseen).chain(leftover_notes(report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
     let is_updated = !stale_meta0.is_empty() && report.failure.is_none() && !report.stopped;
     let updated = if is_updated { "; meta0 is up to date" } else { "" };
@@ -236,6 +244,23 @@ fn refusal(error: &RunError, namespace: &Namespace) -> Failure {
             Failure::new(format!("no audit: {}: {message}", namespace.proxies[*proxy]))
         }
         error => Failure::because("no audit", error),
+    }
+}
+
+/// The start of the first line, if the numbers of files don't show the worst problem.
+fn worst(findings: &[Note], down: &[String]) -> String {
+    match findings
+        .iter()
+        .find(|note| !["missing", "stray", "endangered", "stranded"].contains(&note.about))
+    {
+        Some(note) if note.about == "unseen" && !down.is_empty() => format!(
+            "{} down ({}); the others have ",
+            agree(down.len(), "service is", "services are"),
+            first_names(down)
+        ),
+        Some(note) if note.about == "destroyed" => "bases are destroyed; ".to_owned(),
+        Some(note) => format!("{}; ", escaped(&note.text)),
+        None => String::new(),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Compares a mapping with the files that exist, and repairs the differences.
 //!
-//! A repair is a [`Job`] that changes no peers, and sends no copy. A service without its file joins
+//! A repair is a [`Job`] that changes no peers. A service without its file joins
 //! the election, and fetches the base as any slave that is behind. A stray file is removed as the
 //! old copy of a move is.
 
