@@ -401,6 +401,22 @@ fn a_receiver_shares_a_host_only_if_no_host_is_free() {
 }
 
 #[test]
+fn a_full_receiver_is_tried_once_while_another_has_room() {
+    let mut player = player(5);
+    player.stage.namespace.defects.full = (3..6).collect();
+    let operation = Operation::Move { from: "a:1".to_owned(), to: None };
+    let run = Maintenance::new(operation, &options().jobs(1).batch(1), 0);
+    assert_eq!(outcomes(&mut player, of(run, 0..4)), vec![moved("g:1"); 4]);
+    assert!(player.routes.iter().filter(|it| *it == "admin/copy").count() <= 4 + 3);
+    player.stage.namespace.defects.full.insert(6);
+    let stuck = outcomes(&mut player, moving("a:1", None));
+    assert!(
+        matches!(stuck[..], [Outcome::Stuck { reason: Hindrance::Refused { .. }, .. }]),
+        "{stuck:?}"
+    );
+}
+
+#[test]
 fn a_link_has_at_most_255_bytes() {
     let mut player = player(1);
     for bytes in [256, 255] {
