@@ -75,12 +75,12 @@ pub(super) async fn ask(
             answer => Err(answer),
         }
     };
-    let start = handle.now();
+    let start = handle.own_time();
     Retry::brief().run(handle, attempt).await.map_err(|answer| {
         let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
         if !answer.is_from_proxy() && handle.has_time() {
             // A service that hangs takes at most a tenth of the time of the run.
-            let rest = REST.max(handle.now().saturating_sub(start).saturating_mul(9));
+            let rest = REST.max(handle.own_time().saturating_sub(start).saturating_mul(9));
             let rest = (handle.now().saturating_add(rest), failure.clone());
             handle.with(|state| state.own.failed_rdirs.insert(index.rdir.clone(), rest));
         }
