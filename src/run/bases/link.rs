@@ -8,6 +8,7 @@ use super::running;
 use super::state::Handle;
 use crate::cluster::Base;
 use crate::plan::Peers;
+use crate::proxy::status::NO_CONTAINER;
 use crate::proxy::{Answer, DatabaseId, Request};
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Late};
@@ -175,17 +176,33 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
         receivers.extend(new.map(|service| (&**service, (link.base, link.new.len()))));
     }
     let is_direct = handle.with(|state| state.own.has_direct_loads);
-    let loads = receivers.into_iter().flat_map(|(service, (base, peers))| {
-        let load = (None, Request::Load { base, service: service.to_owned() });
-        vec![load; if is_direct { 1 } else { BLIND_LOADS * peers }]
+    let loads = receivers.into_iter().map(|(service, (base, peers))| {
+        let load = Request::Load { base, service: service.to_owned() };
+        (load, if is_direct { 1 } else { BLIND_LOADS * peers })
     });
     let loads = loads.collect();
     if is_direct {
-        handle.send_all(loads).await;
+        load(handle, loads).await;
         flush(handle).await;
     } else {
         flush(handle).await;
-        handle.send_all(loads).await;
+        load(handle, loads).await;
+    }
+}
+
+/// Sends each load its number of times. A base without a master makes each of its loads wait, so a
+/// load that has waited in vain is not repeated.
+async fn load(handle: &Handle, mut loads: Vec<(Request, usize)>) {
+    while !loads.is_empty() {
+        let start = handle.now();
+        let requests = loads.iter().map(|(load, _)| (None, load.clone())).collect();
+        let mut answers = handle.send_all(requests).await.into_iter();
+        let is_slow = handle.now() >= start.saturating_add(LINK_TIME);
+        loads.retain_mut(|(_, count)| {
+            let is_loaded = answers.next().is_some_and(|it| it.error() == Some(NO_CONTAINER));
+            *count -= 1;
+            *count > 0 && (is_loaded || !is_slow)
+        });
     }
 }
 

@@ -352,6 +352,10 @@ impl Player {
             }
         }
         let reply = self.stage.namespace.send(request);
+        if matches!(call.request(), meta0::Request::Load { .. }) {
+            // The time of a link, with its loads, doesn't count for the bases that wait for it.
+            self.lull_start += reply.takes;
+        }
         if let Some(base) =
             self.stage.namespace.base_of(request).filter(|_| request.route() == "admin/copy")
         {
