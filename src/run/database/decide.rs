@@ -197,8 +197,12 @@ fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>
     outdated.retain(|service| facts.stored(service).is_some_and(is_distant));
     let distant = &facts.members(is_distant) | &outdated;
     if !distant.is_empty() {
-        let joins = outdated.into_iter().map(Action::Join);
-        return Ok(Some(Step::of([Action::Leave(distant)].into_iter().chain(joins).collect())));
+        let behind = outdated.first().cloned().map(|service| Hindrance::Behind { service });
+        let actions = [Action::Leave(distant)]
+            .into_iter()
+            .chain(outdated.into_iter().map(Action::Join))
+            .collect();
+        return Ok(Some(Step { actions, then: behind.map_or(Then::LookAgain, Then::Hindered) }));
     }
     view.wait_for(&(row | next))?;
     if let Some(service) = next.difference(row).find(|service| !facts.is_up(service)) {

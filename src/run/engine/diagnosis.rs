@@ -1,13 +1,30 @@
 //! Finds the cause behind the last failure of a database, from all that the run has heard.
 
-use super::state::State;
+use super::hanging::hung_disks;
+use super::state::{Handle, State};
 use crate::plan::{Peers, has_quorum};
+use crate::proxy::DatabaseId;
 use crate::run::report::Hindrance;
 
+/// Returns the cause behind a hindrance, and the services to start or restart. `members` are the
+/// services of the database before and after its change. `dropped` are those that have left it.
+pub(in crate::run) async fn diagnose<O: Send + 'static>(
+    handle: &Handle<O>,
+    id: DatabaseId,
+    hindrance: Hindrance,
+    members: &Peers,
+    dropped: &Peers,
+) -> (Hindrance, Peers) {
+    let (hindrance, suspects) = handle.with(|state| state.suspects(hindrance, members, dropped));
+    match hung_disks(handle, id, &suspects).await.pop_first() {
+        Some(service) => (Hindrance::DiskHangs { service }, Peers::new()),
+        None if matches!(hindrance, Hindrance::Down { .. }) => (hindrance, Peers::new()),
+        None => (hindrance, suspects),
+    }
+}
+
 impl<O> State<O> {
-    /// Returns the cause behind a hindrance, and the services to start or restart. `members` are the
-    /// services of the database before and after its change. `dropped` are those that have left it.
-    pub(in crate::run) fn diagnose(
+    fn suspects(
         &self,
         hindrance: Hindrance,
         members: &Peers,
@@ -27,11 +44,7 @@ impl<O> State<O> {
                 .unwrap_or_default(),
             _ => Peers::new(),
         };
-        match (&(&suspects & hanging) & &self.services.diskless).pop_first() {
-            Some(service) => (Hindrance::DiskHangs { service }, Peers::new()),
-            None if matches!(hindrance, Hindrance::Down { .. }) => (hindrance, Peers::new()),
-            None => (hindrance, suspects),
-        }
+        (hindrance, suspects)
     }
 
     /// The silent service that explains a failure. A run works around those that are down from its
@@ -46,7 +59,7 @@ impl<O> State<O> {
                     is_blocked || is_new && (hangs || message.contains(service))
                 }
                 Hindrance::SlowCopy { .. } | Hindrance::Unanswered { .. } => is_new,
-                Hindrance::NoMaster => (is_new || is_blocked) && !hangs,
+                Hindrance::NoMaster => is_new && !hangs,
                 Hindrance::Behind { .. } => is_blocked,
                 _ => false,
             }

@@ -8,11 +8,14 @@ use std::time::Duration;
 use super::deadline::POLL;
 use super::state::Handle;
 use crate::plan::Peers;
-use crate::proxy::status::{OK, READ_TIMEOUT, is_silence};
+use crate::proxy::status::{AVOIDED, OK, READ_TIMEOUT, is_silence};
 use crate::proxy::{Answer, DatabaseId, Request};
 
 /// The time in which a service that works answers for one file. A proxy gives `Info` 5 s.
 const SHORT: Duration = Duration::from_secs(6);
+
+/// The time for which a service that hangs has to answer only `Info`, before its disk is blamed.
+const CERTAIN: Duration = Duration::from_secs(2);
 
 /// The time after which a request that failed has probably waited for a service.
 const LONG: Duration = Duration::from_secs(10);
@@ -80,14 +83,16 @@ fn info(service: &str) -> Request {
 fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer: &Answer) {
     handle.lock(|exchange, state| match *answer {
         Answer::Info { .. } if state.is_watched(service) => {
-            state.services.diskless.insert(service.to_owned());
+            state.services.diskless.entry(service.to_owned()).or_insert(exchange.now);
         }
         Answer::Info { .. } => state.heard(service, OK, exchange.now),
         Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => {
             state.heard(service, peer.status, exchange.now);
         }
         Answer::Error { status, .. } if is_silence(status) => {
-            state.services.diskless.remove(service);
+            if status != AVOIDED {
+                state.services.diskless.remove(service);
+            }
             state.heard(service, status, exchange.now);
         }
         _ => {}
@@ -127,8 +132,32 @@ pub(in crate::run) async fn find<O: Send + 'static>(
     }
     handle.lock(|exchange, state| {
         // If a service has not even answered `Info`, the proxy hangs.
-        for service in &open & &state.services.diskless {
+        open.retain(|service| state.services.diskless.contains_key(service));
+        for service in open {
             state.heard(&service, READ_TIMEOUT, exchange.now);
         }
     });
+}
+
+/// Those of some services that hang because of their disks. Gives a new watch the time to tell.
+pub(super) async fn hung_disks<O: Send + 'static>(
+    handle: &Handle<O>,
+    id: DatabaseId,
+    services: &Peers,
+) -> Peers {
+    let mut hanging = handle.with(|state| &state.services.hanging & services);
+    for service in &hanging {
+        watch(handle, id, service);
+    }
+    let latest = handle.with(|state| {
+        hanging.iter().filter_map(|it| state.services.watched.get(it).copied()).max()
+    });
+    if let Some(since) = latest {
+        handle.sleep(since.saturating_add(2 * CERTAIN).saturating_sub(handle.now())).await;
+    }
+    handle.lock(|exchange, state| {
+        let is_certain = |since: &Duration| since.saturating_add(CERTAIN) <= exchange.now;
+        hanging.retain(|service| state.services.diskless.get(service).is_some_and(is_certain));
+    });
+    hanging
 }

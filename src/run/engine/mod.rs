@@ -12,6 +12,7 @@ mod machine;
 mod state;
 
 pub(super) use deadline::{POLL, Retry, persist};
+pub(super) use diagnosis::diagnose;
 pub use exchange::Call;
 pub(super) use exchange::{MAIN, Sent, Task};
 pub(super) use late::Wait;

@@ -54,8 +54,9 @@ pub(in crate::run) struct Services {
     pub(in crate::run) hanging: Peers,
     /// Those that tasks of their own keep asking, each with the time at which these began.
     pub(super) watched: BTreeMap<String, Duration>,
-    /// The watched ones that have answered their latest `Info`, which needs no disk.
-    pub(super) diskless: Peers,
+    /// The watched ones that have answered their latest `Info`, which needs no disk, each with the
+    /// time of the first such answer.
+    pub(super) diskless: BTreeMap<String, Duration>,
     /// Whether one runs OpenIO 4, which can't compact a database.
     pub(in crate::run) lack_vacuum: bool,
 }

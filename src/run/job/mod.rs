@@ -22,7 +22,7 @@ use self::wait::{may_pass, outwait};
 use super::database::{
     Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Step, Then, decide, earlier_effects,
 };
-use super::engine::{GRACE, Handle, Retry};
+use super::engine::{GRACE, Handle, Retry, diagnose};
 use super::report::{Hindrance, Retention};
 use crate::plan::{Course, CoursePoint, Peers};
 
@@ -138,7 +138,7 @@ impl<D: Directory> Job<D> {
             result => result.err(),
         };
         job.outcome.hindrance = hindrance;
-        job.diagnose(0, false);
+        job.diagnose(0, false).await;
         Some(Outcome { is_half_changed: false, ..job.outcome })
     }
 
@@ -182,7 +182,7 @@ impl<D: Directory> Job<D> {
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
         let row = self.row();
         let done = self.course.point(&row).unwrap_or_default().done;
-        self.diagnose(done, self.has_reached(aim));
+        self.diagnose(done, self.has_reached(aim)).await;
         self.outcome.done = done;
         self.outcome.lacked = self.handle().with(|state| {
             state.progress.begun += usize::from(self.parts == PARTS);
@@ -194,13 +194,13 @@ impl<D: Directory> Job<D> {
     }
 
     /// Finds the cause behind the hindrance of a database that has made `done` changes.
-    fn diagnose(&mut self, done: usize, has_arrived: bool) {
+    async fn diagnose(&mut self, done: usize, has_arrived: bool) {
         let Some(hindrance) = self.outcome.hindrance.take() else { return };
         let rows = self.course.rows.iter().take(done + 2 - usize::from(has_arrived));
         let members: Peers = rows.flatten().cloned().collect();
         let dropped = if has_arrived { &members - &self.row() } else { Peers::new() };
-        let (hindrance, restart) =
-            self.handle().with(|state| state.diagnose(hindrance, &members, &dropped));
+        let Replicas { handle, id } = self.directory.replicas();
+        let (hindrance, restart) = diagnose(handle, *id, hindrance, &members, &dropped).await;
         (self.outcome.hindrance, self.outcome.restart) = (Some(hindrance), restart);
     }
 

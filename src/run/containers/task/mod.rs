@@ -18,7 +18,7 @@ use super::reference;
 use super::state::Handle;
 use super::state::Known;
 use crate::proxy::{ContainerId, DatabaseId};
-use crate::run::engine::{POLL, persist};
+use crate::run::engine::{POLL, diagnose, persist};
 
 /// Returns `None` if the run stops before the operation has begun.
 pub(super) async fn visit(
@@ -51,7 +51,7 @@ pub(super) async fn visit(
         }
     };
     let mut outcome = outcome.unwrap_or_else(Some);
-    let restart = diagnose(&subject, operation, outcome.as_mut());
+    let restart = explain(&subject, operation, outcome.as_mut()).await;
     let known = handle.with(|state| {
         state.late.forget_row(DatabaseId::Container(id));
         state.own.references.remove(&id)
@@ -68,7 +68,7 @@ pub(super) async fn visit(
 }
 
 /// Gives a stuck container the cause behind its hindrance. Returns the services to restart.
-fn diagnose(
+async fn explain(
     subject: &Subject<'_>,
     operation: &Operation,
     outcome: Option<&mut Outcome>,
@@ -81,8 +81,14 @@ fn diagnose(
     }
     let dropped = &members - &row;
     let restart;
-    (*reason, restart) =
-        subject.handle.with(|state| state.diagnose(reason.clone(), &members, &dropped));
+    (*reason, restart) = diagnose(
+        subject.handle,
+        DatabaseId::Container(subject.id),
+        reason.clone(),
+        &members,
+        &dropped,
+    )
+    .await;
     Vec::from_iter(restart)
 }
 

@@ -166,7 +166,9 @@ impl Move<'_, '_> {
             self.enter_indexes(&if self.is_new { &row - &claim.peers } else { row.clone() }).await;
         }
         // Without a receiver, only the claim says that the row has a replica too many.
-        if !is_moved && course.point(&row).is_some() && (half_changed || claim.to.is_none()) {
+        // And after the last link, only the claim brings a later run back to clean up.
+        let is_open = half_changed || claim.to.is_none() || row == *course.last();
+        if !is_moved && course.point(&row).is_some() && is_open {
             self.claims.end(self.subject).await?;
         } else {
             self.claims.release(self.subject).await?;

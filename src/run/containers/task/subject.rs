@@ -124,7 +124,10 @@ impl Subject<'_> {
         self.read_again().await?;
         let (replicas, all) =
             (self.replicas(), self.handle.with(|it| &it.own.services.names() | row));
-        let holders = persist(self.handle, || replicas.all_files(&all)).await?.held;
+        let Files { up, held: holders } = persist(self.handle, || replicas.all_files(&all)).await?;
+        if let Some(service) = row.difference(&up).next() {
+            return Ok(Hindrance::Down { service: service.clone() }.into());
+        }
         Ok(match self.row()? {
             now if now.is_empty() => self.gone(),
             now if now != *row => Hindrance::Foreign.into(),
