@@ -30,7 +30,8 @@ impl PrefixMapping {
     /// as many live replicas as the rules want.
     ///
     /// A decommission repairs nothing else. So bases can be invalid after it, for example if a
-    /// replica that stays is on an unavailable service.
+    /// replica that stays is on an unavailable service. Such replicas need no room on the other
+    /// services: a host can be emptied while another site is down.
     ///
     /// With [`Strategy::Optimal`], the total distance of all loads from their bands is minimal, and
     /// [`Plan::certificate`] proves it. The other strategies place one replica after another, in

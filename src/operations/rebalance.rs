@@ -44,6 +44,9 @@ impl PrefixMapping {
     /// for each service, and 4 KiB. With a limit on moves, it is at most 72 bytes for each replica
     /// and 1000 for each service.
     ///
+    /// **A site that is down** can leave the others too little room for the rules. Hold it: the
+    /// available services then share only the replicas that don't stay there.
+    ///
     /// **Dead bases** get new services too, and start empty there. If their old services may
     /// return, hold these bases: `options.hold_bases(mapping.dead_bases(&topology))`.
     ///

@@ -156,14 +156,28 @@ impl PrefixMapping {
             return Err(ReplaceError::Limited);
         }
         if options.only {
-            // This task only resolves the names, so its rebalance doesn't have to fit.
+            // This task only resolves the names, so its replicas don't have to fit.
             let unlimited = topology.with_each(topology.by_location(), |it| it.with_max_load(None));
-            let task = Task::new(self, &unlimited, goal)?;
+            let services = names.iter().map(|(old, _)| (*old).to_owned()).collect();
+            let alone = Goal::Decommission { services, options: same_restrictions(&rebalance) };
+            let task = match Task::new(self, &unlimited, goal) {
+                // Replicas on services that are down stay there, and need no room.
+                Err(RebalanceError::Unsatisfiable(_)) => Task::new(self, &unlimited, alone),
+                task => task,
+            }?;
             return Ok(Pairs::new(&task, topology, &names)?.plan_alone(self, topology, &rebalance)?);
         }
         let task = Task::new(self, topology, goal)?;
         Ok(Pairs::new(&task, topology, &names)?.plan_with_rebalance(&task, topology, &rebalance)?)
     }
+}
+
+/// The options of a decommission with the rules, drains and held services of a rebalance.
+fn same_restrictions(options: &RebalanceOptions) -> DecommissionOptions {
+    DecommissionOptions::new(options.get_rules())
+        .tolerance(options.get_tolerance())
+        .drain(options.get_drain())
+        .hold(options.get_hold())
 }
 
 /// The old services and their replacements.
@@ -283,10 +297,7 @@ impl<'a> Pairs<'a> {
         mapping: &PrefixMapping,
         options: &RebalanceOptions,
     ) -> DecommissionOptions {
-        let decommission = DecommissionOptions::new(options.get_rules())
-            .tolerance(options.get_tolerance())
-            .drain(options.get_drain())
-            .hold(options.get_hold());
+        let decommission = same_restrictions(options);
         let held: BTreeSet<_> = options.get_hold_bases().iter().collect();
         if held.is_empty() {
             return decommission;

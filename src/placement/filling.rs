@@ -69,12 +69,13 @@ use std::ops::Range;
 use crate::cluster::{Digits, Domain, Level, Ratio, Rules, Topology};
 use crate::placement::room::{Room, Totals};
 
-/// Computes the share of every service. `room` is that for all bases.
+/// Divides `total` replicas among the services. `room` is that for all bases.
 pub(crate) fn fair_shares(
     topology: &Topology,
     digits: Digits,
     rules: Rules,
     room: &Room,
+    total: u64,
 ) -> Vec<Ratio> {
     let mut shares = vec![Ratio::ZERO; topology.services().len()];
     // Most services have the same share as the one before them.
@@ -85,7 +86,7 @@ pub(crate) fn fair_shares(
         }
         shares[service] = last.1;
     };
-    let total = Water::whole(digits.count() as u64 * u64::from(rules.replicas()));
+    let total = Water::whole(total);
     let sites = 0..topology.domains(Level::Site).len();
     let mut filling = Filling::new(topology, digits, room, Leaves::Services);
     if rules.is_cluster_level() {

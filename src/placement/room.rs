@@ -163,14 +163,13 @@ impl fmt::Display for FullDomain {
 }
 
 impl Unsatisfiable {
-    /// The proof for a topology without room for all replicas of `bases` bases.
+    /// The proof for a topology without room for `all` replicas of `bases` bases.
     ///
     /// Goes down from the sites, and stops at each domain whose room is its cap. These domains
     /// contain every available service, and the sum of their caps is the room of the cluster.
-    pub(crate) fn new(topology: &Topology, rules: Rules, bases: usize) -> Self {
+    pub(crate) fn new(topology: &Topology, rules: Rules, bases: usize, all: u64) -> Self {
         let (room, wanted) = (Room::new(topology, rules), rules.replicas());
-        if room.total() >= wanted.into() {
-            let all = bases as u64 * u64::from(wanted);
+        if room.total() * bases as u64 >= all {
             let fits = |it: &Topology| Room::for_bases(it, rules, bases as u64).total() >= all;
             return Self::overloaded(topology, rules, topology.smallest_max_load(bases, fits));
         }

@@ -106,12 +106,23 @@ impl Shares {
     /// [`Unsatisfiable`] if the topology has no room for all replicas of a base, or if its maximum
     /// loads are too small. The error has the proof.
     pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
+        Self::beside(topology, digits, rules, 0)
+    }
+
+    /// The shares if `absent` replicas are on none of the available services.
+    pub(crate) fn beside(
+        topology: &Topology,
+        digits: Digits,
+        rules: Rules,
+        absent: u64,
+    ) -> Result<Self, Unsatisfiable> {
         let bases = digits.count() as u64;
+        let total = (bases * u64::from(rules.replicas())).saturating_sub(absent);
         let room = Room::for_bases(topology, rules, bases);
-        if room.total() < bases * u64::from(rules.replicas()) {
-            return Err(Unsatisfiable::new(topology, rules, digits.count()));
+        if room.total() < total.max(1) {
+            return Err(Unsatisfiable::new(topology, rules, digits.count(), total.max(1)));
         }
-        let services = fair_shares(topology, digits, rules, &room);
+        let services = fair_shares(topology, digits, rules, &room, total);
         let domains = sum_by_domain(topology, &services);
         let max_loads = topology.services().iter().map(|service| service.limit(u64::MAX));
         let max_loads = if topology.has_max_loads() { max_loads.collect() } else { Vec::new() };

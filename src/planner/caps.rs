@@ -249,7 +249,7 @@ impl Floors {
         let levels = [Level::Site, Level::Rack, Level::Host].into_iter().map_while(floors_at);
         let needed = levels.filter_map(|(level, shares, floors)| {
             let caps = || shares.iter().map(|share| share.ceil().div_ceil(bases as u64));
-            let room = caps().sum::<u64>() - u64::from(replicas);
+            let room = caps().sum::<u64>().saturating_sub(replicas.into());
             let can_fall =
                 caps().zip(&floors).any(|(cap, &floor)| floor > cap.saturating_sub(room));
             let domains = topology.domains(level).iter().zip(&floors);

@@ -93,9 +93,8 @@ impl<'a> Task<'a> {
             named.held.add_services(topology.put_locked());
         }
         let (digits, replicas) = (mapping.digits(), goal.rules().replicas());
-        let shares = Shares::new(&topology, digits, goal.rules())
-            .map_err(RebalanceError::Unsatisfiable)?
-            .tolerance(goal.tolerance());
+        let goal = named.resolve(goal, &mapping, &topology);
+        let shares = goal.shares(&mapping, &topology).map_err(RebalanceError::Unsatisfiable)?;
         if usize::from(replicas) > TABLE_LIMIT / digits.count() {
             return Err(RebalanceError::TooManyReplicas { replicas: replicas.into(), digits });
         }
@@ -108,7 +107,6 @@ impl<'a> Task<'a> {
         let caps = caps_for(goal.rules());
         let even =
             Some(caps_for(goal.rules().spread(true))).filter(|even| even.tiers != caps.tiers);
-        let goal = named.resolve(goal, &mapping, &topology);
         let floors = Floors::all(&topology, &shares, digits.count(), replicas);
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),

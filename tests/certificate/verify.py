@@ -73,12 +73,13 @@ def rise(leaves, top, limits):  # All leaves rise by weight, each until somethin
             amounts[leaf] = level * leaves[leaf]
             for x in above.pop(leaf): left[x] -= amounts[leaf]
     return amounts
-def fair_shares(paths, cap, most, unit, bases):  # The units rise alike, then the services by weight.
+def fair_shares(paths, cap, most, unit, bases, absent):  # The units rise alike, then the services by weight.
     room, shares = Counter(), Counter()
     for x in sorted({path[:k] for path in paths for k in range(6)}, key=len, reverse=True):
         room[x] = min(bases, most.get(x[4], bases)) if x[4:] else min(bases * cap(x), room[x])
         if x: room[x[:-1]] += room[x]
-    require(room[()] == bases * cap(()), f"the rules leave room for {room[()]} replicas")
+    require(room[()] >= max(bases * cap(()) - absent, 1), f"the rules leave room for {room[()]} replicas")
+    if room[()] < bases * cap(()): room[()] = max(bases * cap(()) - absent, 0)
     limits = {x: Fraction(amount) for x, amount in room.items()}
     limits.update(rise({path[:unit]: 1 for path in paths}, 0, limits))
     for path, amount in rise(paths, unit, limits).items():
@@ -128,8 +129,9 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
     def own_cap(x):  # That of a named domain, if it is a rule.
         cap = named.get(".".join(filter(None, x)) or "-", replicas) if 0 < len(x) < 5 else replicas
         return cap if cap < replicas else 2**16
+    absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available)
     shares = fair_shares({paths[n]: weights[n] for n in available}, lambda x: min(caps[len(x)], own_cap(x)),
-                         most_load, 0 if by_weight else unit, size)
+                         most_load, 0 if by_weight else unit, size, absent)
     if named: rules += [(depth, -1, 2) for depth in (1, 2, 3, 4)]  # Own caps are written -1.
     if plan.get("spread"):  # The even caps, written 0, replace at_most above the volumes.
         rules = [r for r in rules if r[2] < 2 or r[0] == 4] + [(depth, 0, 2) for depth in (1, 2, 3)]

@@ -45,17 +45,14 @@ impl GoalCheck<'_> {
         topology: &Topology,
         verified: &mut Verified,
     ) -> Result<(), VerifyError> {
-        let (goal, digits) = (self.goal, self.before.digits());
         // The mapping is borrowed if it names services only by address.
         let (Cow::Borrowed(before), places) = self.before.located(topology) else {
             return Err(VerifyError::NotResolved);
         };
-        let goal = &without_removed_services(goal, before, topology);
+        let goal = &without_removed_services(self.goal, before, topology);
         let topology = goal.drained(before, topology)?;
         check_put_locked(goal, &topology)?;
-        let shares = Shares::new(&topology, digits, goal.rules())
-            .map_err(CertificateError::Unsatisfiable)?
-            .tolerance(goal.tolerance());
+        let shares = goal.shares(before, &topology).map_err(CertificateError::Unsatisfiable)?;
         let terms = Terms::new((before, places.clone()), &topology, &shares, goal)?;
         self.check_receivers(&topology, &terms)?;
         self.check_fixed_bases(&terms)?;

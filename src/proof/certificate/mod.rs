@@ -217,9 +217,7 @@ impl Certificate {
         let (mapping, places) = mapping.located(topology);
         let mapping = &*mapping;
         let topology = &goal.drained(mapping, topology)?;
-        let shares = &Shares::new(topology, mapping.digits(), goal.rules())
-            .map_err(CertificateError::Unsatisfiable)?
-            .tolerance(goal.tolerance());
+        let shares = &goal.shares(mapping, topology).map_err(CertificateError::Unsatisfiable)?;
         let numbers = self.numbers(topology)?;
         Ok(Terms::new((mapping, places), topology, shares, goal)?.bound(&numbers, None))
     }
@@ -253,6 +251,26 @@ impl Certificate {
 }
 
 impl Goal {
+    /// The fair shares of a plan to the goal. The mapping must name known services by address, and
+    /// drained services must be unavailable in the topology.
+    ///
+    /// If the available services have no room for all replicas, they share only those that don't
+    /// stay on other services. So a site that is away doesn't block a repair in the other sites.
+    pub(crate) fn shares(
+        &self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Result<Shares, Unsatisfiable> {
+        let (digits, rules) = (mapping.digits(), self.rules());
+        let shares = Shares::new(topology, digits, rules).or_else(|error| {
+            match terms::absent_replicas(mapping, topology, self) {
+                Ok(absent @ 1..) => Shares::beside(topology, digits, rules, absent),
+                _ => Err(error),
+            }
+        });
+        Ok(shares?.tolerance(self.tolerance()))
+    }
+
     /// The topology after the services of the goal are drained.
     pub(crate) fn drained(
         &self,

@@ -248,6 +248,24 @@ impl Roles {
     }
 }
 
+/// The number of replicas on unavailable or unknown services whose role is [`Role::Fixed`].
+pub(super) fn absent_replicas(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    goal: &Goal,
+) -> Result<u64, CertificateError> {
+    let places = topology.locate(mapping.boxed_names());
+    let roles = Roles::new(mapping, topology, &places, goal)?;
+    let NameRoles { place, role, .. } = NameRoles::new(mapping, topology, places, &roles);
+    let is_absent = |name: &Name| {
+        role[name.index()] == Role::Fixed
+            && topology
+                .index_at(place[name.index()])
+                .is_none_or(|it| !topology.at(it).is_available())
+    };
+    Ok(mapping.rows().flat_map(distinct).filter(is_absent).count() as u64)
+}
+
 /// A flag for each base: `!rest` for these bases, and `rest` for the others.
 fn flags(
     mapping: &PrefixMapping,
