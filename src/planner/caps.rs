@@ -121,6 +121,8 @@ pub(crate) struct Caps {
     pub(crate) open_flags: Vec<bool>,
     /// Whether each service is up.
     up: Vec<bool>,
+    /// The sites, without caps.
+    pub(crate) sites: Tier,
 }
 
 impl Caps {
@@ -133,7 +135,9 @@ impl Caps {
         let by_rule =
             by_rule.iter().map(|it| (it.rule, Tier::new(it.tiles(topology), count))).collect();
         let up = topology.by_place().map(Service::is_up).collect();
-        Self { tiers, by_rule, open_flags, up }
+        let sites = topology.domains(Level::Site).iter();
+        let sites = Tier::new(sites.map(|it| Tile { places: it.members(), most: u16::MAX }), count);
+        Self { tiers, by_rule, open_flags, up, sites }
     }
 
     /// Whether an ID is a service that is up. False for a name that no service has.

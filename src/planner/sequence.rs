@@ -20,6 +20,10 @@
 //! 3. otherwise none, if the base lacks replicas;
 //! 4. otherwise the first removed service by ID.
 //!
+//! Traffic between sites is slow or paid. A new service *depends* on the removed ones in its site if
+//! only these can send it a local copy. Among those in no full domain, it comes first, and no
+//! service of another site replaces its senders.
+//!
 //! **No step breaks a rule that the base keeps.** There are two cases for a domain:
 //!
 //! - `T` keeps its cap. Suppose that the base has reached the cap when a new service joins the
@@ -36,12 +40,12 @@
 //!
 //! Most bases with several changes only exchange services that are up, and all for the same reason.
 //! They take a fast path: each new service replaces a removed one that makes room under the even
-//! caps. So these bases aren't crowded between two waves either.
+//! caps. So these bases aren't crowded between two waves either. Exchanges within a site come first.
 //!
 //! If a service is listed twice, its second entry is removed first, since no replica is lost with
 //! it.
 
-use super::caps::{Caps, Tier};
+use super::caps::{CappedDomain, Caps, Tier};
 use crate::mapping::{RawChange, can_restore_quorum};
 use crate::util::{Id, Place};
 
@@ -116,7 +120,7 @@ impl<'a> Sequencer<'a> {
         let last = self.caps.by_rule.len();
         while let Some((at, finest)) = (0..self.to_add.len())
             .map(|at| (at, self.finest_full(self.to_add[at]).unwrap_or(last)))
-            .min_by_key(|&(_, finest)| finest)
+            .min_by_key(|&(at, finest)| (finest, !self.depends_on_removed(self.to_add[at])))
         {
             let new = self.to_add.remove(at);
             let old = self.choose(new, finest, &may_stay).map(|at| self.to_remove.remove(at));
@@ -161,19 +165,30 @@ impl<'a> Sequencer<'a> {
                 }
             }
         }
-        for (own, &id) in wants.iter().enumerate() {
-            if has[own] == id || has.iter().any(|&other| other == id) {
-                continue;
-            }
-            let to = Place::new(id.index());
+        let mut replace = |own: usize, within: CappedDomain| {
+            let to = Place::new(wants[own].index());
             let makes_room = |&cell: &usize| {
-                to_remove >> cell & 1 == 1 && self.even.allows_replacing(row, row[cell], to)
+                to_remove >> cell & 1 == 1
+                    && within.has(row[cell])
+                    && self.even.allows_replacing(row, row[cell], to)
             };
             let Some(cell) = (own..has.len()).chain(0..own).find(makes_room) else { return false };
             (row[cell], to_remove) = (to, to_remove & !(1 << cell));
-            show(has[cell], id);
+            show(has[cell], wants[own]);
+            true
+        };
+        // A bit for each new service that replaces one in another site.
+        let mut crossing = 0_u32;
+        for (own, &id) in wants.iter().enumerate() {
+            if has[own] != id && !has.iter().any(|&other| other == id) {
+                let site = self.caps.sites.around(Place::new(id.index()));
+                crossing |= u32::from(!site.is_some_and(|site| replace(own, site))) << own;
+            }
         }
-        to_remove == 0
+        while crossing != 0 && replace(crossing.trailing_zeros() as usize, CappedDomain::ALL) {
+            crossing &= crossing - 1;
+        }
+        crossing == 0 && to_remove == 0
     }
 
     /// Fills the lists for a base. Passes each repeated service to `show`.
@@ -218,7 +233,18 @@ impl<'a> Sequencer<'a> {
 
     /// Chooses the removed service that a new one replaces.
     fn choose(&self, new: Id, finest: usize, may_stay: impl Fn(Id) -> bool) -> Option<usize> {
-        let first = |fits: &dyn Fn(Id) -> bool| self.to_remove.iter().position(|&old| fits(old));
+        let site = |id| domain(&self.caps.sites, id);
+        let is_sender = |old| {
+            self.caps.is_up(old)
+                && site(old) != site(new)
+                && self
+                    .to_add
+                    .iter()
+                    .any(|&it| site(it) == site(old) && self.depends_on_removed(it))
+        };
+        let first = |fits: &dyn Fn(Id) -> bool| {
+            self.to_remove.iter().position(|&old| fits(old) && !is_sender(old))
+        };
         let leaving = |is_near: &dyn Fn(Id) -> bool| {
             first(&|old| is_near(old) && !self.caps.is_up(old))
                 .or_else(|| first(&|old| is_near(old) && !may_stay(old)))
@@ -230,6 +256,14 @@ impl<'a> Sequencer<'a> {
         }
         leaving(&|_| true)
             .or_else(|| first(&|_| self.held.len() >= self.replicas.min(self.wanted.len())))
+    }
+
+    /// Whether only removed services can send a new one its copy within its site.
+    fn depends_on_removed(&self, new: Id) -> bool {
+        let Some(site) = self.caps.sites.around(Place::new(new.index())) else { return false };
+        let can_send = |id: &&Id| site.has(Place::new(id.index())) && self.caps.is_up(**id);
+        let removed = self.to_remove.iter().filter(can_send).count();
+        removed > 0 && removed == self.held.iter().filter(can_send).count()
     }
 
     /// The number of the finest tier whose domain around a new service is full.

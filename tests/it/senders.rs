@@ -7,6 +7,7 @@ use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Service, Step, StepKin
 use serde_json::Value;
 
 use crate::instance::{Size, for_all, satisfiable};
+use crate::judge;
 use crate::notation::{filled, topology};
 
 const SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v";
@@ -67,6 +68,28 @@ fn a_copy_crosses_sites_only_if_no_peer_is_up_in_the_site_of_its_receiver() {
         assert_eq!(plan.cross_site_copies(&before, cluster), crossing);
     });
     assert_if_deep!(near > 100 && far > 100, "{near} and {far}");
+}
+
+#[test]
+fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
+    for_all(4_000, satisfiable(Size::SMALL), |instance, _| {
+        let cluster = &instance.topology;
+        let before = instance.mapping.resolve(cluster);
+        let plan = before.rebalance(cluster, &RebalanceOptions::new(instance.rules)).unwrap();
+        let after = before.apply(&plan).unwrap();
+        let new_sites = |base| {
+            let [was, is] = [&before, &after].map(|mapping| -> BTreeSet<_> {
+                let services = mapping.services_of(base).filter_map(|it| judge::find(cluster, it));
+                services
+                    .filter(|it| it.is_up())
+                    .map(|it| it.location().token(Level::Site))
+                    .collect()
+            });
+            if was.is_empty() { 0 } else { is.difference(&was).count() }
+        };
+        let unavoidable: usize = before.digits().bases().map(new_sites).sum();
+        assert_eq!(plan.cross_site_copies(&before, cluster), unavoidable);
+    });
 }
 
 #[test]
