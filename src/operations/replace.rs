@@ -20,7 +20,7 @@
 //!
 //! With [`ReplaceOptions::only`], step 2 is a decommission of the old services. The plan then is a
 //! decommission with a strategy of its own, and is verified as one. If step 1 leaves the other
-//! replicas no room under the maximum loads, the decommission places all of them.
+//! replicas no room under the maximum loads, it is repeated with room reserved for them.
 
 use std::collections::BTreeSet;
 
@@ -51,8 +51,8 @@ impl ReplaceOptions {
     /// Sets whether only the replicas of the old services move. Defaults to false.
     ///
     /// Those that the rules don't allow on their new service are placed as by a
-    /// [decommission](PrefixMapping::decommission). If the exchange would leave them no room under
-    /// the maximum loads, all replicas are placed so. Nothing else is repaired or balanced. The plan
+    /// [decommission](PrefixMapping::decommission). So are those beyond the maximum load of their
+    /// new service. Nothing else is repaired or balanced. The plan
     /// has the goal of a decommission and no certificate; [`Plan::verify`] proves that no plan has
     /// fewer moves.
     #[must_use]
@@ -250,7 +250,7 @@ impl<'a> Pairs<'a> {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Plan, RebalanceError> {
-        let exchanged = self.exchange(task, topology, options);
+        let (exchanged, _) = self.exchange(task, options, &task.mapping);
         let rest = exchanged.rebalance(topology, options)?;
         let after = exchanged.apply(&rest).expect("the plan is for this mapping");
         let whole = task.solve(task.survey());
@@ -273,17 +273,26 @@ impl<'a> Pairs<'a> {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Plan, DecommissionError> {
-        let solve = |task: &Task<'_>, survey: Survey<'_>| {
-            let exchanged = self.exchange(task, topology, options);
-            let rest = self.decommission_options(&exchanged, options);
-            let rest = match exchanged.decommission(topology, &self.old, &rest) {
-                // The exchange has filled a new service that other replicas need.
-                Err(DecommissionError::Unsatisfiable(_)) => {
-                    return Ok(task.solve(survey).changes.into());
-                }
-                rest => rest?,
+        let solve = |task: &Task<'_>, _: Survey<'_>| {
+            let finish = |exchanged: PrefixMapping| {
+                let rest = self.decommission_options(&exchanged, options);
+                let rest = exchanged.decommission(topology, &self.old, &rest)?;
+                Ok(exchanged.apply(&rest).expect("the plan is for this mapping"))
             };
-            let after = exchanged.apply(&rest).expect("the plan is for this mapping");
+            let after = match finish(self.exchange(task, options, &task.mapping).0) {
+                // The exchange has filled a new service that other replicas need. A decommission
+                // shows which ones, and each exchange beside them can free more room.
+                Err(DecommissionError::Unsatisfiable(_)) => {
+                    let (mut after, mut most) = (finish(task.mapping.clone().into_owned())?, 0);
+                    while let (exchanged, count) = self.exchange(task, options, &after)
+                        && count > most
+                    {
+                        (after, most) = (finish(exchanged)?, count);
+                    }
+                    after
+                }
+                after => after?,
+            };
             Ok(task.changes_to(&after).into())
         };
         let options = self.decommission_options(&mapping.resolve(topology), options);
@@ -309,18 +318,20 @@ impl<'a> Pairs<'a> {
     }
 
     /// The mapping in which each new service has the replicas of its old one, where the rules allow
-    /// it.
+    /// it, and the number of these replicas. The bases that a new service has in `reserved` keep
+    /// their room under its maximum load.
     fn exchange(
         &self,
         task: &Task<'_>,
-        topology: &Topology,
         options: &RebalanceOptions,
-    ) -> PrefixMapping {
-        let mapping = &*task.mapping;
+        reserved: &PrefixMapping,
+    ) -> (PrefixMapping, usize) {
+        let (mapping, topology, mut count) = (&*task.mapping, &*task.topology, 0);
         let mut exchanged = mapping.clone();
         let room = |&new: &ServiceIndex| {
             let service = topology.at(new);
-            let load = service.max_load().map(|_| mapping.managed_bases(service.address()).count());
+            let load =
+                service.max_load().map(|_| reserved.managed_bases(service.address()).count());
             service.limit(u64::MAX).saturating_sub(load.unwrap_or(0) as u64)
         };
         let mut room: Vec<_> = self.new.iter().map(room).collect();
@@ -333,9 +344,12 @@ impl<'a> Pairs<'a> {
             for ((&old, &new), room) in self.old.iter().zip(&self.new).zip(&mut room) {
                 let Some(at) = row.iter().position(|&name| name == old) else { continue };
                 let others = row.iter().enumerate().filter(|&(other, _)| other != at);
-                if *room > 0 && task.needs_replica_on(others.map(|(_, name)| *name), new) {
-                    *room -= 1;
-                    row[at] = topology.at(new).address();
+                let address = topology.at(new).address();
+                let needed = u64::from(reserved.services_of(base).all(|name| name != address));
+                if *room >= needed && task.needs_replica_on(others.map(|(_, name)| *name), new) {
+                    *room -= needed;
+                    count += 1;
+                    row[at] = address;
                     is_changed = true;
                 }
             }
@@ -345,7 +359,7 @@ impl<'a> Pairs<'a> {
                     .expect("the row has no duplicates, and is as long as before");
             }
         }
-        exchanged
+        (exchanged, count)
     }
 }
 

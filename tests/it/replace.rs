@@ -177,6 +177,17 @@ fn only_the_replicas_of_old_services_move_on_request() {
     assert_if_deep!(planned > 1_000, "{planned}");
 }
 
+/// The last four bases can only go to `n`, since `c` is on the host of `d`.
+#[test]
+fn a_new_service_gets_as_many_replicas_as_fit() {
+    let topology = topology("a=h1.v b=h2.v<12 c=h3.v d=h3.w n=h9.v<15");
+    let before = filled(1, &["a", "b"], "C: a d | D: a d | E: a d | F: a d");
+    let options = ReplaceOptions::new(RebalanceOptions::new(rules())).only(true);
+    let plan = before.replace_pairs(&topology, [("a", "n")], &options).unwrap();
+    assert_eq!(before.apply(&plan).unwrap().managed_bases("n").count(), 15);
+    assert!(plan.verify(&before, &topology).unwrap().is_minimal());
+}
+
 #[test]
 fn several_pairs_are_replaced_in_one_plan() {
     let topology = topology("a=h1.v b=h2.v c=h3.v m=h7.v n=h8.v idle=h9.v");
