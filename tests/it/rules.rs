@@ -187,3 +187,14 @@ fn objects_that_are_no_rules_are_refused() {
         assert!(message.starts_with(wanted), "{json}: {message}");
     }
 }
+
+#[test]
+fn a_name_that_stands_twice_is_rejected_under_every_key() {
+    for key in ["at_most", "max_load", "weight"] {
+        let read = |second| {
+            let text = format!(r#"{{"{key}": {{"h1": 1, "{second}": 2}}}}"#);
+            serde_json::from_str::<meta0::RulesFile>(&text).is_ok()
+        };
+        assert_eq!(["h2", "h1", " h1"].map(read), [true, false, false], "{key}");
+    }
+}

@@ -5,15 +5,16 @@ use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 use std::slice;
 
-use serde::de::{Deserializer, Error as _};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Deserializer, Error, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use super::naming::set_by_name;
-use super::values::{level_named, unquoted};
+use super::values::{by_name, level_named, unquoted};
 use super::{Naming, RulesFile};
 use crate::cluster::{InputError, Level, ServiceIndex, Topology, TopologyError};
-use crate::util::{Shown, distinct, read_whole};
+use crate::util::{Shown, read_whole};
 
 /// The name in `max_load` that stands for all services.
 pub(super) const ALL: &str = "*";
@@ -36,15 +37,14 @@ impl Serialize for Caps {
 impl<'de> Deserialize<'de> for Caps {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut caps = Self::default();
-        for (name, value) in distinct::<_, String, Value>(deserializer)? {
-            let name = name.trim();
+        for (name, value) in &by_name(deserializer)? {
             if let Some(level) = level_named(name) {
-                if caps.levels.insert(level, number(name, &value, "1 to 65535")?).is_some() {
+                if caps.levels.insert(level, number(name, value, "1 to 65535")?).is_some() {
                     let text = format_args!("{level} stands twice: expected it once");
                     return Err(D::Error::custom(text));
                 }
             } else {
-                caps.domains.insert(name.to_owned(), number(name, &value, "1 to 65535")?);
+                caps.domains.insert(name.to_owned(), number(name, value, "1 to 65535")?);
             }
         }
         Ok(caps)
@@ -52,7 +52,7 @@ impl<'de> Deserialize<'de> for Caps {
 }
 
 /// Reads a whole number, which may be in quotes. `name` and `range` are for the error.
-fn number<T: std::str::FromStr, E: serde::de::Error>(
+fn number<T: std::str::FromStr, E: Error>(
     name: &str,
     value: &Value,
     range: impl fmt::Display,
@@ -68,15 +68,43 @@ fn number<T: std::str::FromStr, E: serde::de::Error>(
 pub(super) fn read_max_loads<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, NonZeroU32>, D::Error> {
-    let named = match Value::deserialize(deserializer)? {
-        Value::Null => Vec::new(),
-        Value::Object(named) => named.into_iter().collect(),
-        all => return Ok([(ALL.to_owned(), number("max_load", &all, "1 or more")?)].into()),
-    };
-    let read = |(name, value): (String, Value)| {
-        Ok((name.trim().to_owned(), number(&name, &value, "1 or more")?))
-    };
-    named.into_iter().map(read).collect()
+    deserializer.deserialize_any(MaxLoads)
+}
+
+/// Reads `max_load` directly, since a [`Value`] would hide a name that stands twice.
+struct MaxLoads;
+
+impl<'de> Visitor<'de> for MaxLoads {
+    type Value = BTreeMap<String, NonZeroU32>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a whole number, 1 or more, or an object with such numbers")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
+        let named = by_name(MapAccessDeserializer::new(map))?.into_iter();
+        named.map(|(name, it)| number(&name, &it, "1 or more").map(|most| (name, most))).collect()
+    }
+
+    fn visit_str<E: Error>(self, all: &str) -> Result<Self::Value, E> {
+        Ok([(ALL.to_owned(), number("max_load", &all.into(), "1 or more")?)].into())
+    }
+
+    fn visit_u64<E: Error>(self, all: u64) -> Result<Self::Value, E> {
+        self.visit_str(&all.to_string())
+    }
+
+    fn visit_i64<E: Error>(self, all: i64) -> Result<Self::Value, E> {
+        self.visit_str(&all.to_string())
+    }
+
+    fn visit_f64<E: Error>(self, all: f64) -> Result<Self::Value, E> {
+        self.visit_str(&all.to_string())
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<Self::Value, E> {
+        Ok(BTreeMap::new())
+    }
 }
 
 pub(super) fn write_max_loads<S: Serializer>(

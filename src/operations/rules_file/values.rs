@@ -16,6 +16,20 @@ pub(crate) fn unquoted(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_owned())
 }
 
+/// Reads an object with values by name, and trims the names. A name that stands twice is an error.
+pub(super) fn by_name<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, Value>, D::Error> {
+    let mut values = BTreeMap::new();
+    for (name, value) in distinct::<_, String, Value>(deserializer)? {
+        let name = name.trim();
+        if values.insert(name.to_owned(), value).is_some() {
+            return Err(D::Error::custom(format_args!("{name} stands twice: expected it once")));
+        }
+    }
+    Ok(values)
+}
+
 /// Reads a value that people write as a number or as text.
 pub(super) fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
@@ -112,7 +126,7 @@ pub(super) fn proxies<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<
 pub(super) fn weights<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, DecimalWeight>, D::Error> {
-    let weights: BTreeMap<String, Value> = distinct(deserializer)?;
+    let weights = by_name(deserializer)?;
     let weight = |(name, value): (String, Value)| {
         let weight = DecimalWeight::deserialize(&value).map_err(|_| {
             // In Ceph, Swift and Redis, the weight 0 empties a node.
@@ -124,7 +138,7 @@ pub(super) fn weights<'de, D: Deserializer<'de>>(
                 Shown(&value)
             ))
         });
-        Ok((name.trim().to_owned(), weight?))
+        Ok((name, weight?))
     };
     weights.into_iter().map(weight).collect()
 }
