@@ -21,7 +21,7 @@ use std::num::NonZeroU16;
 
 use serde::Serialize;
 
-use crate::cluster::{Level, Location, MinDist, Rules, Topology};
+use crate::cluster::{Level, Location, MinDist, Rules, Service, Topology};
 use crate::placement::room::Room;
 use crate::util::Shown;
 
@@ -92,7 +92,7 @@ pub struct Addition {
 impl Addition {
     /// The fewest new domains of a level that can hold this many replicas of a base together.
     fn new(replicas: u64, level: Level, rules: Rules, domain: Option<&str>) -> Self {
-        let services = usize::try_from(replicas).expect("at most the replicas of a base");
+        let services = usize::try_from(replicas).unwrap_or(usize::MAX);
         let count = services.div_ceil(rules.cap(level).into());
         // The services without any token down to a level have no named domain.
         let domain = domain.filter(|name| *name != "-").map(str::to_owned);
@@ -213,20 +213,33 @@ impl Topology {
 
     /// The fewest new services with which a base can have all its replicas.
     pub(crate) fn additions(&self, rules: Rules) -> Vec<Addition> {
-        let room = Room::new(self, rules);
-        let lacking = u64::from(rules.replicas()) - room.total();
+        self.additions_in(&[Level::Host, Level::Rack, Level::Site], rules, 1)
+    }
+
+    /// New hosts with which all replicas of `bases` bases fit under the caps and the maximum loads.
+    pub(crate) fn additions_for_loads(&self, rules: Rules, bases: usize) -> Vec<Addition> {
+        self.additions_in(&[Level::Rack, Level::Site], rules, bases as u64)
+    }
+
+    /// Adds services to the domains of some levels, and then in new sites, until all replicas of
+    /// `bases` bases have room. They have the maximum load that most services have.
+    fn additions_in(&self, levels: &[Level], rules: Rules, bases: u64) -> Vec<Addition> {
+        let room = Room::for_bases(self, rules, bases);
+        let lacking = (bases * u64::from(rules.replicas())).saturating_sub(room.total());
+        let each =
+            self.usual(Service::max_load).flatten().map_or(bases, |it| bases.min(it.get().into()));
         // How many more replicas each domain can hold, according to its cap and its contents.
         let mut spare = Level::ALL.map(|level| -> Vec<u64> {
             let cap = self.caps(rules, level);
             let spare = |(at, domain)| match room.of(level, at) {
                 0 => 0,
-                _ => u64::from(cap(at)).saturating_sub(room.sum_of_parts(self, domain)),
+                _ => (bases * u64::from(cap(at))).saturating_sub(room.sum_of_parts(self, domain)),
             };
             self.domains(level).iter().enumerate().map(spare).collect()
         });
         let mut additions = Vec::new();
         let mut left = lacking;
-        for level in [Level::Host, Level::Rack, Level::Site] {
+        for &level in levels {
             let part = level.finer().expect("a volume is finer than these");
             for (at, domain) in self.domains(level).iter().enumerate() {
                 let first = self.members(domain)[0];
@@ -242,12 +255,17 @@ impl Topology {
                         spare[level][at] -= count;
                     }
                     left -= count;
-                    additions.push(Addition::new(count, part, rules, Some(domain.name())));
+                    additions.push(Addition::new(
+                        count.div_ceil(each),
+                        part,
+                        rules,
+                        Some(domain.name()),
+                    ));
                 }
             }
         }
         if left > 0 {
-            additions.push(Addition::new(left, Level::Site, rules, None));
+            additions.push(Addition::new(left.div_ceil(each), Level::Site, rules, None));
         }
         additions
     }

@@ -20,16 +20,17 @@
 //!    [remedy](Topology::remedies) with which bases still survive the loss. With fewer or more
 //!    replicas, fewer new services may be enough: 4 replicas need four sites to survive the loss of
 //!    one, and 3 or 5 replicas need three.
-//! 5. The cost of each way is that of a rebalance with its rules, on the cluster with its new
+//! 5. If the replicas of a way don't fit under the maximum loads, it gets new hosts that make room.
+//! 6. The cost of each way is that of a rebalance with its rules, on the cluster with its new
 //!    services.
 
 use std::fmt;
 
 use serde::Serialize;
 
-use crate::cluster::{Level, Rules, Service, Topology};
+use crate::cluster::{Digits, Level, Rules, Service, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::{Addition, Remedy};
+use crate::placement::{Addition, Remedy, Shares};
 use crate::planner::RebalanceError;
 use crate::proof::{Goal, RebalanceOptions};
 use crate::questions::comparison::Outlook;
@@ -82,7 +83,8 @@ impl PrefixMapping {
     ///
     /// A way without moves, and with the rules of the options, means that every base survives the
     /// loss already, and still does after the next plan. The list is empty if too many services or
-    /// bases are held, or if twice as many services would still be too few. Bases without a quorum
+    /// bases are held, if more domains fail than there are available services, or if the maximum
+    /// loads need more services than a topology can have. Bases without a quorum
     /// that no plan can change don't count.
     ///
     /// This takes one rebalance for each way. There are at most eleven.
@@ -122,17 +124,19 @@ impl PrefixMapping {
     ) -> Result<Vec<Way>, RebalanceError> {
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
-        let mut ways = Vec::new();
-        for Candidate { rules, additions, must_save_moves } in
-            candidates(&topology.drained(&drained), options.get_rules(), level, losses)
-        {
-            let saves = |moves| ways.iter().all(|way: &Way| moves < way.outlook.plan().moves());
+        let (target, mut ways) = (topology.drained(&drained), Vec::new());
+        for candidate in candidates(&target, options.get_rules(), level, losses) {
+            let Candidate { rules, additions, must_save_moves } =
+                candidate.with_room(&target, self.digits());
+            let saves = |moves| {
+                let mut rivals =
+                    ways.iter().filter(|way: &&Way| count(&way.additions) <= count(&additions));
+                rivals.all(|way| moves < way.outlook.plan().moves())
+            };
             if must_save_moves && !saves(self.moves_at_least(topology, rules, options)) {
                 continue;
             }
-            let new = unused_token(topology);
-            let locations = additions.iter().flat_map(|addition| addition.locations(rules, &new));
-            let Ok(larger) = topology.imagine(locations) else { continue };
+            let Some(larger) = with_additions(topology, &additions, rules) else { continue };
             let options = options.clone().rules(rules);
             match Outlook::new(self, &larger, &options) {
                 // With held services or bases, the plan may not make every base survive.
@@ -191,6 +195,19 @@ struct Candidate {
     must_save_moves: bool,
 }
 
+impl Candidate {
+    /// The same rules with enough new services for the maximum loads.
+    fn with_room(self, topology: &Topology, digits: Digits) -> Self {
+        let fits = |larger| Shares::new(&larger, digits, self.rules).is_ok();
+        if !topology.has_max_loads()
+            || with_additions(topology, &self.additions, self.rules).is_some_and(fits)
+        {
+            return self;
+        }
+        Self { additions: topology.additions_for_loads(self.rules, digits.count()), ..self }
+    }
+}
+
 impl From<Rules> for Candidate {
     fn from(rules: Rules) -> Self {
         Self { rules, additions: Vec::new(), must_save_moves: false }
@@ -235,6 +252,13 @@ fn candidates(topology: &Topology, rules: Rules, level: Level, losses: u16) -> V
     ways.extend(looser.map(|(rules, _)| rules.into()));
     ways.push(Candidate { additions: topology.additions(requested), ..requested.into() });
     ways
+}
+
+/// The topology with new services. `None` if they are too many.
+fn with_additions(topology: &Topology, additions: &[Addition], rules: Rules) -> Option<Topology> {
+    u16::try_from(count(additions)).ok()?;
+    let new = unused_token(topology);
+    topology.imagine(additions.iter().flat_map(|it| it.locations(rules, &new))).ok()
 }
 
 /// A prefix for the locations of new services that no existing location uses.

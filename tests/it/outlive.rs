@@ -4,7 +4,6 @@ use itertools::Itertools;
 use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Way};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge;
 use crate::notation::{filled, topology};
 
 fn services(way: &Way) -> usize {
@@ -13,7 +12,7 @@ fn services(way: &Way) -> usize {
 
 #[test]
 fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
-    let (mut found, mut grown, mut excused) = (0, 0, 0);
+    let (mut found, mut grown) = (0, 0);
     let questions = Level::ALL.into_iter().cartesian_product([1, 2]).collect_vec();
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let (level, losses) = questions[usize::try_from(seed % 8).unwrap()];
@@ -22,12 +21,7 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
         let ways = mapping.ways_to_outlive(topology, level, losses, &options).unwrap();
         // Enough new services always do, where those are not too many.
         let is_impossible = topology.available() < usize::from(losses);
-        if ways.is_empty() && !is_impossible {
-            // The known gap of `known_gap_a_way_is_found_if_more_replicas_exceed_the_maximum_loads`.
-            assert!(judge::has_max_loads(topology));
-            excused += 1;
-        }
-        assert!(ways.is_empty() || !is_impossible);
+        assert_eq!(ways.is_empty(), is_impossible);
         let cost = |way: &Way| (services(way), way.outlook().plan().moves());
         assert!(ways.iter().map(cost).is_sorted());
         for way in &ways {
@@ -49,13 +43,10 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
         }
     });
     assert_if_deep!(found > 1_000 && grown > 200, "{found} ways, {grown} with more services");
-    // A deep run has 54.
-    assert!(excused < 70, "{excused}");
 }
 
 #[test]
-#[ignore = "known gap: ways add services for the caps, but not for the maximum loads"]
-fn known_gap_a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
+fn a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
     let topology = topology("a=h1.v<16 b=h2.v<8 c=h3.v<8");
     let options = RebalanceOptions::new(Rules::new(1).unwrap());
     let ways = filled(1, &["a"], "").ways_to_outlive(&topology, Level::Host, 1, &options).unwrap();

@@ -1,7 +1,7 @@
 //! `meta0 outlive`: changes with which a cluster survives a loss.
 
 use clap::Args;
-use meta0::{CheckOptions, CheckReport, Level, Rules, Way};
+use meta0::{CheckOptions, CheckReport, Level, Rules, Topology, Way};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -57,7 +57,17 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     let ways = mapping
         .ways_to_outlive(cluster, level, losses, &options)
         .map_err(|error| Failure::because("no answer", &error))?;
-    let outlived = Outlived { risk: Risk::new((&mapping, cluster), level, losses), ways: &ways };
+    let target = rule_args.restrict(cluster, Some(&mapping))?;
+    let holds = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
+    let obstacle = if target.available() < losses.into() {
+        "even twice the services are too few"
+    } else if holds || target.put_locked().next().is_some() {
+        "too many services or bases are held or put-locked"
+    } else {
+        "the maximum loads leave no room"
+    };
+    let risk = Risk::new((&mapping, cluster), level, losses);
+    let outlived = Outlived { risk, ways: &ways, cluster, obstacle };
     let check = CheckOptions::new(rules).tolerance(rule_args.tolerance());
     let check = mapping.check(cluster, &check);
     let mut report = outlived.report(rules, &check).warnings(&inspection.warnings);
@@ -71,6 +81,11 @@ struct Outlived<'a> {
     #[serde(flatten)]
     risk: Risk,
     ways: &'a [Way],
+    #[serde(skip)]
+    cluster: &'a Topology,
+    /// The reason if there is no way.
+    #[serde(skip)]
+    obstacle: &'static str,
 }
 
 impl Outlived<'_> {
@@ -87,6 +102,9 @@ impl Outlived<'_> {
         let Risk { level, losses, stopped: at_risk, without_quorum, .. } = self.risk;
         let lost = plural(losses, level);
         let risk = match at_risk {
+            0 if self.ways.is_empty() => format!(
+                "no loss of {lost} can stop a base now, but no rules were found that keep it so"
+            ),
             0 => format!("no loss of {lost} can stop a base now"),
             bases => {
                 let (bases, share) = (plural(bases, "base"), self.risk.share());
@@ -102,10 +120,9 @@ impl Outlived<'_> {
     /// The page names a change, since its picture has no table.
     fn heads(&self, rules: Rules) -> [String; 2] {
         let effect = if self.risk.stopped == 0 { "keeps it so" } else { "prevents this" };
-        let none = "no change was found that prevents this: too many services or bases are held or \
-                    put-locked, or even twice the services are too few";
+        let none = format!("no change was found that {effect}: {}", self.obstacle);
         let lines = match self.ways.first() {
-            None => [none.to_owned(), none.to_owned()],
+            None => [none.clone(), none],
             Some(first) => [
                 format!("each of these changes {effect}:"),
                 format!("the smallest change that {effect}: {}", changes_in_words(first, rules)),
@@ -130,7 +147,7 @@ impl Outlived<'_> {
     fn load_lines(&self, rules: Rules, now: &CheckReport) -> String {
         let line = |way: &Way| {
             let loads = escaped(&load_change(now, way.outlook().report())?);
-            Some(format!("with {}: {loads}\n", changes(way, rules)))
+            Some(format!("with {}: {loads}\n", changes(way, rules, self.cluster)))
         };
         self.ways.iter().filter_map(line).collect()
     }
@@ -151,7 +168,7 @@ impl Outlived<'_> {
                     [
                         Cell::new(plan.moves()),
                         Cell::positive(plan.removals()),
-                        Cell::new(changes(way, rules)),
+                        Cell::new(changes(way, rules, self.cluster)),
                     ]
                 }));
             report.sections = vec![
@@ -165,7 +182,7 @@ impl Outlived<'_> {
 }
 
 /// The new services of a way, and the options that differ from the current rules.
-fn changes(way: &Way, old: Rules) -> String {
+fn changes(way: &Way, old: Rules, cluster: &Topology) -> String {
     let new = way.outlook().rules();
     let (new_keys, old_keys) = (json!(new), json!(old));
     // A way never changes the level, but its default depends on the minimum distance.
@@ -174,8 +191,10 @@ fn changes(way: &Way, old: Rules) -> String {
     let option = |(key, value): (&String, &Value)| {
         let value = match value {
             // This cap allows everything. It only overrides the caps of a rules file.
-            Value::Object(caps) if caps.is_empty() => format!("{}={}", Level::Site, new.replicas()),
-            Value::Object(_) => caps_text(new, []),
+            Value::Object(caps) if caps.is_empty() && cluster.at_most().next().is_none() => {
+                format!("{}={}", Level::Site, new.replicas())
+            }
+            Value::Object(_) => caps_text(new, cluster.at_most()),
             value => value.to_string(),
         };
         format!("--{} {value}", key.replace('_', "-"))
