@@ -289,3 +289,18 @@ fn more_domains_than_there_are_cannot_be_lost() {
         assert_eq!((losses.worst().len(), losses.at_most()), (0, 0));
     }
 }
+
+#[test]
+fn a_search_without_steps_still_knows_whether_a_loss_hurts() {
+    for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
+        let harm = if seed % 2 == 0 { Harm::Dead } else { Harm::WithoutQuorum };
+        let options = meta0::BootstrapOptions::new(instance.rules);
+        let fresh =
+            PrefixMapping::bootstrap(&instance.topology, instance.mapping.digits(), &options);
+        for (mapping, count) in [(&instance.mapping, 3), (&fresh.unwrap(), 4)] {
+            let options = WorstOptions::new(Level::Volume, count).harm(harm).max_steps(0);
+            let losses = mapping.worst_losses(&instance.topology, &options);
+            assert_eq!(losses.at_most() > 0, losses.worst().iter().any(|it| it.hurt() > 0));
+        }
+    });
+}

@@ -44,11 +44,40 @@ pub(super) const DEFAULT_STEPS: u64 = 400_000_000;
 /// Searches for the `count` units that hurt the most bases. There are at least so many units, and
 /// `count` is not 1.
 pub(super) fn worst(exposure: &Exposure, count: usize, steps: u64) -> Ranked {
+    let Some(harmful) = harmful_loss(exposure, count) else {
+        return Ranked { worst: vec![(0, Unit::all(count).collect())], ..Ranked::default() };
+    };
     let mut search = Search::new(exposure, count, steps);
     search.choose(&Unit::all(exposure.units).collect::<Vec<_>>(), count);
+    // The steps can run out before the search finds any harm.
+    search.lost.clear();
+    search.record(hurt_by(exposure, &harmful), &harmful);
     let Search { worst, unexplored, .. } = search;
     let at_most = worst.as_ref().map_or(0, |(hurt, _)| unexplored.max(*hurt));
     Ranked { worst: worst.into_iter().collect(), at_most, ..Ranked::default() }
+}
+
+/// Some `count` units whose loss hurts a base, if there are any. The bound can't decide this, but
+/// each base can: its worst loss is that of the units with most of its replicas.
+fn harmful_loss(exposure: &Exposure, count: usize) -> Option<Vec<Unit>> {
+    let mut largest = Vec::new();
+    (0..exposure.bases()).find(|&base| {
+        exposure.units_of(base).clone_into(&mut largest);
+        largest.sort_by_key(|it| Reverse(it.replicas));
+        largest.truncate(count);
+        largest.iter().map(|it| it.replicas).sum::<u16>() > exposure.spare(base)
+    })?;
+    let others = Unit::all(exposure.units).filter(|&unit| largest.iter().all(|it| it.unit != unit));
+    Some(largest.iter().map(|it| it.unit).chain(others).take(count).collect())
+}
+
+/// The number of bases that the loss of some units hurts.
+fn hurt_by(exposure: &Exposure, units: &[Unit]) -> u32 {
+    let mut lost = vec![0; exposure.bases()];
+    for held in units.iter().flat_map(|&unit| exposure.bases_of(unit)) {
+        lost[held.base()] += held.replicas;
+    }
+    lost.iter().enumerate().map(|(base, &lost)| u32::from(lost > exposure.spare(base))).sum()
 }
 
 /// The effect of losing a unit after those that are lost already.

@@ -248,7 +248,7 @@ impl PrefixMapping {
     ///
     /// For one or two domains, all losses are compared, and the result is exact. For three or more,
     /// the worst loss is searched for in a fixed number of steps. [`WorstLosses::at_most`] limits
-    /// how much worse others can be.
+    /// how much worse others can be. Whether any loss hurts a base is always exact.
     ///
     /// A replica counts if its service is up, as in a [check](PrefixMapping::check).
     ///
