@@ -17,6 +17,7 @@ use crate::notes::Note;
 use crate::notes::locations::{
     ALL_LOCKED, UNLOCK, are_all_locked, level_remedy, shared_location_as_cause,
 };
+use crate::notes::max_loads::{MaxLoads, too_low};
 use crate::terminal::{self, wrap};
 use crate::words::{caps_text, quoted};
 
@@ -117,6 +118,13 @@ impl Failure {
         self
     }
 
+    /// Puts a better remedy before the hint of the last error.
+    pub(crate) fn first_hint(self, hint: &str) -> Self {
+        let others = self.problems.last().and_then(|problem| problem.hint.as_deref());
+        let others = others.map(|it| format!(". Otherwise, {it}")).unwrap_or_default();
+        self.hint(format!("{hint}{others}"))
+    }
+
     /// Puts a fact before the first error.
     pub(crate) fn with_fact(mut self, fact: impl Display) -> Self {
         if let Some(problem) = self.problems.first_mut() {
@@ -175,24 +183,29 @@ impl Failure {
     }
 
     /// The failure for an error of the library. Its text begins with `what`. `drained` are the
-    /// services that the operation can't use.
+    /// services that the operation can't use, and `max_loads` are those that the user gave.
     pub(crate) fn from_library<'a>(
         what: &str,
         error: impl Into<AnyError>,
         cluster: &Topology,
         drained: impl IntoIterator<Item = &'a String>,
+        max_loads: &MaxLoads,
     ) -> Self {
         match error.into() {
             AnyError::Bootstrap(BootstrapError::Unsatisfiable(proof))
             | AnyError::Decommission(DecommissionError::Unsatisfiable(proof))
             | AnyError::Rebalance(RebalanceError::Unsatisfiable(proof))
-            | AnyError::Replace(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))) => {
-                Self::unsatisfiable(&proof, cluster, drained)
-            }
+            | AnyError::Replace(
+                ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))
+                | ReplaceError::Decommission(DecommissionError::Unsatisfiable(proof)),
+            ) => Self::unsatisfiable(&proof, cluster, drained, max_loads),
             AnyError::Replace(ReplaceError::Decommission(
                 error @ DecommissionError::NowhereToGo { .. },
             )) => Self::impossible(what, &error)
                 .hint("leave out --only: other replicas can then move to make room"),
+            AnyError::Decommission(error @ DecommissionError::Stranded { .. }) => {
+                Self::because(what, &error).hint("use --strategy optimal")
+            }
             error => Self::because(what, &error),
         }
     }
@@ -202,20 +215,23 @@ impl Failure {
         error: &Unsatisfiable,
         cluster: &Topology,
         drained: impl IntoIterator<Item = &'a String>,
+        max_loads: &MaxLoads,
     ) -> Self {
-        let failure = Self::impossible("the rules can't be satisfied", error);
+        let mut failure = Self::impossible("the rules can't be satisfied", error);
+        let drained: Vec<_> = drained.into_iter().flat_map(|name| cluster.select(name)).collect();
+        let (listed, cluster) = (cluster, cluster.drained(&drained));
         if let Some(needed) = error.max_load {
-            return failure.hint(format!("raise --max-load to {needed}, or add services"));
+            let low = too_low(max_loads, &cluster, needed);
+            failure.problems[0].text += &low.text;
+            return failure.hint(format!("use {}, or add services", low.options));
         }
         if error.capacity == 0 {
-            return failure.hint(if are_all_locked(cluster) {
+            return failure.hint(if are_all_locked(listed) {
                 format!("{ALL_LOCKED}. {UNLOCK}")
             } else {
                 "every service is down, drained or has score 0".to_owned()
             });
         }
-        let drained: Vec<_> = drained.into_iter().flat_map(|name| cluster.select(name)).collect();
-        let cluster = cluster.drained(&drained);
         let remedies = cluster.remedies(error.rules);
         if let Some(unnamed) = error.domains.iter().find(|domain| domain.name == "-") {
             return failure.hint(missing_level_hint(

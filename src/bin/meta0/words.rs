@@ -135,6 +135,12 @@ pub(crate) fn quoted_option(option: &str, value: &str) -> String {
     format!("{option}{separator}{}", quoted(value))
 }
 
+/// An option once for each value, quoted for a shell.
+pub(crate) fn repeated_option(option: &str, values: impl IntoIterator<Item: AsRef<str>>) -> String {
+    let options = values.into_iter().map(|value| quoted_option(option, value.as_ref()));
+    options.collect::<Vec<_>>().join(" ")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

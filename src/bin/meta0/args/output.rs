@@ -116,16 +116,6 @@ impl PlanArgs {
         *cluster = capped;
         Ok(rules)
     }
-
-    /// Hints that the caps of `--keep-tolerance` may be the reason why there is no plan.
-    pub(crate) fn explain_failure(&self, failure: Failure) -> Failure {
-        if self.keep_tolerance && failure.is_impossible() {
-            return failure.hint(
-                "leave out --keep-tolerance: the report then says what can be lost after the plan",
-            );
-        }
-        failure
-    }
 }
 
 #[derive(Debug, Default, Args)]

@@ -1,7 +1,7 @@
 //! `meta0 bootstrap`: a new mapping.
 
 use clap::{Args, ValueHint};
-use meta0::{BootstrapOptions, CheckOptions, CheckReport, Naming, PrefixMapping, Rules};
+use meta0::{BootstrapOptions, CheckOptions, CheckReport, Naming, PrefixMapping, Rules, Shares};
 
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::failure::Failure;
@@ -91,10 +91,10 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let locked: Vec<_> = topology.put_locked().collect();
     let target = topology.drained(&locked);
     let mapping = mapping.map_err(|error| {
-        if locked.is_empty() || !topology.remedies(rules).is_empty() {
-            return Failure::from_library("no mapping", error, &target, []);
+        let failure = Failure::from_library("no mapping", error, &target, [], &args.rules.max_load);
+        if locked.is_empty() || Shares::new(topology, args.rules.digits(), rules).is_err() {
+            return failure;
         }
-        let failure = Failure::from_library("no mapping", error, topology, []);
         if cluster.topology.put_locked().next().is_some() {
             failure.hint(unlock_hint())
         } else {

@@ -91,7 +91,9 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let new = to.options(rules[1], (&mapping, new_cluster), &inspection.kept)?;
     let comparison = &mapping
         .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
-        .map_err(|error| Failure::from_library("no answer", error, new_cluster, new.get_drain()))?;
+        .map_err(|error| {
+            Failure::from_library("no answer", error, new_cluster, new.get_drain(), &to.max_load)
+        })?;
     let after = mapping.apply(comparison.to().plan())?;
     let compared = Compared {
         comparison,

@@ -13,12 +13,13 @@ use crate::args::{
     InputArgs, Inspection, Inspector, PlanArgs, name, order, reject_held_and_drained,
 };
 use crate::failure::Failure;
-use crate::input::{Cluster, Placement, bases};
+use crate::input::{Placement, bases};
 use crate::notes::locations::unlock_hint;
 use crate::notes::plan::refill_note;
 use crate::planning::{PlanContext, PlanFiles, Planned};
 use crate::report::Verdict;
 use crate::topology::with_changed;
+use crate::words::repeated_option;
 
 const HELP: &str = "\
 Examples: first look at the result, then write the plan:
@@ -77,7 +78,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     let (task, mut bases) = Decommission::new(&args)?;
     let (context, rule_args) = (&task.context, &args.input.rules);
-    let before @ (mapping, topology) = (&context.mapping, &context.cluster.topology);
+    let before @ (mapping, _) = (&context.mapping, &context.cluster.topology);
     let rules = context.options.get_rules();
     let mut changed = Vec::new();
     let replan = |immovable: &[Base]| {
@@ -85,8 +86,10 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
             changed.retain(|base| !immovable.contains(base));
             bases = Some(changed.clone());
         }
-        let plan = task.plan(topology, rules, bases.as_deref());
-        let plan = plan.map_err(|error| task.failure(error, bases.as_deref()))?;
+        let plan = context.attempt(|cluster, rules| {
+            let plan = task.plan(cluster, rules, bases.as_deref());
+            plan.map_err(|error| task.failure(error, (cluster, rules), bases.as_deref()))
+        })?;
         changed = plan.changed_bases().collect();
         Ok::<_, Failure>(plan)
     };
@@ -95,7 +98,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
 
     let mut notes = Vec::from_iter(context.stopped.note(&immovable, before, rules));
     if let Some(note) = notes.first_mut().filter(|_| !immovable.is_empty()) {
-        note.hint = Some("`meta0 rebalance --drain` restores the quorum first".to_owned());
+        note.hint = Some(format!("{} restores the quorum first", task.drain_command()));
     }
     notes.extend(refill_note(&args.leavers, rule_args, context.naming())?);
     let replan = &|rules, cluster: &Topology| {
@@ -119,6 +122,7 @@ impl<'a> Decommission<'a> {
         let input = &args.input;
         let (files, rules) = (PlanFiles::from_args(&args.plan, input)?, input.rules.to_rules()?);
         let (mut cluster, mapping) = input.read()?;
+        let uncapped = args.plan.keep_tolerance.then(|| cluster.topology.clone());
         let rules = args.plan.effective_rules(rules, &mapping, &mut cluster.topology)?;
         let before @ (_, topology) = (&mapping, &cluster.topology);
         let naming = Naming { cluster: topology, mapping: Some(&mapping) };
@@ -143,6 +147,7 @@ impl<'a> Decommission<'a> {
             files,
             leavers,
             cluster,
+            uncapped,
             mapping,
             stopped,
             options,
@@ -168,17 +173,31 @@ impl<'a> Decommission<'a> {
         mapping.decommission(cluster, &self.leavers, &options)
     }
 
+    /// The rebalance that empties the same services.
+    fn drain_command(&self) -> String {
+        format!("`meta0 rebalance {}`", repeated_option("--drain", &self.leavers))
+    }
+
     /// The failure for an error of the planner. If a replica has no room, the hint says what makes
     /// some.
-    fn failure(&self, error: DecommissionError, bases: Option<&[Base]>) -> Failure {
-        let PlanContext { args, mapping, options, cluster: Cluster { topology, .. }, .. } =
-            &self.context;
-        let (rules, drained) = (options.get_rules(), options.get_drain());
+    fn failure(
+        &self,
+        error: DecommissionError,
+        (topology, rules): (&Topology, Rules),
+        bases: Option<&[Base]>,
+    ) -> Failure {
+        let PlanContext { input, mapping, options, .. } = &self.context;
+        let drained = options.get_drain();
         if !matches!(error, DecommissionError::NowhereToGo { .. }) {
-            return args
-                .explain_failure(Failure::from_library("no plan", error, topology, drained));
+            return Failure::from_library(
+                "no plan",
+                error,
+                topology,
+                drained,
+                &input.rules.max_load,
+            );
         }
-        let failure = args.explain_failure(Failure::impossible("no plan", &error));
+        let failure = Failure::impossible("no plan", &error);
         let unlocked =
             with_changed(topology, topology.by_location(), |it| it.with_put_locked(false));
         let rebalance = RebalanceOptions::new(rules)
@@ -188,7 +207,7 @@ impl<'a> Decommission<'a> {
         if self.plan(&unlocked, rules, bases).is_ok() {
             failure.hint(unlock_hint())
         } else if mapping.rebalance(topology, &rebalance).is_ok_and(|plan| !plan.is_empty()) {
-            failure.hint("`meta0 rebalance --drain` moves other replicas to make room")
+            failure.hint(format!("{} moves other replicas to make room", self.drain_command()))
         } else {
             failure
         }

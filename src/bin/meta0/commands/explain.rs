@@ -74,7 +74,15 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     let topology = &cluster.topology;
     let options =
         rule_args.options(rule_args.to_rules()?, (&mapping, topology), &inspection.kept)?;
-    let refused = |error| Failure::from_library("no answer", error, topology, options.get_drain());
+    let refused = |error| {
+        Failure::from_library(
+            "no answer",
+            error,
+            topology,
+            options.get_drain(),
+            &rule_args.max_load,
+        )
+    };
     let (ReportArgs { format, all }, warnings) = (args.report, &inspection.warnings);
     let container = args.container.as_deref();
     let what = container.or(args.what.as_deref()).unwrap_or_default();

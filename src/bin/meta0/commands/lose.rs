@@ -202,6 +202,7 @@ impl LoseArgs {
                 before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
                 held_bases: held,
                 plan: Some(plan),
+                bound: plan.lower_bound(),
                 copies,
                 losses: losses.as_ref(),
                 notes: stopped.note(&immovable, before, rules).into_iter().collect(),

@@ -74,7 +74,7 @@ pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
     let (topology, mapping) = (&context.cluster.topology, &context.mapping);
     if args.curve {
         let curve = mapping.rebalance_curve(topology, &context.options);
-        let curve = curve.map_err(|error| context.refused(error.into()))?;
+        let curve = curve.map_err(|error| context.refused(error.into(), topology))?;
         return report_curve(&curve, &context, &args.plan);
     }
     context.plan(

@@ -3,6 +3,7 @@
 
 pub(crate) mod gone;
 pub(crate) mod locations;
+pub(crate) mod max_loads;
 pub(crate) mod meta0;
 pub(crate) mod options;
 mod pairs;

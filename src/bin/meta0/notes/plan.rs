@@ -15,7 +15,7 @@ use crate::notes::{LAST_COPIES, Note, REMOVALS};
 use crate::safety::Transition;
 use crate::stopped::StoppedBases;
 use crate::topology::takes_replicas;
-use crate::words::{agree, plural, quoted_option, some_bases};
+use crate::words::{agree, plural, quoted_option, repeated_option, some_bases};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;
@@ -176,8 +176,7 @@ pub(crate) fn refill_note(
         }
     }
     Ok((!names.is_empty()).then(|| {
-        let options = names.iter().map(|name| quoted_option("--drain", name)).collect::<Vec<_>>();
-        let options = options.join(" ");
+        let options = repeated_option("--drain", &names);
         let them = if names.len() == 1 { names[0] } else { "these services" };
         let text = format!("the next rebalance fills {them} again");
         Note::with_hint("drain", text, format!("{options} prevents this"))

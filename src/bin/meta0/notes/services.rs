@@ -167,7 +167,7 @@ fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Not
     if now.percent < NOTABLE[usize::from(has_weights)] && !are_weights_unused {
         return None;
     }
-    let (other, option) = by_weight(rules, has_weights)?;
+    let (other, option) = by_weight(rules, cluster)?;
     let best_shares = Shares::new(cluster, digits, other).ok()?;
     let best = Extremes::new(cluster, &best_shares)?;
     let is_better = 10 * best.percent < 9 * now.percent
@@ -193,8 +193,8 @@ fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Not
 }
 
 /// Rules that keep the caps but divide the load among services, and the options that set them.
-fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
-    let (other, name) = if has_weights {
+fn by_weight(rules: Rules, cluster: &Topology) -> Option<(Rules, String)> {
+    let (other, name) = if cluster.has_weights() {
         (rules.cluster_level(), "cluster")
     } else {
         (rules.level(Level::Volume), "volume")
@@ -205,7 +205,7 @@ fn by_weight(rules: Rules, has_weights: bool) -> Option<(Rules, String)> {
     }
     // With another level, --degradation no longer sets this cap, so --at-most has to.
     let other = other.at_most(level, rules.cap(level)).ok()?;
-    Some((other, format!("--level {name} --at-most {}", caps_text(other, []))))
+    Some((other, format!("--level {name} --at-most {}", caps_text(other, cluster.at_most()))))
 }
 
 /// The cap that keeps a service from getting more.

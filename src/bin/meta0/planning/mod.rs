@@ -3,6 +3,7 @@
 mod difference;
 mod files;
 mod journal;
+mod refusal;
 
 use std::collections::BTreeSet;
 
@@ -43,6 +44,8 @@ pub(crate) struct PlanContext<'a> {
     /// The exact names of the services that the command empties, besides those of --drain.
     pub(crate) leavers: Vec<String>,
     pub(crate) cluster: Cluster,
+    /// The cluster without the caps of `--keep-tolerance`, if that is given.
+    pub(crate) uncapped: Option<Topology>,
     pub(crate) mapping: PrefixMapping,
     pub(crate) stopped: StoppedBases,
     /// Their rules can be stricter than those of the arguments.
@@ -73,12 +76,24 @@ impl<'a> PlanContext<'a> {
         let (mut cluster, mapping, inspection) = input.inspect(leavers)?;
         inspection.reject_warnings()?;
         let Inspection { kept, stopped, .. } = inspection;
+        let uncapped = args.keep_tolerance.then(|| cluster.topology.clone());
         let rules = args.effective_rules(rules, &mapping, &mut cluster.topology)?;
         let topology = &cluster.topology;
         let options = input.rules.options(rules, (&mapping, topology), &kept)?;
         let leavers = Naming { cluster: topology, mapping: Some(&mapping) }.all("", leavers)?;
         let is_partial = false;
-        Ok(Self { input, args, files, leavers, cluster, mapping, stopped, options, is_partial })
+        Ok(Self {
+            input,
+            args,
+            files,
+            leavers,
+            cluster,
+            uncapped,
+            mapping,
+            stopped,
+            options,
+            is_partial,
+        })
     }
 
     /// Whether the command, limits on moves, holds or put-locks can keep a plan from repairing
@@ -96,12 +111,6 @@ impl<'a> PlanContext<'a> {
         Naming { cluster: &self.cluster.topology, mapping: Some(&self.mapping) }
     }
 
-    /// The failure for an error of the planner.
-    pub(crate) fn refused(&self, error: ReplaceError) -> Failure {
-        let drained = self.options.get_drain().iter().chain(&self.leavers);
-        Failure::from_library("no plan", error, &self.cluster.topology, drained)
-    }
-
     /// Makes a plan, writes the requested files, and prints the report. `own_notes` makes the notes
     /// of the command from the plan and its options.
     pub(crate) fn plan(
@@ -110,11 +119,14 @@ impl<'a> PlanContext<'a> {
         plan: impl Fn(&Topology, RebalanceOptions) -> Result<Plan, ReplaceError>,
         own_notes: impl FnOnce(&Plan, &RebalanceOptions) -> Result<Vec<Note>, Failure>,
     ) -> Result<Verdict, Failure> {
-        let refused = |error| self.args.explain_failure(self.refused(error));
         let before = (&self.mapping, &self.cluster.topology);
         let holding =
             |immovable: &[Base]| self.options.clone().hold_bases(immovable.iter().copied());
-        let replan = |immovable: &[Base]| plan(before.1, holding(immovable)).map_err(refused);
+        let replan = |immovable: &[Base]| {
+            self.attempt(|cluster, rules| {
+                self.plan_or_hint(cluster, &holding(immovable).rules(rules), &plan)
+            })
+        };
         let limit = self.options.get_max_moves().or(self.options.get_max_moves_per_base());
         let is_complete = limit.is_none() && !self.is_partial;
         let (made, immovable) =
@@ -206,6 +218,11 @@ impl<'a> PlanContext<'a> {
             held_bases: &Vec::from_iter(BTreeSet::from_iter(options.get_hold_bases().to_vec())),
             reduced: ReducedBases::new(subject.placement, rules.replicas(), &is),
             plan: Some(&plan),
+            // A replacement of only the old services has no certificate, but a verification counts its bound.
+            bound: plan.lower_bound().or_else(|| {
+                (command == "replace" && self.is_partial)
+                    .then(|| plan.verify(mapping, topology).ok()?.lower_bound())?
+            }),
             copies: Copies::new(&plan, before),
             losses: losses.as_ref(),
             crowding: crowding.as_ref(),

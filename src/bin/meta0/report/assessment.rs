@@ -40,6 +40,8 @@ pub(crate) struct Assessment<'a> {
     pub(crate) held_bases: &'a [Base],
     pub(crate) reduced: ReducedBases,
     pub(crate) plan: Option<&'a Plan>,
+    /// The proven minimum of moves.
+    pub(crate) bound: Option<usize>,
     pub(crate) copies: Option<Copies>,
     pub(crate) losses: Option<&'a Losses>,
     pub(crate) crowding: Option<&'a Crowding>,
@@ -75,6 +77,7 @@ impl<'a> Assessment<'a> {
             held_bases: &[],
             reduced: ReducedBases::default(),
             plan: None,
+            bound: None,
             copies: None,
             losses: None,
             crowding: None,
@@ -131,7 +134,7 @@ impl<'a> Assessment<'a> {
             after: is_new.then_some(state),
             spread_before: if is_new { spread_before } else { spread },
             spread_after: spread.filter(|_| is_new),
-            plan: self.plan.map(PlanCounts::new),
+            plan: self.plan.map(|plan| PlanCounts::with_bound(plan, self.bound)),
             copies: self.copies,
             losses: self.losses,
             crowding: self.crowding,
@@ -176,7 +179,7 @@ impl<'a> Assessment<'a> {
             let hint = note.hint.iter().map(|hint| format!(": {hint}"));
             note.text.clone() + &hint.collect::<String>()
         }));
-        lines.extend(plan.into_iter().flat_map(proof_lines));
+        lines.extend(plan.into_iter().flat_map(|plan| proof_lines(plan, self.bound)));
         lines
     }
 

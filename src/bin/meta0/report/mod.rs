@@ -333,13 +333,17 @@ pub(crate) struct PlanCounts {
 
 impl PlanCounts {
     pub(crate) fn new(plan: &Plan) -> Self {
+        Self::with_bound(plan, plan.lower_bound())
+    }
+
+    fn with_bound(plan: &Plan, lower_bound: Option<usize>) -> Self {
         Self {
             moves: plan.moves(),
             removals: plan.removals(),
             moved_bases: plan.moved_bases(),
             multi_move_bases: plan.multi_move_bases(),
-            lower_bound: plan.lower_bound(),
-            minimal: plan.is_minimal(),
+            lower_bound,
+            minimal: lower_bound == Some(plan.moves()),
             waves: plan.waves().len(),
             budget: plan.shortfall().and_then(Shortfall::budget).copied(),
         }

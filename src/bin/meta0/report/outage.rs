@@ -66,7 +66,14 @@ impl Outage {
         let (them, they_stay) = if is_one { ("it", "it stays") } else { ("them", "they stay") };
         let down = if self.unlisted.is_empty() { "down" } else { "away" };
         if state.unsatisfiable().is_some() {
-            return format!("bring {them} back or add services: no plan can keep the rules");
+            let others = if is_one {
+                ""
+            } else {
+                ". Until then, `meta0 decommission HOST` empties a dead host, if the others have room"
+            };
+            return format!(
+                "bring {them} back or add services: no plan can keep the rules{others}"
+            );
         }
         let mut input = input_options();
         let is_unknown = |note: &Note| note.about == "unknown";

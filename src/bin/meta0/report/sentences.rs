@@ -194,17 +194,20 @@ pub(crate) fn counted(state: &CheckReport, kind: BreachKind) -> String {
 
 /// What the proof of a plan says about the minimum number of moves. `None` without a proof.
 pub(crate) fn minimum(plan: &Plan) -> Option<String> {
-    let bound = plan.lower_bound()?;
-    Some(if plan.is_minimal() {
+    plan.lower_bound().map(|bound| bound_text(plan, bound))
+}
+
+fn bound_text(plan: &Plan, bound: usize) -> String {
+    if bound == plan.moves() {
         "no plan has fewer moves".to_owned()
     } else {
         format!("a complete plan has at least {}", plural(bound, "move"))
-    })
+    }
 }
 
 /// What is proven about a plan, and which problems it leaves.
-pub(crate) fn proof_lines(plan: &Plan) -> Vec<String> {
-    let minimum = minimum(plan).filter(|_| !plan.is_empty());
+pub(crate) fn proof_lines(plan: &Plan, bound: Option<usize>) -> Vec<String> {
+    let minimum = bound.map(|bound| bound_text(plan, bound)).filter(|_| !plan.is_empty());
     let mut lines: Vec<_> = minimum.iter().map(|minimum| format!("proven: {minimum}")).collect();
     if let Some(left) = plan.shortfall() {
         lines.extend(left.budget().map(|budget| format!("proven: {budget}")));
