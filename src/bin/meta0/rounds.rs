@@ -102,10 +102,10 @@ impl PlayedRounds {
         page: &PageArgs,
         format: Format,
     ) -> Result<Verdict, Failure> {
-        let mut report = Report::new(command, self.verdict(), String::new()).warnings(warnings);
         let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
         let (rounds, moves) = (plural(self.rounds.len(), "round"), plural(moves, "move"));
-        let mut head = format!("after {rounds} and {moves}\n");
+        let mut head = format!("after {rounds} and {moves}{}\n", self.worst().unwrap_or_default());
+        let mut report = Report::new(command, self.verdict(), head.clone()).warnings(warnings);
         head.extend(self.missed().map(|missed| format!("unexpected: {}\n", escaped(&missed))));
         report.page_head = Some(head);
         report.sections.push(self.section());
@@ -114,6 +114,24 @@ impl PlayedRounds {
             Snapshot::new("after the last round", last.outcome.report(), placement).into()
         });
         report.publish(self, format, page)
+    }
+
+    /// What is most wrong, as the end of the first line. `None` without rounds.
+    fn worst(&self) -> Option<String> {
+        let unexpected = self.rounds.iter().filter(|it| !it.missed.is_empty()).count();
+        let weaker = self.rounds.iter().find(|it| it.weaker.is_some());
+        Some(match (self.rounds.last()?.outcome.report(), weaker) {
+            _ if unexpected > 0 => format!(", {} ended unexpectedly", plural(unexpected, "round")),
+            (end, _) if end.without_quorum() > 0 => {
+                format!(", {} can't reach a quorum", plural(end.without_quorum(), "base"))
+            }
+            (end, _) if !end.is_clean() => ", the mapping has problems".to_owned(),
+            (_, Some(round)) => format!(
+                ", every base is valid, but a round makes the cluster less safe: {}",
+                escaped(&round.name)
+            ),
+            _ => ", every base is valid, every load is in its band".to_owned(),
+        })
     }
 
     /// A row for each round.

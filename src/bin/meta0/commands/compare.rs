@@ -314,7 +314,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
     for level in named_levels(cluster) {
         let [old, new] = comparison.rules().map(|rules| u32::from(rules.tolerated(level)));
         let Some(then) = comparison.to().report().tolerated(level) else {
-            let text = "no loss: some bases have no quorum".to_owned();
+            let text = "nothing: some bases have no quorum".to_owned();
             let is_worse = comparison.now().tolerated(level).is_some();
             losses.push(Survival { text, subject: by_mapping, is_worse });
             break;
@@ -328,7 +328,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
             _ => continue,
         };
         let text = match survived {
-            0 => format!("no loss of a {level}"),
+            0 => format!("the loss of one {level} can stop bases"),
             _ => format!("loss of any {}", plural(survived, level)),
         };
         let text = format!("{text} ({source}: {other})");

@@ -25,7 +25,7 @@ use crate::safety::{Losses, Transition};
 use crate::stopped::StoppedBases;
 use crate::terminal::{BAD, STRONG};
 use crate::topology::with_up;
-use crate::words::{agree, if_any, plural, sorted_names};
+use crate::words::{agree, first_names, if_any, plural, sorted_names};
 
 /// The help of `--level`. In this command, the option also chooses the domains that fail.
 const LEVEL: &str =
@@ -230,8 +230,11 @@ impl LoseArgs {
         };
         let already =
             if_any(down, |it| agree(it, "service is", "services are") + " down already; ");
-        let mut report =
-            Report::new("lose", verdict, format!("{verdict}: {already}{}\n", effect(loss)));
+        let mut report = Report::new(
+            "lose",
+            verdict,
+            format!("{verdict}: {already}without {}, {}\n", first_names(&self.what), effect(loss)),
+        );
         self.add_loss(&mut report, loss, down, mapping, clusters);
         for (lacking, bases) in loss.short() {
             let lack = agree(bases, "base lacks", "bases lack");
@@ -300,8 +303,14 @@ impl LoseArgs {
         let (restart, rest) =
             (mapping.rolling_restart(topology, services, level), topology.with_down(&named));
         let verdict = Verdict::ok_if(restart.never().is_empty());
-        let mut report =
-            Report::new("lose", verdict, format!("{verdict}: {}\n", restart_head(&restart)));
+        let mut report = Report::new(
+            "lose",
+            verdict,
+            format!(
+                "{verdict}: {}\n",
+                restart_head(&restart, &self.what, mapping.bases_without_quorum(topology).len())
+            ),
+        );
         if let Some(loss) = &loss {
             self.add_loss(&mut report, loss, 0, mapping, [topology, &rest]);
             report.facts.push(Fact::new("at once", effect(loss)));
@@ -366,16 +375,26 @@ fn effect(loss: &Loss) -> String {
     }
 }
 
-/// The number of rounds, and the proof of their minimum.
-fn restart_head(restart: &RollingRestart) -> String {
+/// The number of rounds, and the proof of their minimum. `named` are the services that restart,
+/// unless all do. `stopped` bases have no quorum already.
+fn restart_head(restart: &RollingRestart, named: &[String], stopped: usize) -> String {
     let (level, rounds) = (restart.level(), restart.rounds().len());
     let in_rounds = plural(rounds, "round");
-    let stops = format!("the restart of {} stops bases", plural(restart.never().len(), level));
-    let head = match (restart.never().len(), rounds) {
-        (0, _) => format!("all {level}s can restart in {in_rounds}, and no base stops"),
+    let (never, names) = (restart.never().len(), first_names(named));
+    let of = if_any(named.len(), |_| format!(" of {names}"));
+    let stops = format!("the restart of {}{of} stops bases", plural(never, level));
+    let restarts = format!("can restart in {in_rounds}, and no base stops");
+    let head = match (never, rounds) {
+        (0, _) if named.is_empty() => format!("all {level}s {restarts}"),
+        (0, _) => format!("{names} {restarts}"),
+        (1, 0) if !named.is_empty() => format!("the restart of {names} stops bases"),
         (_, 0) => stops,
         _ => format!("{stops}; the others can restart in {in_rounds}"),
     };
+    let head = head
+        + &if_any(stopped, |it| {
+            format!("; {} no quorum already", agree(it, "base has", "bases have"))
+        });
     match restart.at_least() {
         _ if rounds == 0 => head,
         least if least == rounds => head + "\nproven: no plan has fewer rounds",

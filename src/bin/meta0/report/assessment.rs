@@ -4,7 +4,10 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use meta0::{Base, BreachKind, CheckReport, Digits, Plan, Rules, ServiceLoad, Spread, Tolerance};
+use meta0::{
+    Base, BreachKind, CheckReport, Digits, Level, MinDist, Naming, Plan, Rules, ServiceLoad,
+    Shares, Spread, Tolerance,
+};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
@@ -21,6 +24,7 @@ use crate::report::verdict::Verdict;
 use crate::report::{Checks, Fact, Medium, PlanCounts, Report};
 use crate::safety::{Crowding, Losses, Spreads};
 use crate::terminal::STRONG;
+use crate::topology::has_level;
 use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
 /// What a command knows about a mapping, and about the plan that leads to it.
@@ -159,21 +163,30 @@ impl<'a> Assessment<'a> {
         let prefix = match plan {
             None => String::new(),
             Some(plan) if !plan.is_empty() => format!("after {plan}, "),
+            Some(plan) if plan.shortfall().is_some_and(|left| left.moves() > 0) => {
+                "the limits allow no change: ".to_owned()
+            }
             Some(plan)
                 if !state.is_clean()
                     && (plan.shortfall().is_some() || !self.held_bases.is_empty()) =>
             {
                 "no change is possible: ".to_owned()
             }
+            Some(_) if !state.is_clean() => "the services have no replica to move: ".to_owned(),
             Some(_) => "no change is needed: ".to_owned(),
         };
         lines[0].insert_str(0, &prefix);
+        lines[0].extend(self.host_risk().map(|risk| format!(", but {risk}")));
         let drawbacks = self.drawbacks();
         let are_first = state.is_clean() && !drawbacks.is_empty();
         let place = if are_first { 0 } else { lines.len() };
         lines.splice(place..place, drawbacks);
         lines.splice(0..0, self.removals().map(|note| note.text.clone()));
         lines[0].insert_str(0, &format!("{verdict}{} ", if are_first { "" } else { ":" }));
+        let (unmatched, _) = self.drains();
+        lines[0] += &if_any(unmatched.len(), |_| {
+            format!("; the drain of {} matches no service", first_names(&unmatched))
+        });
         lines.splice(1..1, self.run.iter().map(|note| escaped(&note.text)));
         lines.extend(self.notes.iter().filter(|note| note.about == LAST_COPIES).map(|note| {
             let hint = note.hint.iter().map(|hint| format!(": {hint}"));
@@ -181,6 +194,41 @@ impl<'a> Assessment<'a> {
         }));
         lines.extend(plan.into_iter().flat_map(|plan| proof_lines(plan, self.bound)));
         lines
+    }
+
+    /// The drained names that match no service, and the others.
+    fn drains(&self) -> (Vec<&String>, Vec<&String>) {
+        let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
+        let obsolete = self.rule_args.obsolete(Naming { cluster, mapping: Some(mapping) });
+        self.rule_args.drain.iter().partition(|name| obsolete.contains(name))
+    }
+
+    /// The harm that the loss of a host does to a mapping which keeps its rules, if these allow
+    /// several replicas of a base on a host. A drawback of the plan comes first.
+    fn host_risk(&self) -> Option<&'static str> {
+        let Checks { topology, state, .. } = self.checks();
+        let is_at_risk = state.is_clean()
+            && has_level(topology, Level::Host)
+            && state.tolerated(Level::Host) == Some(0);
+        if !is_at_risk || self.rules.cap(Level::Host) == 1 || !self.drawbacks().is_empty() {
+            return None;
+        }
+        if self.spreads.is_some_and(|it| it.now.confined(Level::Host) > 0) {
+            return Some("the loss of one host can destroy bases");
+        }
+        // Two replicas need both hosts for a quorum, wherever they are.
+        (self.rules.replicas() > 2).then_some("the loss of one host can stop bases")
+    }
+
+    /// The hint for [`Self::host_risk`], if the cluster has enough hosts.
+    fn host_hint(&self) -> Option<String> {
+        self.host_risk()?;
+        let Checks { topology, state, .. } = self.checks();
+        let unavailable = state.loads().iter().filter(|it| !it.is_available());
+        let target =
+            topology.drained(&unavailable.filter_map(ServiceLoad::service).collect::<Vec<_>>());
+        Shares::new(&target, self.rule_args.digits(), self.rules.min_dist(MinDist::HOST)).ok()?;
+        Some("--min-dist 2 requires different hosts for the replicas of a base".to_owned())
     }
 
     /// The note about the replicas that the plan removes.
@@ -204,6 +252,7 @@ impl<'a> Assessment<'a> {
         hints.extend(self.outage().map(|outage| outage.hint(self.checks().state, self.warnings)));
         hints.extend(self.losses.into_iter().flat_map(Losses::hints));
         hints.extend(self.crowding.map(|crowding| crowding.hint().to_owned()));
+        hints.extend(self.host_hint());
         hints.extend(self.repair.iter().map(|command| format!("`{command}` repairs more")));
         hints
     }
@@ -279,7 +328,7 @@ impl<'a> Assessment<'a> {
             ("mapping", self.mapping()),
             ("rules", rules_text(self.rules, topology, rule_args.tolerance())),
             ("file", rule_args.loaded.as_ref().map(ToString::to_string).unwrap_or_default()),
-            ("drained", first_names(&rule_args.drain)),
+            ("drained", first_names(self.drains().1)),
             ("held", self.held()),
             ("weights", weights_text(topology, rule_args).unwrap_or_default()),
             ("survives", survived(state)),

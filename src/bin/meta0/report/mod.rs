@@ -7,6 +7,7 @@ mod copies;
 mod html;
 mod loads;
 mod outage;
+mod purpose;
 mod sentences;
 mod table;
 mod verdict;
@@ -145,6 +146,12 @@ impl<'a> Report<'a> {
             print_text(&wrap(text, to_stderr), to_stderr)?;
         }
         Ok(self.verdict)
+    }
+
+    /// The title for a rebalance that fills new services or empties old ones.
+    fn purpose(&self) -> Option<String> {
+        let view = self.cluster.as_ref().filter(|_| self.command == "rebalance")?;
+        purpose::title(view.latest.placement.1, view.earlier.first()?.check, view.latest.check)
     }
 
     /// Adds the page and its picture to the output files, if the user named files for them.

@@ -104,14 +104,16 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
                     0 => agree(missing, "base is missing", "bases are missing"),
                     bases => agree(bases, "base has no quorum", "bases have no quorum"),
                 };
-                return format!("{BAD}no loss{BAD:#}: {why}");
+                return format!("{BAD}nothing{BAD:#}: {why}");
             }
             Some(0) => fatal.push(level.to_string()),
             Some(lost) => survived.push(plural(lost, level)),
         }
     }
     match (&survived[..], &fatal[..]) {
-        ([], fatal) => format!("no loss of a {}", either(fatal)),
+        ([], [.., finest]) => {
+            format!("{BAD}nothing{BAD:#}: the loss of even one {finest} can stop bases")
+        }
         (survived, []) => format!("loss of any {}", either(survived)),
         (survived, fatal) => {
             format!("loss of any {}, but not of a {}", either(survived), either(fatal))

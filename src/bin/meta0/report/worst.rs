@@ -96,18 +96,18 @@ fn worst_head(verdict: Verdict, losses: &WorstLosses) -> String {
     };
     let at_most = plural(losses.at_most(), "base");
     let head = match losses.at_most() {
-        0 => format!("{verdict}: no loss of {lost} can {harm} a base\n"),
-        _ if losses.is_exact() => format!("{verdict}: the loss of {lost} can {harm} {at_most}\n"),
+        0 => format!("{verdict}: no loss of {lost} can {harm} a base"),
+        _ if losses.is_exact() => format!("{verdict}: the loss of {lost} can {harm} {at_most}"),
         _ => format!(
-            "{verdict}: the loss of {lost} can {harm} {}; proven: at most {at_most}\n",
+            "{verdict}: the loss of {lost} can {harm} {}; proven: at most {at_most}",
             plural(worst.hurt(), "base")
         ),
     };
     let already = if_any(losses.hurt_already(), |bases| {
         let are = agree(bases, "base that is", "bases that are");
-        format!("not counted: {are} {harmed} already\n")
+        format!("; not counted: {are} {harmed} already")
     });
-    head + &already
+    head + &already + "\n"
 }
 
 /// Percentiles of the bases that a loss hurts, each value once and without the maximum. `None` if

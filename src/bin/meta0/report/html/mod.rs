@@ -32,6 +32,8 @@ pub(crate) struct Page<'a> {
     args: &'a PageArgs,
     /// The first lines of the report, without the verdict.
     head: Vec<String>,
+    /// The title that the user gave, or the purpose of the plan.
+    title: Option<String>,
     cluster: Vec<Section>,
 }
 
@@ -41,7 +43,8 @@ impl<'a> Page<'a> {
         let head = strip_str(report.page_head.as_ref().unwrap_or(&report.head)).to_string();
         let head = report.verdict.strip_from(&head).lines().map(str::trim);
         let head = head.filter(|line| !line.is_empty()).map(str::to_owned).collect();
-        Self { report, args, head, cluster }
+        let title = args.page_title.clone().or_else(|| report.purpose());
+        Self { report, args, head, title, cluster }
     }
 
     /// The titles and texts of the warnings and the facts. Their hints are left out, since the
@@ -56,9 +59,9 @@ impl<'a> Page<'a> {
         self.report.sections.iter().filter(|it| !it.title.is_empty()).chain(&self.cluster)
     }
 
-    /// The title that the user gave, or one for the command.
+    /// The title of this page, or one for the command.
     fn title(&self) -> &str {
-        self.args.page_title.as_deref().unwrap_or(match self.report.command {
+        self.title.as_deref().unwrap_or(match self.report.command {
             "bootstrap" => "New mapping",
             "check" => "State of the databases",
             "compare" => "Comparison of rules",
