@@ -15,6 +15,7 @@ mod schedule;
 mod senders;
 mod settings;
 mod shortfall;
+mod substitute;
 mod verify;
 mod wave;
 

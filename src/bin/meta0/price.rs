@@ -1,12 +1,13 @@
 //! What a suggested change does to the loads, in words.
 
-use meta0::{Band, CheckOptions, CheckReport, Location, Plan, ServiceLoad};
+use meta0::{Band, CheckOptions, CheckReport, Location, Plan, ServiceLoad, Shares};
 
 use crate::input::Placement;
 use crate::words::{grouped, plural};
 
 /// The end of a hint, if its `other` plan leaves loads further from their bands than `plan`. Both
-/// are for `before`. Only a decommission and a plan with holds can do that.
+/// are for `before`. Only a decommission and a plan with holds can do that. If both have as many
+/// moves, it also says when the other plan has other fair shares.
 pub(crate) fn load_price(plan: &Plan, other: &Plan, before: Placement<'_>) -> String {
     let price = || {
         let (with, without) = (outside_bands(other, before)?, outside_bands(plan, before)?);
@@ -15,7 +16,12 @@ pub(crate) fn load_price(plan: &Plan, other: &Plan, before: Placement<'_>) -> St
             format!(", but loads become uneven: they miss their bands by {replicas} instead of {instead}")
         })
     };
-    price().unwrap_or_default()
+    let shares =
+        |plan: &Plan| Shares::new(&plan.target(before.1), plan.digits(), plan.goal()?.rules()).ok();
+    let has_other_shares = || plan.moves() == other.moves() && shares(plan) != shares(other);
+    price()
+        .or_else(|| has_other_shares().then(|| ", but it changes the fair shares".to_owned()))
+        .unwrap_or_default()
 }
 
 /// By how many replicas the loads of services miss their bands after a plan that may leave them so.

@@ -1,6 +1,7 @@
 //! The options that keep a plan from making the cluster less safe, and their cost. There are two
 //! ways: the cluster survives fewer losses ([`Losses`]), or bases move closer together
-//! ([`Crowding`]). To say what stricter rules cost, the program plans with them too.
+//! ([`Crowding`]). To say what stricter rules cost, the program plans with them too. If they cost
+//! nothing, it takes their plan.
 
 use meta0::{
     BreachKind, CheckOptions, CheckReport, Confined, DomainsLost, Goal, Harm, Level, Plan,
@@ -26,6 +27,8 @@ pub(crate) struct Transition<'a> {
     pub(crate) before: Placement<'a>,
     pub(crate) after: Placement<'a>,
     pub(crate) safety: &'a Safety,
+    /// The options by which the safety was judged.
+    pub(crate) options: &'a RebalanceOptions,
     pub(crate) replan: Replan<'a>,
 }
 
@@ -60,6 +63,9 @@ struct Prevention {
     /// What the rules do to the loads, as the end of a sentence.
     #[serde(skip)]
     loads: String,
+    /// The safer plan under the original rules, if it costs nothing.
+    #[serde(skip)]
+    free: Option<Plan>,
 }
 
 impl Losses {
@@ -81,6 +87,11 @@ impl Losses {
             }
         }
         Some(losses)
+    }
+
+    /// A safer plan that costs nothing.
+    pub(crate) fn free(&self) -> Option<Plan> {
+        self.kept_by.as_ref()?.free.clone()
     }
 
     /// The first loss, as a sentence.
@@ -119,6 +130,29 @@ pub(crate) fn stopped(losses: &WorstLosses) -> u32 {
 }
 
 impl Transition<'_> {
+    /// Another plan under the rules of this one, if it costs nothing and has no further drawback.
+    /// Also returns whether it has fewer drawbacks.
+    pub(crate) fn for_free(&self, other: &Plan) -> Option<(Plan, bool)> {
+        let (mapping, cluster) = self.before;
+        let plan = self.plan.with_changes_of(other, mapping, cluster)?;
+        let blocked =
+            |plan: &Plan| plan.bases_without_steps(mapping, cluster).ok().map(|it| it.len());
+        let safety = plan.safety(mapping, cluster, self.options).ok()?;
+        let [old, new] = [self.safety, &safety].map(|it| {
+            let stops = Level::ALL.map(|level| it.losses.iter().any(|loss| loss.level == level));
+            let destroys =
+                Level::ALL.map(|level| it.confined.iter().any(|loss| loss.level == level));
+            [&stops[..], &destroys, &[it.crowded > 0]].concat()
+        });
+        let is_no_worse = new.iter().zip(&old).all(|(new, old)| new <= old);
+        (is_no_worse && blocked(&plan) <= blocked(self.plan)).then_some((plan, new != old))
+    }
+
+    /// Like [`Self::for_free`], but only a plan with fewer drawbacks.
+    fn safer(&self, other: &Plan) -> Option<Plan> {
+        self.for_free(other).and_then(|(plan, is_safer)| is_safer.then_some(plan))
+    }
+
     /// Plans with caps that keep the tolerance of a level and of all finer ones.
     fn prevention_from(&self, coarsest: Level) -> Result<Prevention, String> {
         let (mapping, mut cluster, mut rules) = (self.before.0, self.before.1.clone(), self.rules);
@@ -143,7 +177,15 @@ impl Transition<'_> {
         }
         let (at_most, instead_of) = (caps_text(rules, cluster.at_most()), self.plan.moves());
         let loads = load_price(self.plan, &plan, self.before);
-        Ok(Prevention { level: coarsest, rules, at_most, moves: plan.moves(), instead_of, loads })
+        Ok(Prevention {
+            level: coarsest,
+            rules,
+            at_most,
+            moves: plan.moves(),
+            instead_of,
+            loads,
+            free: self.safer(&plan),
+        })
     }
 
     /// Fails unless another plan keeps the tolerance from a level on, and leaves no more problems.
@@ -246,6 +288,9 @@ pub(crate) struct Crowding {
     lines: Vec<String>,
     #[serde(skip)]
     hint: String,
+    /// The safer plan under the original rules, if it costs nothing.
+    #[serde(skip)]
+    pub(crate) free: Option<Plan>,
 }
 
 impl Crowding {
@@ -277,9 +322,11 @@ impl Crowding {
         // The first line is that of the losses, if there are any.
         let lines = safety.to_string();
         let lines = lines.lines().skip(safety.losses.len().min(1)).map(str::to_owned).collect();
-        let moves_without = other.and_then(Result::ok).as_ref().map(all_moves);
+        let other = other.and_then(Result::ok);
+        let (moves_without, free) =
+            (other.as_ref().map(all_moves), other.and_then(|it| transition.safer(&it)));
         let confined = safety.confined.last().cloned();
-        Some(Self { bases: safety.crowded, confined, moves_without, lines, hint })
+        Some(Self { bases: safety.crowded, confined, moves_without, lines, hint, free })
     }
 
     pub(crate) fn lines(&self) -> Vec<String> {
@@ -297,7 +344,8 @@ fn all_moves(plan: &Plan) -> usize {
     plan.lower_bound().unwrap_or(0).max(plan.moves())
 }
 
-fn cost(plan: &Plan, other: &Plan) -> String {
+/// The moves of another plan, compared with those of `plan`.
+pub(crate) fn cost(plan: &Plan, other: &Plan) -> String {
     let moves = plural(all_moves(other), "move");
     let in_all = if all_moves(other) > other.moves() { " in all" } else { "" };
     match all_moves(plan) {

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::{
-    Base, CheckOptions, Harm, Level, Loss, LossOptions, Naming, PrefixMapping, RebalanceOptions,
-    RollingRestart, ServiceIndex, Topology, WorstOptions,
+    Base, CheckOptions, CheckReport, Harm, Level, Loss, LossOptions, Naming, Plan, PrefixMapping,
+    RebalanceOptions, RollingRestart, ServiceIndex, Topology, WorstOptions,
 };
 use serde::Serialize;
+use serde_json::json;
 
 use crate::args::{
     Dead, InputArgs, Inspection, PageArgs, ReportArgs, at_least, name, order, require_level,
@@ -172,29 +173,16 @@ impl LoseArgs {
         let (loss, immovable) =
             stopped.plan_around((mapping, rest), true, Loss::plan, find_loss)?;
         let held = &Vec::from_iter(BTreeSet::from_iter([&held[..], &immovable].concat()));
+        let options =
+            RebalanceOptions::new(rules).tolerance(rule_args.tolerance()).hold_bases(held.clone());
+        let before = (mapping, rest);
+        let repair =
+            loss.plan().map(|plan| Repair::new(plan.clone(), before, &options)).transpose()?;
         let mut report =
             self.loss_report(&loss, down, mapping, [topology, rest]).warnings(warnings);
-
-        let repair =
-            loss.plan().and_then(|plan| Some((plan, mapping.apply(plan).ok()?, loss.after()?)));
-        let replan = |rules, rest: &Topology| {
-            let options = RebalanceOptions::new(rules).tolerance(rule_args.tolerance());
-            mapping.rebalance(rest, &options.hold_bases(held.clone())).map_err(|it| it.to_string())
-        };
-        let copies = loss.plan().and_then(|plan| Copies::new(plan, (mapping, rest)));
-        let mut losses = None;
-        if let Some((plan, after, check)) = &repair {
-            let (before, target) = ((mapping, rest), plan.target(rest));
-            let (safety, replan) =
-                (&plan.safety(mapping, rest, &RebalanceOptions::new(rules))?, &replan);
-            losses = Losses::new(&Transition {
-                rules,
-                plan,
-                before,
-                after: (after, &target),
-                safety,
-                replan,
-            });
+        let copies = repair.as_ref().and_then(|it| Copies::new(&it.plan, before));
+        if let Some(Repair { plan, after, check, losses }) = &repair {
+            report.facts.push(Fact::new("  after", survived_losses(check, topology)));
             let is_restricted = !held.is_empty() || topology.put_locked().next().is_some();
             let verdict = Verdict::for_plan(plan, check, losses.is_some(), is_restricted);
             let subject = Snapshot::new("after the repair", check, (after, topology));
@@ -210,8 +198,14 @@ impl LoseArgs {
             };
             add_repair(&mut report, assessment.report(self.report.all), &loss);
         }
-        let (plan, losses) = (loss.plan().map(PlanCounts::new), losses.as_ref());
+        let plan = repair.as_ref().map(|it| PlanCounts::new(&it.plan));
+        let losses = repair.as_ref().and_then(|it| it.losses.as_ref());
         let json = Json { loss: Some(&loss), plan, copies, losses, restart: None };
+        if let Some(safer) = repair.as_ref().filter(|it| Some(&it.plan) != loss.plan()) {
+            let mut json = json!(json);
+            json["after"] = json!(safer.check);
+            return report.publish(&json, self.report.format, &self.page);
+        }
         report.publish(&json, self.report.format, &self.page)
     }
 
@@ -241,7 +235,7 @@ impl LoseArgs {
             report.facts.push(Fact::new("short", format!("{lack} {}", plural(lacking, "replica"))));
         }
         let states = [("survives", loss.meanwhile()), ("  before", loss.before())];
-        for (title, state) in states.into_iter().chain(loss.after().map(|it| ("  after", it))) {
+        for (title, state) in states {
             report.facts.push(Fact::new(title, survived_losses(state, clusters[0])));
         }
         if let Some(proof) = loss.meanwhile().unsatisfiable() {
@@ -330,6 +324,45 @@ impl LoseArgs {
         mapping
             .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
             .map_err(|error| Failure::impossible("no repair is possible", &error))
+    }
+}
+
+/// The repair of a loss, and its result.
+struct Repair {
+    plan: Plan,
+    after: PrefixMapping,
+    check: CheckReport,
+    losses: Option<Losses>,
+}
+
+impl Repair {
+    /// Judges a plan. Takes a safer one if that costs nothing, as `meta0 rebalance` does.
+    fn new(
+        plan: Plan,
+        before @ (mapping, rest): Placement<'_>,
+        options: &RebalanceOptions,
+    ) -> Result<Self, Failure> {
+        let (rules, after, target) =
+            (options.get_rules(), mapping.apply(&plan)?, plan.target(rest));
+        let replan = &|rules, rest: &Topology| {
+            mapping.rebalance(rest, &options.clone().rules(rules)).map_err(|it| it.to_string())
+        };
+        let safety = &plan.safety(mapping, rest, options)?;
+        let losses = Losses::new(&Transition {
+            rules,
+            plan: &plan,
+            before,
+            after: (&after, &target),
+            safety,
+            options,
+            replan,
+        });
+        if let Some(safer) = losses.as_ref().and_then(Losses::free) {
+            return Self::new(safer, before, options);
+        }
+        let check =
+            after.check(&target, &CheckOptions::new(rules).tolerance(options.get_tolerance()));
+        Ok(Self { plan, after, check, losses })
     }
 }
 

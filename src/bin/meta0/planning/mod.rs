@@ -4,6 +4,7 @@ mod difference;
 mod files;
 mod journal;
 mod refusal;
+mod vital_site;
 
 use std::collections::BTreeSet;
 
@@ -17,6 +18,7 @@ pub(crate) use self::files::{
     NO_FILE_WRITTEN, PlanFiles, WrittenFile, assumed_cluster, emptied_note, no_steps_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
+use self::vital_site::VitalSite;
 use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
 use crate::failure::Failure;
 use crate::input::Cluster;
@@ -163,8 +165,9 @@ impl<'a> PlanContext<'a> {
         let drained = [&self.leavers[..], options.get_drain()].concat();
         let services: Vec<_> = drained.iter().flat_map(|name| topology.select(name)).collect();
         let target = plan.target(topology).drained(&services);
+        let emptying = &options.clone().drain(&self.leavers);
         let judge = || {
-            let safety = plan.safety(mapping, topology, &options.clone().drain(&self.leavers));
+            let safety = plan.safety(mapping, topology, emptying);
             (
                 safety,
                 mapping.check(topology, &check_options(options)),
@@ -191,9 +194,20 @@ impl<'a> PlanContext<'a> {
             before,
             after: (&after, &target),
             safety: &safety,
+            options: emptying,
             replan,
         };
         let (losses, crowding) = (Losses::new(&transition), Crowding::new(&transition));
+        let site = VitalSite::new(&transition, &is);
+        let free =
+            losses.as_ref().and_then(Losses::free).or_else(|| crowding.as_ref()?.free.clone());
+        // Each such plan has fewer drawbacks, or as many and fewer vital sites. So this ends.
+        if let Some(plan) = free.or_else(|| site.as_ref()?.free.clone()) {
+            drop(staged);
+            return self
+                .deliver(command, Planned { plan, options, replan, is_restricted, notes: known });
+        }
+        notes.extend(site.map(|site| site.note));
         let spreads = Spreads {
             before: Some(safety.spread_before.clone()),
             now: safety.spread_after.clone(),

@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
 use crate::notes::meta0::stale_meta0_note;
-use crate::notes::{LAST_COPIES, Note, REMOVALS, to_text};
+use crate::notes::{LAST_COPIES, Note, REMOVALS, VITAL_SITE, to_text};
 use crate::report::cluster::{ClusterView, Details, Snapshot};
 use crate::report::copies::Copies;
 use crate::report::outage::Outage;
@@ -107,7 +107,7 @@ impl<'a> Assessment<'a> {
             details: Some(Details { plan: self.plan, level: self.rules.get_level(), all }),
         });
         let drawbacks: Vec<_> = self.drawbacks().iter().map(|line| Note::new("", line)).collect();
-        let unconfirmed = self.removals().filter(|note| note.hint.is_some());
+        let unconfirmed = self.note(REMOVALS).filter(|note| note.hint.is_some());
         report.if_quiet = to_text(unconfirmed.into_iter().chain(&drawbacks));
         report.warnings(self.warnings).notes(self.all_notes())
     }
@@ -176,12 +176,15 @@ impl<'a> Assessment<'a> {
             Some(_) => "no change is needed: ".to_owned(),
         };
         lines[0].insert_str(0, &prefix);
-        lines[0].extend(self.host_risk().map(|risk| format!(", but {risk}")));
+        let risks = self.host_risk().into_iter().chain(self.note(VITAL_SITE).map(|it| &*it.text));
+        lines[0].extend(
+            risks.zip([", but ", ", and "]).map(|(risk, word)| word.to_owned() + &escaped(risk)),
+        );
         let drawbacks = self.drawbacks();
         let are_first = state.is_clean() && !drawbacks.is_empty();
         let place = if are_first { 0 } else { lines.len() };
         lines.splice(place..place, drawbacks);
-        lines.splice(0..0, self.removals().map(|note| note.text.clone()));
+        lines.splice(0..0, self.note(REMOVALS).map(|note| note.text.clone()));
         lines[0].insert_str(0, &format!("{verdict}{} ", if are_first { "" } else { ":" }));
         let (unmatched, _) = self.drains();
         lines[0] += &if_any(unmatched.len(), |_| {
@@ -231,9 +234,9 @@ impl<'a> Assessment<'a> {
         Some("--min-dist 2 requires different hosts for the replicas of a base".to_owned())
     }
 
-    /// The note about the replicas that the plan removes.
-    fn removals(&self) -> Option<&Note> {
-        self.notes.iter().find(|note| note.about == REMOVALS)
+    /// The note with a subject.
+    fn note(&self, about: &str) -> Option<&Note> {
+        self.notes.iter().find(|note| note.about == about)
     }
 
     /// A line for each way in which the cluster is less safe after the plan.
@@ -244,7 +247,11 @@ impl<'a> Assessment<'a> {
 
     /// Commands and options that would help.
     pub(crate) fn hints(&self) -> Vec<String> {
-        let notes = self.run.iter().chain(&self.proxies).chain(self.removals());
+        let notes = self
+            .run
+            .iter()
+            .chain(&self.proxies)
+            .chain([REMOVALS, VITAL_SITE].into_iter().filter_map(|it| self.note(it)));
         let mut hints: Vec<_> =
             notes.filter_map(|note| note.hint.as_deref().map(escaped)).collect();
         hints.dedup();
