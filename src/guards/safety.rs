@@ -7,7 +7,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::undamaged::Undamaged;
-use crate::check::Spread;
+use crate::check::{CheckOptions, CheckReport, Spread};
 use crate::cluster::{Level, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Plan};
@@ -18,6 +18,9 @@ use crate::util::{Shown, plural};
 /// The maximum number of steps of a search for the worst loss. A loss that stops bases is found
 /// early, and further steps only find a worse one.
 const SEARCH_STEPS: u64 = 4_000_000;
+
+/// The number of examples of each kind of breach in the checks.
+const EXAMPLES: usize = 3;
 
 /// The ways in which a plan makes a cluster less safe. [`Plan::safety`] finds them.
 ///
@@ -58,6 +61,12 @@ pub struct Safety {
     pub spread_before: Spread,
     /// The spread after the plan.
     pub spread_after: Spread,
+    /// The check before the plan, with three examples of each kind of breach. Serde leaves it out.
+    #[serde(skip)]
+    pub check_before: CheckReport,
+    /// The same after the plan, when drained services are unavailable.
+    #[serde(skip)]
+    pub check_after: CheckReport,
 }
 
 /// A level at which a cluster survives fewer losses after a plan: fewer domains can fail, or the
@@ -102,9 +111,9 @@ impl Plan {
     /// Finds out whether the plan makes the cluster less safe. A plan can do this and keep all rules.
     /// [`PrefixMapping::keep_tolerance`] and [`Rules::spread`](crate::Rules::spread) prevent it.
     ///
-    /// `mapping` and `topology` are those before the plan. Of the options, the rules and the drained
-    /// services count. Services that are down count as up, since people rebalance when something is
-    /// down. Takes a few passes over the table. [`Safety`] has an example.
+    /// `mapping` and `topology` are those before the plan. Of the options, the rules, the tolerance
+    /// and the drained services count. Services that are down count as up, since people rebalance
+    /// when something is down. Takes a few passes over the table. [`Safety`] has an example.
     ///
     /// # Errors
     ///
@@ -123,8 +132,11 @@ impl Plan {
         let is_same = self.is_empty() && target == *topology;
         let spread_after =
             if is_same { spread_before.clone() } else { after.spread(&target, rules) };
-        let (was, is) =
-            (Undamaged::new(mapping, topology, rules), Undamaged::new(&after, &target, rules));
+        let check = CheckOptions::new(rules).tolerance(options.get_tolerance()).examples(EXAMPLES);
+        let (check_before, check_after) =
+            (mapping.check(topology, &check), after.check(&target, &check));
+        let was = Undamaged::new(mapping, topology, rules, Some(&check_before));
+        let is = Undamaged::new(&after, &target, rules, Some(&check_after));
         let spreads =
             [was.spread(Some(&spread_before), rules), is.spread(Some(&spread_after), rules)];
         let confined = |level| match spreads.each_ref().map(|spread| spread.confined(level)) {
@@ -143,7 +155,15 @@ impl Plan {
         } else {
             after.bases_more_crowded_than(mapping, &target, rules).len()
         };
-        Ok(Safety { losses, confined, crowded, spread_before, spread_after })
+        Ok(Safety {
+            losses,
+            confined,
+            crowded,
+            spread_before,
+            spread_after,
+            check_before,
+            check_after,
+        })
     }
 }
 

@@ -16,18 +16,27 @@ use crate::questions::{DomainsLost, Harm, WorstLosses, WorstOptions};
 pub(super) struct Undamaged<'a> {
     pub(super) mapping: Cow<'a, PrefixMapping>,
     pub(super) topology: Cow<'a, Topology>,
-    pub(super) check: CheckReport,
+    pub(super) check: Cow<'a, CheckReport>,
 }
 
 impl<'a> Undamaged<'a> {
-    pub(super) fn new(mapping: &'a PrefixMapping, topology: &'a Topology, rules: Rules) -> Self {
+    /// `real` is the check of the real cluster, if it is known.
+    pub(super) fn new(
+        mapping: &'a PrefixMapping,
+        topology: &'a Topology,
+        rules: Rules,
+        real: Option<&'a CheckReport>,
+    ) -> Self {
         let topology = if topology.services().iter().all(Service::is_up) {
             Cow::Borrowed(topology)
         } else {
             Cow::Owned(topology.with_each(topology.by_location(), |it| it.with_up(true)))
         };
-        let check = |it: &PrefixMapping| it.check(&topology, &CheckOptions::new(rules).examples(0));
-        let plain = check(mapping);
+        let check = |it: &PrefixMapping| {
+            Cow::Owned(it.check(&topology, &CheckOptions::new(rules).examples(0)))
+        };
+        let real = real.filter(|_| matches!(topology, Cow::Borrowed(_)));
+        let plain = real.map_or_else(|| check(mapping), Cow::Borrowed);
         let is_intact = plain.count(BreachKind::Missing) + plain.count(BreachKind::Unknown) == 0;
         match if is_intact { None } else { patched(mapping, &topology) } {
             Some(patched) => {
@@ -115,7 +124,12 @@ impl PrefixMapping {
         level: Level,
         harm: Harm,
     ) -> Result<(Rules, Topology), RulesError> {
-        let now = Undamaged::new(self, topology, rules);
+        // No base of this mapping can survive more than such rules already guarantee.
+        let is_apart = Level::ALL.into_iter().any(|it| it <= level && rules.cap(it) == 1);
+        if is_apart && rules.replicas() > 2 && self.width() <= rules.replicas().into() {
+            return Ok((rules, topology.clone()));
+        }
+        let now = Undamaged::new(self, topology, rules, None);
         let (tolerated, needed) = match harm {
             Harm::WithoutQuorum => (now.check.tolerated(level).unwrap_or(0), rules.quorum()),
             Harm::Dead => ((now.spread(None, rules).confined(level) == 0).into(), 1),

@@ -4,9 +4,8 @@
 //! nothing, it takes their plan.
 
 use meta0::{
-    BreachKind, CheckOptions, CheckReport, Confined, DomainsLost, Goal, Harm, Level, Plan,
-    RebalanceOptions, Rules, RulesError, Safety, Spread, ToleranceDrop, Topology, WorstLosses,
-    WorstOptions,
+    BreachKind, CheckReport, Confined, DomainsLost, Goal, Harm, Level, Plan, RebalanceOptions,
+    Rules, RulesError, Safety, Spread, ToleranceDrop, Topology, WorstLosses, WorstOptions,
 };
 use serde::Serialize;
 
@@ -195,16 +194,12 @@ impl Transition<'_> {
         (rules, capped): (Rules, &Topology),
         coarsest: Level,
     ) -> Result<(), String> {
-        let (mapping, options) = (self.before.0, RebalanceOptions::new(rules));
-        let after = mapping.apply(plan).map_err(|error| error.to_string())?;
-        let target = self.after.1.with_at_most(capped.at_most()).map_err(|it| it.to_string())?;
-        let is = after.check(&target, &CheckOptions::new(rules));
+        let safety = plan.safety(self.before.0, capped, &self.options.clone().rules(rules));
+        let Safety { losses, check_after: is, .. } = safety.map_err(|it| it.to_string())?;
         if plan.is_empty() && !self.plan.is_empty() && !is.is_clean() {
             return Err("with such a cap, no change is possible".to_owned());
         }
-        let without = self.after.0.check(self.after.1, &CheckOptions::new(self.rules));
-        let leaves_more = is.breaches() > without.breaches();
-        let losses = plan.safety(mapping, capped, &options).map_err(|it| it.to_string())?.losses;
+        let leaves_more = is.breaches() > self.safety.check_after.breaches();
         let most = Some(u32::from(rules.replicas() - rules.quorum()));
         let is_lost = losses.iter().any(|loss| loss.level >= coarsest && loss.after < most);
         if leaves_more || is_lost {

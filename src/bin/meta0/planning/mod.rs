@@ -4,6 +4,7 @@ mod difference;
 mod files;
 mod journal;
 mod refusal;
+mod review;
 mod vital_site;
 
 use std::collections::BTreeSet;
@@ -18,7 +19,7 @@ pub(crate) use self::files::{
     NO_FILE_WRITTEN, PlanFiles, WrittenFile, assumed_cluster, emptied_note, no_steps_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
-use self::vital_site::VitalSite;
+use self::review::Review;
 use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
 use crate::failure::Failure;
 use crate::input::Cluster;
@@ -30,7 +31,7 @@ use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
 use crate::parallel::both;
 use crate::report::{Assessment, Copies, ReducedBases, Snapshot, Verdict};
-use crate::safety::{Crowding, Losses, Replan, Spreads, Transition};
+use crate::safety::{Replan, Spreads, Transition};
 use crate::stopped::StoppedBases;
 use crate::words::quoted_option;
 
@@ -157,96 +158,102 @@ impl<'a> PlanContext<'a> {
         command: &'static str,
         planned: Planned<'_>,
     ) -> Result<Verdict, Failure> {
-        let Planned { plan, options, replan, is_restricted, notes: known } = planned;
         let before @ (mapping, topology) = (&self.mapping, &self.cluster.topology);
-        let (rules, plan) = (options.get_rules(), self.args.waves.arrange(plan, before));
+        let planned = Planned { plan: self.args.waves.arrange(planned.plan, before), ..planned };
+        let Planned { ref plan, replan, is_restricted, .. } = planned;
         // The plan of a replacement may have no goal, so its target doesn't know the drained
         // services.
-        let drained = [&self.leavers[..], options.get_drain()].concat();
-        let services: Vec<_> = drained.iter().flat_map(|name| topology.select(name)).collect();
-        let target = plan.target(topology).drained(&services);
-        let emptying = &options.clone().drain(&self.leavers);
+        let options = &planned.options.clone().drain(&self.leavers);
+        let drained: Vec<_> =
+            options.get_drain().iter().flat_map(|it| topology.select(it)).collect();
+        let (rules, after) = (
+            options.get_rules(),
+            (&mapping.apply(plan)?, &plan.target(topology).drained(&drained)),
+        );
         let judge = || {
-            let safety = plan.safety(mapping, topology, emptying);
-            (
-                safety,
-                mapping.check(topology, &check_options(options)),
-                service_notes(
-                    &self.cluster,
-                    self.input.rules.at_most.as_ref(),
-                    mapping.digits(),
-                    rules,
-                ),
-            )
+            let safety = plan.safety(mapping, topology, options)?;
+            let review = Review::new(&Transition {
+                rules,
+                plan,
+                before,
+                after,
+                safety: &safety,
+                options,
+                replan,
+            });
+            Ok::<_, Failure>((safety, review))
         };
-        let stage = || {
-            let after = mapping.apply(&plan)?;
-            let is = after.check(&target, &check_options(options));
-            let is_acceptable = is.is_clean() || is_restricted;
-            let staged = is_acceptable.then(|| self.files.stage(&plan, before, &after)).transpose();
-            Ok::<_, Failure>((is, after, staged))
-        };
-        let ((safety, was, mut notes), result) = both(judge, stage);
-        let (safety, (is, after, staged)) = (safety?, result?);
-        let transition = Transition {
-            rules,
-            plan: &plan,
-            before,
-            after: (&after, &target),
-            safety: &safety,
-            options: emptying,
-            replan,
-        };
-        let (losses, crowding) = (Losses::new(&transition), Crowding::new(&transition));
-        let site = VitalSite::new(&transition, &is);
-        let free =
-            losses.as_ref().and_then(Losses::free).or_else(|| crowding.as_ref()?.free.clone());
-        // Each such plan has fewer drawbacks, or as many and fewer vital sites. So this ends.
-        if let Some(plan) = free.or_else(|| site.as_ref()?.free.clone()) {
-            drop(staged);
-            return self
-                .deliver(command, Planned { plan, options, replan, is_restricted, notes: known });
+        // Files are written meanwhile. A stream has to wait until the plan is final.
+        let has_stream =
+            self.files.outputs().iter().any(|(_, it)| it.is_some_and(Output::is_stream));
+        let stage = || self.files.stage(plan, before, after.0);
+        let (judged, staged) = both(judge, || (!has_stream).then(stage));
+        match judged? {
+            (_, Err(safer)) => self.deliver(command, Planned { plan: *safer, ..planned }),
+            (ref safety, Ok(review)) => {
+                let is_acceptable = safety.check_after.is_clean() || is_restricted;
+                let staged = is_acceptable.then(|| staged.unwrap_or_else(stage)).transpose()?;
+                let transition = Transition { rules, plan, before, after, safety, options, replan };
+                self.report(command, &planned, &transition, review, staged)
+            }
         }
-        notes.extend(site.map(|site| site.note));
+    }
+
+    /// Prints the report of a final plan, and commits its files.
+    fn report(
+        &self,
+        command: &'static str,
+        planned: &Planned<'_>,
+        transition: &Transition<'_>,
+        Review { losses, crowding, vital_site }: Review,
+        mut staged: Option<Staged<'a>>,
+    ) -> Result<Verdict, Failure> {
+        let Transition { rules, plan, before, after: (after, _), safety, options, .. } =
+            *transition;
+        let ((mapping, topology), was, is) = (before, &safety.check_before, &safety.check_after);
+        let caps = self.input.rules.at_most.as_ref();
+        let mut notes = service_notes(&self.cluster, caps, mapping.digits(), rules);
+        notes.extend(vital_site);
         let spreads = Spreads {
             before: Some(safety.spread_before.clone()),
             now: safety.spread_after.clone(),
         };
 
         let is_unconfirmed = self.input.confirm.unknown == Unknown::Refuse;
-        notes.extend(unknown_services_note(&was, &drained).filter(|_| is_unconfirmed));
-        notes.extend(missing_note(&plan, &after).into_iter().chain(known));
+        notes.extend(unknown_services_note(was, options.get_drain()).filter(|_| is_unconfirmed));
+        notes.extend(missing_note(plan, after).into_iter().chain(planned.notes.iter().cloned()));
         let mark = self.input.rules.live.compare_meta0().mark;
-        let run = run_note(mark.as_ref(), mapping, rules.replicas());
-        notes.extend(removals_note(&transition, &was, &self.input.rules, mark.is_some()));
-        notes.extend(plan_notes(&transition, &self.stopped, [&was, &is]));
+        let may_run = mark.is_some() || was.count(BreachKind::Excess) > 0;
+        let run = may_run.then(|| run_note(mark.as_ref(), mapping, rules.replicas())).flatten();
+        notes.extend(removals_note(transition, was, &self.input.rules, mark.is_some()));
+        notes.extend(plan_notes(transition, &self.stopped, [was, is]));
         // A user who names the replicas may be removing them step by step.
         let has_surplus = was.count(BreachKind::Excess) > 0
             && (mark.is_some() || run.is_some() && self.input.rules.replicas.is_none());
         let is_early = has_surplus || mark.is_some_and(|mark| mark.is_running(unix_time()));
         let has_drawback = losses.is_some() || crowding.is_some() || is_early;
-        let verdict = self.verdict(&plan, &is, has_drawback, is_restricted);
-        let subject = Snapshot::new("after", &is, (&after, topology));
+        let verdict = self.verdict(plan, is, has_drawback, planned.is_restricted);
+        let subject = Snapshot::new("after", is, (after, topology));
         let assessment = Assessment {
-            before: Some(Snapshot::new("before", &was, before)),
+            before: Some(Snapshot::new("before", was, before)),
             held_bases: &Vec::from_iter(BTreeSet::from_iter(options.get_hold_bases().to_vec())),
-            reduced: ReducedBases::new(subject.placement, rules.replicas(), &is),
-            plan: Some(&plan),
+            reduced: ReducedBases::new(subject.placement, rules.replicas(), is),
+            plan: Some(plan),
             // A replacement of only the old services has no certificate, but a verification counts its bound.
             bound: plan.lower_bound().or_else(|| {
                 (command == "replace" && self.is_partial)
                     .then(|| plan.verify(mapping, topology).ok()?.lower_bound())?
             }),
-            copies: Copies::new(&plan, before),
+            copies: Copies::new(plan, before),
             losses: losses.as_ref(),
             crowding: crowding.as_ref(),
             spreads: Some(&spreads),
-            repair: self.repair_command(&transition, &is, options),
+            repair: self.repair_command(transition, is, options),
             notes,
             run,
             ..Assessment::new(command, verdict, subject, &self.input.rules, rules)
         };
-        let mut staged = staged?;
+
         staged.iter_mut().filter(|_| is_early).for_each(|staged| staged.next = None);
         self.publish(&assessment, staged)
     }

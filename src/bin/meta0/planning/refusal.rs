@@ -24,7 +24,7 @@ impl PlanContext<'_> {
     ) -> Result<Plan, Failure> {
         match (plan(&self.cluster.topology, self.options.get_rules()), &self.uncapped) {
             (Err(failure), Some(uncapped)) if failure.is_impossible() => {
-                plan(uncapped, self.input.rules.to_rules()?)?;
+                _ = plan(uncapped, self.input.rules.to_rules()?)?;
                 Err(failure.hint(
                     "leave out --keep-tolerance: the report then says what can be lost after the plan",
                 ))

@@ -1,7 +1,7 @@
 //! A site whose loss stops bases before and after a plan, although a few more moves would prevent
 //! this. The plan doesn't make the cluster less safe, so nothing else warns of it.
 
-use meta0::{CheckReport, DomainsLost, Level, Plan, PrefixMapping, Rules, Topology, WorstOptions};
+use meta0::{DomainsLost, Level, Plan, PrefixMapping, Rules, Topology, WorstOptions};
 
 use crate::notes::{Note, VITAL_SITE};
 use crate::price::load_price;
@@ -22,10 +22,11 @@ pub(super) struct VitalSite {
 }
 
 impl VitalSite {
-    /// `is` is the check after the plan. `None` if the plan leaves more urgent problems.
-    pub(super) fn new(transition: &Transition<'_>, is: &CheckReport) -> Option<Self> {
+    /// `None` if the plan leaves more urgent problems.
+    pub(super) fn new(transition: &Transition<'_>) -> Option<Self> {
         let Transition { rules, plan, before: before @ (mapping, cluster), safety, .. } =
             *transition;
+        let is = &safety.check_after;
         let is_new = safety.losses.iter().any(|loss| loss.level == Level::Site);
         let has_sites = cluster.domains(Level::Site).len() > 1;
         if !has_sites || is_new || !is.is_clean() || is.tolerated(Level::Site) != Some(0) {
@@ -34,12 +35,14 @@ impl VitalSite {
         let replicas = mapping.digits().count() * usize::from(rules.replicas());
         let few = (plan.moves() / PART_OF_MOVES).max(replicas.div_ceil(PART_OF_REPLICAS));
         // Each base that a site stops before the plan needs a move.
-        let stopped = vital_sites(mapping, &with_up(cluster, cluster.by_location()));
-        let needed = stopped.iter().map(|site| site.hurt() as usize).sum::<usize>();
+        let needed = || {
+            let stopped = vital_sites(mapping, &with_up(cluster, cluster.by_location()));
+            stopped.iter().map(|site| site.hurt() as usize).sum::<usize>()
+        };
         let vital = vital_sites(transition.after.0, cluster);
         let (worst, mildest) = (vital.first()?, vital.last()?);
         let for_all =
-            rules.tolerating(Level::Site, 1).ok().filter(|_| needed <= plan.moves() + few);
+            rules.tolerating(Level::Site, 1).ok().filter(|_| needed() <= plan.moves() + few);
         let for_one = with_cap(cluster, mildest, rules).filter(|_| mildest.hurt() as usize <= few);
         let ways = [
             for_all.map(|it| (it, cluster, worst)),
