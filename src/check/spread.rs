@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer};
 
 use super::shape::Path;
 use crate::cluster::{Base, Digits, Level, Rules, Topology};
-use crate::mapping::PrefixMapping;
+use crate::mapping::{PrefixMapping, with_rows};
 use crate::placement::Shares;
 use crate::util::{Name, Place, serialize_object};
 
@@ -167,20 +167,20 @@ impl<'a> CappedServices<'a> {
         // The bases by the number of levels at which they are confined.
         let mut by_depth = [0; 5];
         let apart = Apart::new(self, &name_places);
-        for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
-            if apart.holds_for(row) {
-                by_depth[apart.depth] += 1;
-                continue;
-            }
-            locate(row, &name_places, &mut places);
+        let mut others = 0;
+        let mut examine = |index: usize| {
+            others += 1;
+            locate(mapping.row(index), &name_places, &mut places);
             if self.is_crowded(&places) {
-                crowded.push(base);
+                crowded.extend(mapping.digits().base(index));
             }
             let mut up = places.iter().map(|&place| self.at(place)).filter(|it| it.is_up);
             if let Some(first) = up.next() {
                 by_depth[up.next_back().unwrap_or(first).path.depth(first.path)] += 1;
             }
-        }
+        };
+        with_rows!(mapping, rows => apart.for_each_other(rows, &mut examine));
+        by_depth[apart.depth] += mapping.num_bases() as u64 - others;
         let confined = Level::ALL.map(|level| by_depth[level.index() + 1..].iter().sum());
         Spread { crowded, confined }
     }
@@ -226,11 +226,20 @@ impl Apart {
         }
     }
 
+    /// Passes the index of each row that fails the test to `show`.
+    fn for_each_other<'a>(
+        &self,
+        rows: impl Iterator<Item = &'a [Name]>,
+        show: &mut dyn FnMut(usize),
+    ) {
+        rows.enumerate().filter(|(_, row)| !self.holds_for(row)).for_each(|(index, _)| show(index));
+    }
+
     #[inline]
     fn holds_for(&self, row: &[Name]) -> bool {
         let mut taken = 0;
         let is_alone = |name: &Name| {
-            let (bit, before) = (self.bits[name.index()], taken);
+            let (bit, before) = (self.bits.get(name.index()).copied().unwrap_or(0), taken);
             taken |= bit;
             taken != before
         };

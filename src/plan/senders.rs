@@ -31,7 +31,7 @@ impl Senders {
     }
 
     /// Divides the changes evenly among their candidates.
-    pub(super) fn balanced(Candidates { by_change, names, .. }: Candidates<'_>) -> Self {
+    pub(super) fn balanced(Candidates { by_change, names }: Candidates<'_>) -> Self {
         let by_change = balance(&by_change, names.len());
         Self { by_change, names: names.into_iter().map(Box::from).collect() }
     }
@@ -43,8 +43,6 @@ pub(super) struct Candidates<'a> {
     /// Indices into `names`.
     by_change: Lists<u32>,
     names: Vec<&'a str>,
-    /// The number of copies whose candidates are all in other sites than the receiver.
-    crossing: usize,
 }
 
 impl<'a> Candidates<'a> {
@@ -64,15 +62,13 @@ impl<'a> Candidates<'a> {
         let place = |name: &str| to_u32(names.partition_point(|other| *other < name));
         let mapping_places: Vec<_> = mapping.names().map(place).collect();
         let plan_places: Vec<_> = plan.names.iter().map(|name| place(name)).collect();
-        let (mut by_change, mut crossing, mut row) = (Lists::default(), 0, Vec::new());
+        let (mut by_change, mut row) = (Lists::default(), Vec::new());
         for same in changes.chunk_by(|a, b| a.base == b.base) {
             row.clear();
             if mapping.digits() == plan.digits {
                 let names = mapping.row(same[0].base.into()).iter();
                 row.extend(names.map(|name| mapping_places[name.index()]));
             }
-            // A missing or dead base starts empty, without any copy.
-            let has_data = row.iter().any(|&peer| is_up[peer as usize]);
             for change in same {
                 let [from, to] = [change.from, change.to].map(|it| plan_places.get(it.index()));
                 // A mapping with service IDs can name a service twice, and lose one of the two names.
@@ -88,13 +84,12 @@ impl<'a> Candidates<'a> {
                 if peers.clone().any(|peer| is_near(&peer)) {
                     by_change.push(peers.filter(is_near));
                 } else {
-                    crossing += usize::from(has_data && peers.clone().next().is_some());
                     by_change.push(peers);
                 }
                 row.extend(to);
             }
         }
-        Self { by_change, names, crossing }
+        Self { by_change, names }
     }
 
     /// The candidates among the services that are up in a topology.
@@ -133,12 +128,44 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn cross_site_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {
-        if topology.domains(Level::Site).len() < 2 {
+        if topology.domains(Level::Site).len() < 2
+            || !self.has_copies
+            || mapping.digits() != self.digits
+        {
             return 0;
         }
-        let mut changes = self.changes.clone();
+        // The site of each known service, and whether the service is up.
+        let sites = |names: &[Box<str>]| -> Vec<_> {
+            let services = topology.locate(names).into_iter().map(|it| topology.index_at(it));
+            services
+                .map(|it| Some((topology.domain_at(Level::Site, it?), topology.at(it?).is_up())))
+                .collect()
+        };
+        let mapping = mapping.renamed(&self.aliases);
+        let (old, new) = (sites(mapping.boxed_names()), sites(&self.names));
+        let if_up = |it: Option<&Option<(usize, bool)>>| (*it?).filter(|it| it.1).map(|it| it.0);
+        let (mut changes, mut senders, mut crossing) = (self.changes.clone(), Vec::new(), 0);
         changes.sort_by_key(|change| change.base);
-        Candidates::in_cluster(self, &changes, &mapping.renamed(&self.aliases), topology).crossing
+        for same in changes.chunk_by(|a, b| a.base == b.base) {
+            senders.clear();
+            let row = mapping.cells(same[0].base.into()).iter();
+            senders.extend(row.filter_map(|name| if_up(old.get(name.index()))));
+            // A missing or dead base starts empty, without any copy.
+            if senders.is_empty() {
+                continue;
+            }
+            for change in same {
+                let (from, to) = (if_up(new.get(change.from.index())), new.get(change.to.index()));
+                if let Some(Some((site, _))) = to {
+                    crossing += usize::from(!senders.is_empty() && !senders.contains(site));
+                }
+                if let Some(at) = senders.iter().position(|&site| Some(site) == from) {
+                    senders.swap_remove(at);
+                }
+                senders.extend(if_up(to));
+            }
+        }
+        crossing
     }
 }
 

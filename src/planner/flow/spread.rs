@@ -122,11 +122,12 @@ impl<'a> Solver<'a> {
         }
         let (rows, width) = (&self.bases.rows[..], self.bases.width);
         let mut is_below = vec![false; self.bases.changed.len()];
-        for &domain in self.floors.iter().flat_map(|level| &level.large) {
-            by_width!(width, WIDTH => mark_below(rows.as_chunks::<WIDTH>().0.iter(), domain, &mut is_below), else {
-                mark_below(rows.chunks_exact(width), domain, &mut is_below);
-            });
-        }
+        let large: Vec<_> = self.floors.iter().flat_map(|level| &level.large).copied().collect();
+        by_width!(width, WIDTH => for some in large.chunks(8) {
+            mark_below(rows.as_chunks::<WIDTH>().0, some, self.caps.places(), &mut is_below);
+        }, else for (row, mark) in rows.chunks_exact(width).zip(&mut is_below) {
+            *mark = Floors::lacking(self.floors, row).is_some();
+        });
         self.short.iter().for_each(|&(base, _)| is_below[base as usize] = false);
         self.marked(&is_below)
     }
@@ -314,11 +315,25 @@ impl<'a> Solver<'a> {
     }
 }
 
-/// Marks the rows with fewer replicas in a domain than its floor.
+/// Marks the rows with fewer replicas than the floor in one of up to 8 domains.
+///
+/// One integer holds a counter of 8 bits for each domain. Its highest bit is set at the floor.
 #[inline(never)]
-fn mark_below(rows: impl Iterator<Item: AsRef<[Place]>>, domain: CappedDomain, marks: &mut [bool]) {
-    for (row, mark) in rows.zip(marks) {
-        *mark |= domain.count_in(row.as_ref()) < domain.cap.into();
+fn mark_below<const WIDTH: usize>(
+    rows: &[[Place; WIDTH]],
+    domains: &[CappedDomain],
+    places: usize,
+    marks: &mut [bool],
+) {
+    const REACHED: u64 = 0x8080_8080_8080_8080;
+    let pack = |count: &dyn Fn(&CappedDomain) -> u64| {
+        domains.iter().fold(0, |all, it| all << 8 | count(it))
+    };
+    let start = REACHED - pack(&|domain| domain.cap.into());
+    let codes: Vec<_> = Place::all(places).map(|place| pack(&|it| it.has(place).into())).collect();
+    for (row, mark) in rows.iter().zip(marks) {
+        let add = |sum, place: &Place| sum + codes.get(place.index()).copied().unwrap_or(0);
+        *mark |= row.iter().fold(start, add) & REACHED != REACHED;
     }
 }
 

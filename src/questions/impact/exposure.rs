@@ -113,7 +113,20 @@ impl Counter {
     }
 
     fn add_hurt_alone<'a>(&mut self, rows: impl Iterator<Item = &'a [Name]>, hurt: &mut [u32]) {
+        // A bit for the unit of each name that is up. Units can share a bit.
+        let bits: Vec<_> =
+            self.names.iter().map(|&(unit, is_up)| u64::from(is_up) << (unit % 64)).collect();
         for row in rows {
+            let mut taken = 0;
+            let is_alone = |name: &Name| {
+                let before = taken;
+                taken |= bits.get(name.index()).copied().unwrap_or(0);
+                taken != before
+            };
+            // The usual base has three or more replicas in different units, and can spare any one.
+            if row.len() > 2 && row.iter().all(is_alone) {
+                continue;
+            }
             self.count(row, |unit, replicas, spare| {
                 if replicas > spare.unwrap_or(u16::MAX) {
                     hurt[unit] += 1;
