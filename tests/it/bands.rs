@@ -236,6 +236,31 @@ pub(crate) fn shares(
     digits: Digits,
     rules: Rules,
 ) -> Option<BTreeMap<&str, Exact>> {
+    shares_beside(topology, digits, rules, 0)
+}
+
+/// The number of replicas that stay on services which are unavailable, drained or unknown.
+pub(crate) fn absent(
+    mapping: &meta0::PrefixMapping,
+    target: &Topology,
+    stays: impl Fn(&str) -> bool,
+) -> usize {
+    let available = available(target.services());
+    let is_absent = |name: &&str| stays(name) && available.iter().all(|it| it.address() != *name);
+    mapping
+        .resolve(target)
+        .iter()
+        .map(|(_, row)| row.filter(is_absent).collect::<BTreeSet<_>>().len())
+        .sum()
+}
+
+/// The shares of a plan. If not all replicas have room, the `absent` ones need none.
+pub(crate) fn shares_beside(
+    topology: &Topology,
+    digits: Digits,
+    rules: Rules,
+    absent: usize,
+) -> Option<BTreeMap<&str, Exact>> {
     let bases = digits.count();
     let room = Room { named: &named_caps(topology), rules, bases };
     let available = available(topology.services());
@@ -245,7 +270,9 @@ pub(crate) fn shares(
         (cut(&available, rules.get_level()), rules.get_level().index() + 1)
     };
     let (coarse, fine) = Level::ALL.split_at(coarse);
-    let total = Exact::whole(bases * usize::from(rules.replicas()));
+    available.first()?;
+    let absent = if room.is_enough(topology.services()) { 0 } else { absent };
+    let total = Exact::whole((bases * usize::from(rules.replicas())).saturating_sub(absent));
     let alike = vec![1; units.len()];
     let of_units = fill(&alike, limits(&available, &units, coarse, room), total)?;
     let mut shares = BTreeMap::new();
@@ -279,7 +306,18 @@ impl Bands {
         rules: Rules,
         tolerance: Tolerance,
     ) -> Option<Self> {
-        let shares = shares(topology, digits, rules)?;
+        Self::beside(topology, digits, rules, tolerance, 0)
+    }
+
+    /// The bands of [`shares_beside`].
+    pub(crate) fn beside(
+        topology: &Topology,
+        digits: Digits,
+        rules: Rules,
+        tolerance: Tolerance,
+        absent: usize,
+    ) -> Option<Self> {
+        let shares = shares_beside(topology, digits, rules, absent)?;
         let share =
             |service: &Service| shares.get(service.address()).copied().unwrap_or(Exact::ZERO);
         let (one, off) = (Exact::whole(1), Exact::from(tolerance));

@@ -45,7 +45,8 @@ impl Request<'_> {
         let before = mapping.resolve(topology);
         judge::assert_max_loads_kept(&before, &after, topology);
         let drained = self.services.iter().copied().filter(|_| self.bases.is_none());
-        let caps = judge::Caps::draining(topology, before.digits(), self.rules, drained);
+        let absent = crate::bands::absent(&before, topology, |name| !self.services.contains(&name));
+        let caps = judge::Caps::beside(topology, before.digits(), self.rules, drained, absent);
         for base in before.digits().bases() {
             let loses = |name: &&str| {
                 self.services.contains(name) && self.bases.is_none_or(|bases| bases.contains(&base))
@@ -69,7 +70,8 @@ impl Request<'_> {
                 &self.services.iter().filter_map(|s| topology.find(s)).collect::<Vec<_>>(),
             ),
         };
-        let (distance, _) = judge::distance_from_bands(&after, &stays, self.rules, self.tolerance);
+        let (distance, _) =
+            judge::distance_beside(&after, &stays, self.rules, self.tolerance, absent);
         assert_eq!((plan.moves() as u64, distance), least);
         assert_eq!(judge::moves_between(&before, &after), plan.moves());
     }

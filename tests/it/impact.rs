@@ -12,7 +12,7 @@ use proptest::prelude::*;
 use proptest::sample::subsequence;
 
 use crate::depth;
-use crate::instance::{Instance, Size, for_all, instances};
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{digits, topology};
 
 /// The bases that are hurt when some services are down, as the definition reads.
@@ -294,7 +294,7 @@ fn more_domains_than_there_are_cannot_be_lost() {
 fn a_search_without_steps_still_knows_whether_a_loss_hurts() {
     for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
         let harm = if seed % 2 == 0 { Harm::Dead } else { Harm::WithoutQuorum };
-        let options = meta0::BootstrapOptions::new(instance.rules);
+        let options = BootstrapOptions::new(instance.rules);
         let fresh =
             PrefixMapping::bootstrap(&instance.topology, instance.mapping.digits(), &options);
         for (mapping, count) in [(&instance.mapping, 3), (&fresh.unwrap(), 4)] {

@@ -204,6 +204,17 @@ impl<'a> Caps<'a> {
         rules: Rules,
         drained: impl IntoIterator<Item = &'n str>,
     ) -> Self {
+        Self::beside(topology, digits, rules, drained, 0)
+    }
+
+    /// The same for a plan that leaves some replicas [`bands::absent`].
+    pub(crate) fn beside<'n>(
+        topology: &'a Topology,
+        digits: Digits,
+        rules: Rules,
+        drained: impl IntoIterator<Item = &'n str>,
+        absent: usize,
+    ) -> Self {
         let mut caps = Self {
             topology,
             rules,
@@ -215,7 +226,9 @@ impl<'a> Caps<'a> {
         }
         let drained = drained.into_iter().filter_map(|name| topology.find(name)).collect_vec();
         let target = topology.drained(&drained);
-        let Some(shares) = bands::shares(&target, digits, rules) else { return caps };
+        let Some(shares) = bands::shares_beside(&target, digits, rules, absent) else {
+            return caps;
+        };
         let even = |domain: Vec<&'a Service>| {
             let share: Exact =
                 domain.iter().filter_map(|it| shares.get(it.address())).copied().sum();
@@ -330,7 +343,18 @@ pub(crate) fn distance_from_bands(
     rules: Rules,
     tolerance: Tolerance,
 ) -> (u64, u64) {
-    let bands = Bands::new(topology, mapping.digits(), rules, tolerance);
+    distance_beside(mapping, topology, rules, tolerance, 0)
+}
+
+/// The same after a plan that leaves some replicas [`bands::absent`].
+pub(crate) fn distance_beside(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+    tolerance: Tolerance,
+    absent: usize,
+) -> (u64, u64) {
+    let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, absent);
     let bands = bands.expect("rules that can be kept");
     distance_of_loads(&loads(mapping, topology), topology, &bands)
 }

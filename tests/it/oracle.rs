@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use meta0::{Band, Base, Level, PrefixMapping, Rules, ServiceIndex, Tolerance, Topology};
 
-use crate::bands::Bands;
+use crate::bands::{self, Bands};
 use crate::flow::Network;
 use crate::judge::{self, Caps, Rule, Standing};
 use crate::notation;
@@ -117,7 +117,6 @@ pub(crate) fn least_within(
     let find = |names: &[&str]| names.iter().filter_map(|name| topology.find(name)).collect();
     let drained: Vec<_> = find(drained);
     let topology = &topology.drained(&drained);
-    let bands = Bands::new(topology, mapping.digits(), rules, tolerance)?;
     let mapping = &mapping.resolve(topology);
     let held_names: BTreeSet<&str> = held
         .iter()
@@ -125,7 +124,9 @@ pub(crate) fn least_within(
         .collect();
     let keeps = |base: Base, name: &str| held_bases.contains(&base) || held_names.contains(name);
     let held: BTreeSet<ServiceIndex> = find(held).into_iter().collect();
-    let caps = &Caps::new(topology, mapping.digits(), rules);
+    let absent = bands::absent(mapping, topology, |name| held_names.contains(name));
+    let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, absent)?;
+    let caps = &Caps::beside(topology, mapping.digits(), rules, [], absent);
     let mut task = Task::new(mapping, caps, keeps);
     task.open.retain(|service| !held.contains(service));
     task.further = further;
@@ -143,7 +144,7 @@ pub(crate) fn least_within(
     let (placed, _) = task.solve(&bands, weights);
     let after = task.mapping_with(&placed);
     let (service_distance, domain_distance) =
-        judge::distance_from_bands(&after, topology, rules, tolerance);
+        judge::distance_beside(&after, topology, rules, tolerance, absent);
     let moves = judge::moves_between(mapping, &after) as u64;
     let takes_too_much = mapping.digits().bases().any(|base| {
         let of = |mapping: &PrefixMapping| Standing::of(mapping.services_of(base).unique(), caps);
@@ -192,10 +193,11 @@ pub(crate) fn least_decommission(
     };
     let stays = topology.drained(&named);
     let of_bands = if bases.is_some() { topology } else { &stays };
-    let bands = Bands::new(of_bands, mapping.digits(), rules, tolerance)?;
+    let absent = bands::absent(mapping, of_bands, |name| !leaves(name));
+    let bands = Bands::beside(of_bands, mapping.digits(), rules, tolerance, absent)?;
     let leaves_base =
         |base: Base, name: &str| leaves(name) && bases.is_none_or(|some| some.contains(&base));
-    let caps = Caps::new(of_bands, mapping.digits(), rules);
+    let caps = Caps::beside(of_bands, mapping.digits(), rules, [], absent);
     let mut task = Task::new(mapping, &caps, |base, name| !leaves_base(base, name));
     task.open.retain(|service| !named.contains(service));
     let mut freed = 0;
@@ -208,7 +210,7 @@ pub(crate) fn least_decommission(
     if sent < freed || task.overloads(&after) {
         return None;
     }
-    let (distance, _) = judge::distance_from_bands(&after, of_bands, rules, tolerance);
+    let (distance, _) = judge::distance_beside(&after, of_bands, rules, tolerance, absent);
     Some((freed, distance))
 }
 

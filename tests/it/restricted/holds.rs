@@ -96,7 +96,9 @@ fn costs_what_the_oracle_says(
     }
     assert!(!least.overloads, "{restrictions:?}");
     let drained: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
-    let found = judge::distance_from_bands(&after, &topology.drained(&drained), *rules, *tolerance);
+    let absent = crate::bands::absent(&before, topology, |name| held.contains(&name));
+    let found =
+        judge::distance_beside(&after, &topology.drained(&drained), *rules, *tolerance, absent);
     let wanted = (least.service_distance, least.domain_distance);
     assert_eq!(found, wanted, "the loads, by {restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
@@ -169,5 +171,51 @@ fn of_two_dead_replicas_the_one_that_breaks_no_further_rule_stays() {
         let plan = mapping.rebalance(&topology, &options).unwrap();
         let after = mapping.apply(&plan).unwrap();
         assert_eq!(show(&after), show(&filled(1, &["a", far], "")));
+    }
+}
+
+#[test]
+fn a_plan_beside_held_services_that_are_down_costs_what_the_oracle_says() {
+    let mut compared = 0;
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let held = if seed % 2 == 0 { instance.some_services() } else { instance.far_services() };
+        let topology = instance.topology.with_down_named(&held).unwrap();
+        let away = Instance { topology, ..instance.clone() };
+        if away.is_satisfiable() {
+            return;
+        }
+        let options = RebalanceOptions::new(away.rules).tolerance(away.tolerance).hold(&held);
+        let restrictions = Restrictions { held: &held, ..Restrictions::default() };
+        compared += u32::from(costs_what_the_oracle_says(&away, &options, restrictions));
+        for options in [options.clone().max_moves(away.picks.max_moves), options] {
+            if let Ok(plan) = away.mapping.rebalance(&away.topology, &options) {
+                plan.verify(&away.mapping, &away.topology).unwrap();
+            }
+        }
+    });
+    assert_if_deep!(compared > 50, "{compared}");
+}
+
+#[test]
+fn a_host_is_repaired_while_another_site_is_down_or_unlisted() {
+    let others = "a1=a.r.h1.v!down a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v b2=b.r.h2.v";
+    let layouts = [(&["a1", "b1", "c"][..], 1), (&["a1", "a2", "b1", "b2", "c"], 2)];
+    for ((row, cap), away) in layouts.into_iter().flat_map(|it| [(it, "c=c.r.h.v!down"), (it, "")])
+    {
+        let (cluster, mapping) = (topology(&format!("{others} {away}")), filled(1, row, ""));
+        let rules = Rules::new(2 * cap + 1).unwrap().at_most(meta0::Level::Site, cap).unwrap();
+        let options = RebalanceOptions::new(rules).tolerance("100%".parse().unwrap());
+        assert!(mapping.rebalance(&cluster, &options).is_err());
+        let only = meta0::ReplaceOptions::new(options.clone()).only(true);
+        for plan in [
+            mapping
+                .decommission(&cluster, ["a1"], &meta0::DecommissionOptions::new(rules))
+                .unwrap(),
+            mapping.replace_pairs(&cluster, [("a1", "a3")], &only).unwrap(),
+            mapping.rebalance(&cluster, &options.hold(["c"])).unwrap(),
+        ] {
+            assert_eq!(plan.count_changes_between(|name| &name[..1]), [(Some("a"), Some("a"), 16)]);
+            assert!(plan.verify(&mapping, &cluster).unwrap().is_minimal());
+        }
     }
 }
