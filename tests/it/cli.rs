@@ -11,6 +11,8 @@ mod expected;
 mod explain;
 mod file_values;
 mod files;
+mod first_lines;
+mod following;
 mod guidance;
 mod help;
 #[cfg(unix)]
@@ -43,6 +45,7 @@ mod retired;
 mod rules;
 #[cfg(unix)]
 mod run;
+mod safer;
 mod sites;
 mod spread;
 mod stories;
