@@ -129,7 +129,7 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
     def own_cap(x):  # That of a named domain, if it is a rule.
         cap = named.get(".".join(filter(None, x)) or "-", replicas) if 0 < len(x) < 5 else replicas
         return cap if cap < replicas else 2**16
-    absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available)
+    absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available - drained)
     shares = fair_shares({paths[n]: weights[n] for n in available}, lambda x: min(caps[len(x)], own_cap(x)),
                          most_load, 0 if by_weight else unit, size, absent)
     if named: rules += [(depth, -1, 2) for depth in (1, 2, 3, 4)]  # Own caps are written -1.

@@ -239,7 +239,7 @@ pub(crate) fn shares(
     shares_beside(topology, digits, rules, 0)
 }
 
-/// The number of replicas that stay on services which are unavailable, drained or unknown.
+/// The number of replicas that stay on services which are unavailable or unknown.
 pub(crate) fn absent(
     mapping: &meta0::PrefixMapping,
     target: &Topology,

@@ -248,7 +248,8 @@ impl Roles {
     }
 }
 
-/// The number of replicas on unavailable or unknown services whose role is [`Role::Fixed`].
+/// The number of replicas on unavailable or unknown services whose role is [`Role::Fixed`]. Those
+/// on drained services don't count, since they will need room on the others.
 pub(super) fn absent_replicas(
     mapping: &PrefixMapping,
     topology: &Topology,
@@ -256,6 +257,8 @@ pub(super) fn absent_replicas(
 ) -> Result<u64, CertificateError> {
     let places = topology.locate(mapping.boxed_names());
     let roles = Roles::new(mapping, topology, &places, goal)?;
+    let drained = resolve(mapping, topology, goal.drained_names())?;
+    let roles = roles.with(topology, drained, Role::Leaving);
     let NameRoles { place, role, .. } = NameRoles::new(mapping, topology, places, &roles);
     let is_absent = |name: &Name| {
         role[name.index()] == Role::Fixed
