@@ -21,7 +21,7 @@ fn lose(arguments: &str, status: i32) -> String {
 #[test]
 fn a_rack_that_is_lost_is_taken_over_as_a_rebalance_plans() {
     let report = lose("gra1.r03 --min-dist 4", 1);
-    assert!(report.starts_with("NOT OK: 13 bases "), "{report}");
+    assert!(report.starts_with("NOT OK: without gra1.r03, 13 bases "), "{report}");
     assert!(report.contains("\nOK: after 860 moves"), "{report}");
     let object: Value =
         serde_json::from_str(&lose("gra1.r03 --min-dist 4 --format json", 1)).unwrap();

@@ -391,7 +391,10 @@ fn the_only_copies_are_lost() {
     let mapping = filled(1, &["a", "b", "c"], "0: a d e");
     let (folder, cluster) = night("a=h1.v b=h1.w c=h1.x d=h2.v e=h3.v f=h4.v", &mapping);
     let report = answer(meta0(&format!("lose h1 {cluster}")).current_dir(&folder), 1);
-    assert!(report.starts_with("NOT OK: 15 bases lose their quorum; 15 bases "), "{report}");
+    assert!(
+        report.starts_with("NOT OK: without h1, 15 bases lose their quorum; 15 bases "),
+        "{report}"
+    );
     assert!(report.contains("(15 bases lost all data)\nOK: after "), "{report}");
     let is_lost = |line: &str| line.starts_with("a  ") && line.ends_with("  lost");
     assert!(report.lines().any(is_lost), "{report}");

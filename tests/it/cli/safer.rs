@@ -16,11 +16,11 @@ fn survives_b(mapping: &PrefixMapping) -> bool {
     mapping.iter().all(|(_, row)| row.filter(|name| name.starts_with('b')).count() < 2)
 }
 
-/// A lower maximum in the site `a` raises the share of `b` a little above one replica of each base.
+/// A lower maximum in the site `m` raises the share of `b` a little above one replica of each base.
 #[test]
 fn a_safer_plan_with_the_same_moves_is_taken_under_the_same_rules() {
     let hosts =
-        (0..9).map(|at| format!("{0}{at}={0}.r.h{at}.v", if at < 6 { 'a' } else { 'b' })).join(" ");
+        (0..9).map(|at| format!("{0}{at}={0}.r.h{at}.v", if at < 6 { 'm' } else { 'b' })).join(" ");
     let (limited, rules) = (hosts.replace("h0.v", "h0.v<3"), Rules::default());
     let cluster = topology(&limited);
     let bootstrap = |seed| {

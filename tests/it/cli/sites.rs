@@ -97,7 +97,7 @@ fn the_error_names_the_smallest_maximum_load_that_fits() {
         };
         let smallest = 768_usize.div_ceil(5);
         let error = complaint(&mut plan(smallest - 1), 1);
-        assert!(error.contains(&format!("--max-load to {smallest}")), "{error}");
+        assert!(error.contains(&format!("--max-load {smallest}")), "{error}");
         answer(&mut plan(smallest), 0);
         assert_eq!((0..6).map(|host| cluster.load(&format!("h{host}"))).max(), Some(smallest));
     }

@@ -273,7 +273,10 @@ impl<'a> Assessment<'a> {
         let running: Vec<_> = stopped.into_iter().chain(self.reduced.phrases()).collect();
         let loads = state.unsatisfiable().map_or_else(
             || uneven_loads(state),
-            |proof| Some(format!("the rules can't be satisfied: {proof}")),
+            |proof| {
+                let meanwhile = if self.plan.is_some() { " while services are away" } else { "" };
+                Some(format!("the rules can't be satisfied{meanwhile}: {proof}"))
+            },
         );
         let groups = [running, self.invalid(state), loads.into_iter().collect()];
         let lines = groups.iter().filter(|group| !group.is_empty()).map(|group| group.join(", "));
