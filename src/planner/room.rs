@@ -74,6 +74,13 @@ impl FullDomains {
         self.remove_inner();
     }
 
+    /// Sets the full domains.
+    pub(crate) fn set(&mut self, domains: impl Iterator<Item = CappedDomain>) {
+        self.intervals.clear();
+        self.intervals.extend(domains.map(CappedDomain::interval));
+        self.remove_inner();
+    }
+
     /// Adds all places outside a domain.
     pub(crate) fn confine(&mut self, domain: CappedDomain) {
         if domain == CappedDomain::ALL {

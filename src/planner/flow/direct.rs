@@ -310,7 +310,11 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
         let kept = Floors::confining(self.floors, row, row[cell]);
         let fits =
             |to| goal.has(to) && kept.has(to) && self.even.allows_replacing(row, row[cell], to);
-        let found = self.receivers.draw(TRIES_TO_FILL / 2, |to| fits(to).then_some(()));
+        // A base that stays below a floor costs a search. So a domain with room gets more draws.
+        let has_room = goal != CappedDomain::ALL
+            && self.levels.iter().any(|it| it.excess[goal.first.index()] < 0);
+        let tries = if has_room { 2 * TRIES_TO_FILL } else { TRIES_TO_FILL / 2 };
+        let found = self.receivers.draw(tries, |to| fits(to).then_some(()));
         found.map(|(to, ())| self.set(base, cell, to)).is_some()
     }
 

@@ -128,6 +128,11 @@ impl LoadTree {
         sum(self.excess.iter().filter(|&&excess| excess < 0))
     }
 
+    /// The number of replicas that some nodes lack.
+    pub(super) fn deficit_of(&self, nodes: &[Node]) -> usize {
+        sum(nodes.iter().map(|node| &self.excess[node.index()]).filter(|&&excess| excess < 0))
+    }
+
     pub(super) fn parent(&self, node: Node) -> Node {
         self.nodes[node.index()].parent
     }

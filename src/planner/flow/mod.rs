@@ -144,6 +144,7 @@ mod direct;
 mod load_tree;
 mod pairs;
 mod random;
+mod sealed;
 mod search;
 mod solver;
 mod sorted_services;

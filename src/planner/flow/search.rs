@@ -11,12 +11,18 @@ use super::solver::{Cursor, Hop, Path, Solver, Stage, Vacancy};
 use super::sorted_services::Layer;
 use crate::util::{Node, Place};
 
+/// If at most this many paths are left, a search follows the load tree after each service, so that
+/// it can end early. Many paths need all arcs of a step.
+const FEW_PATHS: usize = 4;
+
 impl Solver<'_> {
     /// Finds the layer of each node that tight arcs lead to. Stops after the first step that
     /// reaches a deficit. Returns whether there is one.
     pub(crate) fn find_layers(&mut self) -> bool {
         self.layer.fill(Layer::NONE);
         self.queue.clear();
+        self.sealed.clear();
+        self.visits = 0;
         let tree = &self.tree;
         self.candidates.fill(self.caps, |place| {
             let potential = tree.potential[place.index()];
@@ -27,7 +33,8 @@ impl Solver<'_> {
                 self.reach(Node::new(node), Layer::FIRST);
             }
         }
-        let mut start = 0;
+        let (mut start, mut lacking) = (0, self.tree.total_deficit());
+        let are_few = lacking <= FEW_PATHS;
         for step in 0.. {
             if self.reach_along_tree(start) {
                 return true;
@@ -37,9 +44,17 @@ impl Solver<'_> {
                 self.reach_from_short_bases();
             }
             for index in start..end {
-                let node = self.queue[index];
-                if let Some(place) = self.as_place(node) {
-                    self.reach_from_place(place, self.layer[node.index()].next_step());
+                let (node, known) = (self.queue[index], self.queue.len());
+                let Some(place) = self.as_place(node) else { continue };
+                self.reach_from_place(place, self.layer[node.index()].next_step());
+                if are_few {
+                    self.reach_along_tree(known);
+                }
+                // Once all deficits have their layers, other nodes lead to none.
+                let reached = self.tree.deficit_of(&self.queue[known..]);
+                lacking -= reached;
+                if reached > 0 && lacking == 0 {
+                    return true;
                 }
             }
             if self.queue.len() == end {
@@ -104,17 +119,24 @@ impl Solver<'_> {
         let mut cursor = Cursor::START;
         let mut checked_at = None;
         while let Some(vacancy) = self.next_vacancy(place, &mut cursor, Layer::NONE) {
-            // A changed base leads somewhere only if a service with a nearby potential is left.
-            // This has to be checked again only after a service was reached.
-            if cursor.stage == Stage::Changed && checked_at != Some(self.candidates.removed()) {
+            // A base leads somewhere only if a service with a nearby potential is left. This has to
+            // be checked again only after a service was reached.
+            if checked_at != Some(self.candidates.removed()) {
                 checked_at = Some(self.candidates.removed());
-                if !self.candidates.has_near(Layer::NONE, price - 1) {
+                if !self.may_lead_to(place, Layer::NONE) {
                     return;
                 }
             }
+            self.count_visit();
             self.reach_from_base(vacancy, layer);
             cursor.index += 1;
         }
+    }
+
+    /// Whether a tight arc through some base could lead from a service to a layer.
+    fn may_lead_to(&mut self, place: Place, layer: Layer) -> bool {
+        let here = self.potential(place);
+        self.candidates.has_near(layer, here) && !self.is_cut_off(place, layer, here - 1..=here + 1)
     }
 
     /// Reaches the services that a base could hold.
@@ -276,20 +298,16 @@ impl Solver<'_> {
     fn advance_from_place(&mut self, place: Place, layer: Layer) -> Option<(Node, Hop)> {
         let mut cursor = self.cursor[place.index()];
 
-        let mut is_near = None;
+        let mut is_checked = false;
         let next = loop {
             let Some(vacancy) = self.next_vacancy(place, &mut cursor, layer) else { break None };
-            if cursor.stage == Stage::Changed {
-                let is_near = *is_near.get_or_insert_with(|| {
-                    self.candidates.has_near(layer, self.tree.potential[place.index()])
-                });
-                if !is_near {
-                    break None;
-                }
-            }
             if let Some(next) = self.swap(vacancy, layer) {
                 break Some(next);
             }
+            if !std::mem::replace(&mut is_checked, true) && !self.may_lead_to(place, layer) {
+                break None;
+            }
+            self.count_visit();
             cursor.index += 1;
         };
 
@@ -368,20 +386,29 @@ impl Solver<'_> {
         let Some(nearest) = self.candidates.highest_between(Layer::NONE, low, here + 1) else {
             return;
         };
+        if self.is_cut_off(place, Layer::NONE, low..=here + 1) {
+            return;
+        }
         let least = (here - 1 - nearest).max(1);
         self.index_bases();
-        let by_service = self.by_service.take().expect("found above");
+        let by_service = self.by_service.as_ref().expect("found above");
         for base in by_service.all_of(place, &self.bases) {
-            if *step > least && self.bases.holds(base as usize, place) {
+            if *step <= least {
+                break;
+            }
+            if self.bases.holds(base as usize, place) {
                 self.lower_from_base(self.vacancy(base, place), step);
             }
         }
-        self.by_service = Some(by_service);
     }
 
     /// Lowers `step` to the cheapest arc that fills a vacancy.
     fn lower_from_base(&mut self, vacancy: Vacancy, step: &mut i64) {
         let Vacancy { base, leaving, price } = vacancy;
+        let may_move = self.may_move(base, leaving);
+        if !may_move && self.bases.lost(base).all(|own| self.layer[own.index()] != Layer::NONE) {
+            return;
+        }
         self.bases.find_full_domains(base, leaving, self.caps, &mut self.full_domains);
         let cost = |own: Place| price - 1 - self.potential(own);
         let is_new = |own: Place| self.layer[own.index()] == Layer::NONE;
@@ -390,7 +417,7 @@ impl Solver<'_> {
         {
             *step = cost(own);
         }
-        if !self.may_move(base, leaving) {
+        if !may_move {
             return;
         }
         // This loop also finds own services, but overestimates their cost by 1. The loop above had

@@ -11,7 +11,7 @@ use super::bases::Bases;
 use super::load_tree::LoadTree;
 use super::random::Random;
 use super::sorted_services::{Layer, SortedServices};
-use crate::planner::caps::{Caps, Floors};
+use crate::planner::caps::{CappedDomain, Caps, Floors};
 use crate::planner::room::FullDomains;
 use crate::util::{Lists, Node, Place};
 
@@ -45,6 +45,10 @@ pub(crate) struct Solver<'a> {
     pub(super) candidates: SortedServices,
     /// The full domains of the base that was looked at last.
     pub(crate) full_domains: FullDomains,
+    /// The [sealed](super::sealed) domains, as far as the current search knows them.
+    pub(super) sealed: Vec<CappedDomain>,
+    /// The number of bases that the current search has looked at.
+    pub(super) visits: usize,
     /// The maximum number of services that a base may hold and did not hold before.
     pub(crate) max_moves_per_base: usize,
 }
@@ -78,6 +82,8 @@ impl<'a> Solver<'a> {
             path: Path::default(),
             candidates: SortedServices::default(),
             full_domains: FullDomains::default(),
+            sealed: Vec::new(),
+            visits: 0,
             max_moves_per_base: usize::MAX,
         }
     }
@@ -436,12 +442,10 @@ impl BasesByService {
         self.all.get_or_init(|| bases.by_service(self.changed.len(), order())).get(place.index())
     }
 
-    /// All bases that may hold a service. Some may be repeated.
-    pub(super) fn all_of<'h>(
-        &'h self,
-        place: Place,
-        bases: &Bases<'_>,
-    ) -> impl Iterator<Item = u32> + use<'h> {
-        self.unchanged(place, bases).iter().chain(&self.changed[place.index()]).copied()
+    /// All bases that may hold a service.
+    pub(super) fn all_of(&self, place: Place, bases: &Bases<'_>) -> Vec<u32> {
+        let unchanged =
+            self.unchanged(place, bases).iter().filter(|&&it| !bases.is_changed(it as usize));
+        unchanged.chain(&self.changed[place.index()]).copied().collect()
     }
 }

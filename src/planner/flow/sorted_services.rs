@@ -1,5 +1,7 @@
 //! Services sorted by layer and potential, from which a search takes those that a base has room for.
 
+use std::ops::RangeInclusive;
+
 use crate::planner::caps::Caps;
 use crate::planner::room::FullDomains;
 use crate::util::Place;
@@ -141,6 +143,20 @@ impl SortedServices {
     /// bases of a service with this potential can't lead to any other.
     pub(super) fn has_near(&mut self, layer: Layer, potential: i64) -> bool {
         (potential - 1..=potential + 1).any(|potential| self.has((layer, potential)))
+    }
+
+    /// Whether a layer has a service left that has one of these potentials, and is in no full domain.
+    pub(super) fn has_outside(
+        &mut self,
+        layer: Layer,
+        potentials: RangeInclusive<i64>,
+        full_domains: &FullDomains,
+    ) -> bool {
+        let first = self.ranges.partition_point(|range| range.0 < (layer, *potentials.start()));
+        let end = self.ranges.partition_point(|range| range.0 <= (layer, *potentials.end()));
+        (first..end).any(|at| {
+            self.pick_within(self.ranges[at].1, self.ranges[at].2, full_domains).is_some()
+        })
     }
 
     /// The highest potential between two values among the services of a layer that are left.

@@ -137,8 +137,12 @@ impl<'a> Solver<'a> {
         if !marks.iter().fold(false, |any, mark| any | mark) {
             return Vec::new();
         }
-        let order = self.random.order(marks.len());
-        order.filter(|&base| marks[base]).filter_map(|base| base.try_into().ok()).collect()
+        let bases: Vec<_> =
+            (0..).zip(marks).filter(|(_, mark)| **mark).map(|(base, _)| base).collect();
+        self.random
+            .order(bases.len().next_power_of_two())
+            .filter_map(|at| bases.get(at).copied())
+            .collect()
     }
 
     /// Spreads the bases of a flow of minimum cost better.
