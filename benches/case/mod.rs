@@ -9,6 +9,7 @@ mod cluster;
 mod codec;
 mod decommission;
 mod explain;
+mod limited;
 mod lose;
 mod plan;
 mod rebalance;
@@ -92,6 +93,7 @@ pub(crate) fn all() -> Vec<Case> {
     cases.extend(check::CASES);
     cases.extend(answers::CASES);
     cases.extend(rebalance::CASES);
+    cases.extend(limited::CASES);
     cases.extend(decommission::CASES);
     cases.extend(explain::CASES);
     cases.extend(lose::CASES);

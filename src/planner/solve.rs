@@ -202,6 +202,11 @@ pub(super) struct InitialFlow<'a> {
 }
 
 impl<'a> InitialFlow<'a> {
+    /// The number of replicas that each base lacks, if it lacks any.
+    pub(super) fn lacking(&self) -> impl ExactSizeIterator<Item = usize> + Clone {
+        self.short.iter().map(|&(_, lacking)| lacking.into())
+    }
+
     /// A solver that takes the loads to these bands.
     pub(super) fn solver(self, bands: &[NodeSpec]) -> Solver<'a> {
         let tree = LoadTree::new(bands.to_vec(), &self.kept, self.total);

@@ -1,9 +1,12 @@
 //! Limited plans where loads have little room: beside held services, or in a sliced mapping.
 
 use itertools::Itertools;
-use meta0::{Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use meta0::{
+    BootstrapOptions, MinDist, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology,
+};
 
 use crate::bands::Bands;
+use crate::depth;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, count_invalid};
 use crate::notation::{digits, mapping, topology};
@@ -151,4 +154,38 @@ fn no_load_gets_worse_if_no_base_needs_a_repair() {
         let Some(plan) = valid.rebalance(&holding(&instance, seed).max_moves(most)) else { return };
         assert!(!makes_a_load_worse(&plan, &valid.mapping, topology, *rules));
     });
+}
+
+/// Three sites of 5, 3 and 2 hosts get weights and one replica each. Half of the bases need a repair,
+/// and some of these only have room after other bases have moved.
+#[test]
+fn many_repairs_keep_the_limits_and_make_no_load_worse() {
+    for seed in 1..=depth::pick(1, 12) {
+        let hosts = |step: usize| {
+            let sites = "aaaaabbbcc".chars().enumerate();
+            topology(
+                &sites
+                    .map(|(at, site)| format!("{at}={site}.r.h{at}.v*{}", 1 + at * step % 13))
+                    .join(" "),
+            )
+        };
+        let before = PrefixMapping::bootstrap(
+            &hosts(0),
+            digits(3),
+            &BootstrapOptions::new(Rules::default()),
+        )
+        .unwrap();
+        let (cluster, rules) = (hosts(seed), Rules::default().min_dist(MinDist::SITE));
+        let options = RebalanceOptions::new(rules);
+        let complete = before.rebalance(&cluster, &options).unwrap().moves();
+        for most in [2_000, complete - 1] {
+            let plan = before.rebalance(&cluster, &options.clone().max_moves(most)).unwrap();
+            let after = before.apply(&plan).unwrap();
+            assert!(judge::moves_between(&before, &after) <= most, "seed {seed}");
+            assert!(!makes_a_load_worse(&plan, &before, &cluster, rules), "seed {seed}");
+            let least = plan.shortfall().unwrap().budget().unwrap().least_to_mend();
+            let left = count_invalid(&after, &cluster, rules);
+            assert!(left <= least + least / 4 + 1, "seed {seed}: {left}, not {least}");
+        }
+    }
 }

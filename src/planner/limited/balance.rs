@@ -14,7 +14,7 @@ use std::ops::Range;
 
 use super::draft::Draft;
 use super::loads::Loads;
-use super::{NEARBY_TRIES, NEARBY_YIELD};
+use super::{HARMLESS_YIELD, NEARBY_TRIES, NEARBY_YIELD};
 use crate::planner::caps::{CappedDomain, Floors};
 use crate::planner::flow::{CapKind, Swap, most_overloaded};
 use crate::util::Place;
@@ -80,8 +80,14 @@ impl Balancer<'_, '_> {
     fn take_paths(&mut self, price: usize) -> bool {
         let Draft { solver, loads, moves_left, .. } = &mut *self.draft;
         let harmless = [CapKind::Floors, CapKind::Even, CapKind::Rules].map(|kind| (kind, false));
-        for (kind, may_overload) in harmless.into_iter().chain([(CapKind::Rules, true)]) {
-            if !solver.differs(kind) {
+        for (kind, may_overload) in
+            harmless.into_iter().chain([(CapKind::Even, true), (CapKind::Rules, true)])
+        {
+            // A few harmless paths among many aren't worth crowded bases.
+            let may_crowd =
+                (kind, may_overload) == (CapKind::Rules, false) && solver.even.is_some();
+            let are_many = price == 0 && solver.tree.total_excess() > HARMLESS_YIELD;
+            if !solver.differs(kind) || may_crowd && are_many {
                 continue;
             }
             solver.cap_kind = kind;
@@ -104,10 +110,11 @@ impl Balancer<'_, '_> {
                     }
                     is_accepted
                 });
-                if taken == 0 {
+                *moves_left -= taken * price;
+                let remaining = if may_overload { 0 } else { solver.tree.total_excess().min(max) };
+                if taken <= remaining / HARMLESS_YIELD {
                     break;
                 }
-                *moves_left -= taken * price;
             }
         }
         false

@@ -312,13 +312,15 @@ impl<'a> Draft<'a> {
     }
 
     /// Finds a new service for a base. Services whose load has room come first, and among them those
-    /// that lack replicas. Among equal ones, those that keep the even caps come first.
+    /// that lack replicas. Among equal ones, those that keep the even caps come first. Others count
+    /// only if the solver keeps just the rules at the moment.
     fn find_service(&mut self, base: usize) -> Option<Place> {
         let Self { solver, loads, candidates: Candidates { with_room, any, seed }, .. } = self;
         let with_room = with_room.iter_mut().map(|services| (services, true));
         for (services, needs_room) in with_room.chain(any.iter_mut().map(|it| (it, false))) {
             // Preferring the floors here would use up the room that later repairs need.
-            for kind in solver.even.map(|_| CapKind::Even).into_iter().chain([CapKind::Rules]) {
+            let rules = (solver.cap_kind == CapKind::Rules).then_some(CapKind::Rules);
+            for kind in solver.even.map(|_| CapKind::Even).into_iter().chain(rules) {
                 solver.find_full_domains(base, Place::NONE, kind);
                 while let Some(place) = services.pick_evenly(ANY, &solver.full_domains, seed) {
                     if !needs_room || loads.has_room(place) {

@@ -73,6 +73,12 @@ impl Loads {
         LoadTree::new(self.bounds.clone(), self.services(), self.services().iter().sum())
     }
 
+    /// Whether the bounds have room for the replicas after all repairs, if these could go anywhere.
+    pub(super) fn can_hold_all(&self) -> bool {
+        let tree = LoadTree::new(self.bounds.clone(), self.services(), self.total);
+        tree.excess[self.services..].iter().all(|&excess| excess == 0)
+    }
+
     /// Whether a replica can move from one service to another without increasing the overload.
     #[inline]
     pub(super) fn allows(&self, from: Place, to: Place) -> bool {

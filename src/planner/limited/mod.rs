@@ -11,15 +11,16 @@
 //! # The tactics, in order
 //!
 //! 1. Use the complete plan if it keeps the limits and makes no load worse ([`Task::solve_within`]).
-//! 2. Repair bases in groups, the most urgent and cheapest group first ([`repair::repair`]). Each group
-//!    passes tactics 3 to 6.
+//! 2. If the limits allow all of many repairs, make them at once and restore the loads by a flow
+//!    ([`Problem::repair_all`]). Otherwise repair bases in groups, the most urgent and cheapest group
+//!    first ([`repair::repair`]). Each group passes tactics 3 to 6.
 //! 3. Repair a large group at once. Undo this if a load gets worse (`repair_in_bulk`).
 //! 4. Repair each base alone, or paired with a postponed one, if no load gets worse
 //!    (`repair_alone`, `repair_in_pair`).
 //! 5. Repair the rest together, and restore the loads by other moves. If this fails, try each half
 //!    (`repair_and_make_room`).
 //! 6. While valid bases may not move, first undo only the repairs that make a load worse
-//!    (`undo_until_within_bounds`).
+//!    (`undo_until_within_bounds`). Among many invalid bases, this always replaces the halves.
 //! 7. Partly repair the bases that need more moves than they can get ([`repair::repair`]).
 //! 8. Move replicas to nearby services that lack some (`move_nearby`).
 //! 9. Take shortest paths, the cheapest first. Those that make a load worse come last (`take_paths`).
@@ -59,9 +60,15 @@ const BULK_SIZE: usize = 256;
 /// time linear in the number of bases. The queue rotates, so the next base tries others.
 const POSTPONED_TRIES: usize = 16;
 
+/// After this many such tries in a row have failed, each base has only one.
+const FRUITLESS_TRIES: usize = BULK_SIZE * POSTPONED_TRIES;
+
 /// The maximum number of attempts of tactic 5 for one group. Each attempt copies the table and runs a
 /// search. This number is enough to halve the largest group down to one base twice.
 const ROOM_ATTEMPTS: usize = 32;
+
+/// Among many invalid bases, an attempt that repairs none divides the remaining attempts by this.
+const FAILURE_COST: usize = 4;
 
 /// The maximum number of services that tactic 8 tries in each domain around a replica. The limit
 /// keeps a pass linear in the number of bases. Tactic 9 finds the moves that it misses.
@@ -70,6 +77,10 @@ const NEARBY_TRIES: usize = 4;
 /// Tactic 8 ends after a pass that makes fewer than one in this many of the remaining moves. Few bases
 /// can then move, and a search finds them faster than another pass.
 const NEARBY_YIELD: usize = 8;
+
+/// Tactic 9 stops looking for paths that make no load worse after a search that finds at most one in
+/// this many of the remaining paths.
+const HARMLESS_YIELD: usize = 1024;
 
 /// The maximum number of moves, in total and for each base.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -129,17 +140,22 @@ impl Task<'_> {
         let may_widen = complete.is_none() && self.is_hindered(&loads);
         let within = |all: usize| {
             let limits = MoveLimits { all: all.min(limits.all), ..limits };
-            problem.search(limits, may_widen)
+            let is_affordable = problem.affords_many_repairs(limits);
+            let found = is_affordable.then(|| problem.repair_all(limits, may_widen)).flatten();
+            // If not all repairs have room, the complete plan is better than any other attempt.
+            let is_futile = is_affordable && complete.is_some();
+            found.or_else(|| (!is_futile).then(|| problem.search(limits, may_widen)))
         };
-        let mut found = within(needed);
         // An incomplete plan with as many moves as the complete one would count as minimal.
-        if !found.is_complete && found.moves >= needed && needed > 0 {
-            found = within(needed - 1);
-        }
+        let found = match within(needed) {
+            Some(it) if !it.is_complete && it.moves >= needed && needed > 0 => within(needed - 1),
+            found => found,
+        };
         // The complete plan may make a load worse if bases would stay invalid otherwise.
-        if let Some(complete) = complete.filter(|_| found.unrepaired.incomplete > 0) {
-            return complete;
-        }
+        let Some(found) = found.filter(|it| complete.is_none() || it.unrepaired.incomplete == 0)
+        else {
+            return complete.expect("without a complete plan, each attempt counts");
+        };
         let potentials = found.potentials.filter(|_| !self.may_miss_bands).unwrap_or(potentials);
         let numbers = problem.load_nodes.numbers(&self.topology, &self.caps, &potentials);
         let complete = CompletePlan { moves: needed, loads, numbers };
@@ -197,6 +213,29 @@ impl<'a> Problem<'a> {
         Some((task.solution(&bases, &potentials, load_nodes), is_harmful))
     }
 
+    /// Whether many bases lack replicas, and the limits allow all these moves.
+    fn affords_many_repairs(&self, limits: MoveLimits) -> bool {
+        let mut lacking = self.start.lacking();
+        lacking.len() > BULK_SIZE
+            && lacking.clone().sum::<usize>() <= limits.all
+            && lacking.all(|it| it <= limits.per_base)
+    }
+
+    /// A plan that repairs all bases at once, within the narrowest bounds that allow this.
+    fn repair_all(&self, limits: MoveLimits, may_widen: bool) -> Option<Attempt<'a>> {
+        let bounds = [LoadBound::AsBefore, LoadBound::AsComplete, LoadBound::UpToMaximum];
+        bounds[..if may_widen { bounds.len() } else { 1 }].iter().find_map(|&bound| {
+            let mut draft =
+                self.draft(limits, Some(self.loads(bound)).filter(Loads::can_hold_all)?);
+            // Only valid bases are worth the widest bounds.
+            if bound == LoadBound::UpToMaximum && !draft.invalid.iter().all(|it| it.can_be_valid) {
+                return None;
+            }
+            let has_moved_others = repair::repair_all(&mut draft)?;
+            Some(Self::finish(draft, has_moved_others))
+        })
+    }
+
     /// Makes a limited plan. If `may_widen` is set, loads get wider bounds where this helps to repair
     /// bases: held services can't take their part, so other loads may have to rise.
     fn search(&self, limits: MoveLimits, may_widen: bool) -> Attempt<'a> {
@@ -227,9 +266,17 @@ impl<'a> Problem<'a> {
 
     /// Applies tactics 2 to 10.
     fn attempt(&self, limits: MoveLimits, bound: LoadBound, allows_partial: bool) -> Attempt<'a> {
-        let solver = self.start.clone().solver(&self.reachable);
-        let mut draft = Draft::new(self.task, solver, self.loads(bound), limits);
+        let mut draft = self.draft(limits, self.loads(bound));
         let has_moved_others = repair::repair(&mut draft, allows_partial);
+        Self::finish(draft, has_moved_others)
+    }
+
+    fn draft(&self, limits: MoveLimits, loads: Loads) -> Draft<'a> {
+        Draft::new(self.task, self.start.clone().solver(&self.reachable), loads, limits)
+    }
+
+    /// Spends the moves that are left after the repairs.
+    fn finish(mut draft: Draft<'a>, has_moved_others: bool) -> Attempt<'a> {
         let potentials = balance::balance(&mut draft);
         let unrepaired = draft.unrepaired();
         let is_repaired = unrepaired.incomplete == 0;
@@ -240,8 +287,9 @@ impl<'a> Problem<'a> {
         }
         // The potentials prove nothing if some bases may not move. Nor do they if bases moved to make
         // room, since undoing such a move has a negative cost.
-        let is_proven =
-            is_repaired && limits.per_base >= draft.solver.bases.width && !has_moved_others;
+        let is_proven = is_repaired
+            && draft.solver.max_moves_per_base >= draft.solver.bases.width
+            && !has_moved_others;
         Attempt {
             moves: draft.max_moves - draft.moves_left,
             potentials: is_proven.then_some(potentials),

@@ -9,7 +9,8 @@ use std::ops::RangeInclusive;
 
 use super::draft::{BaseState, Draft, Repair};
 use super::invalid::InvalidBase;
-use super::{BULK_SIZE, POSTPONED_TRIES, ROOM_ATTEMPTS};
+use super::{BULK_SIZE, FAILURE_COST, FRUITLESS_TRIES, POSTPONED_TRIES, ROOM_ATTEMPTS};
+use crate::planner::flow::CapKind;
 
 /// Repairs bases as far as there are moves and room. Without `allows_partial`, a base is partly
 /// repaired only for its quorum. Returns whether valid bases moved to make room.
@@ -48,9 +49,30 @@ pub(super) fn repair(draft: &mut Draft<'_>, allows_partial: bool) -> bool {
     // Partial repairs. A dead base is left out, since it has to start on all its services at once.
     for moves in (1..=most).rev().filter(|&moves| allows_partial && moves < most_needed) {
         let select = |it: &InvalidBase| (!it.is_dead()).then_some(moves);
-        repairer.repair_group(repairer.group(moves + 1..=u16::MAX, select), true);
+        repairer.repair_partly(repairer.group(moves + 1..=u16::MAX, select));
     }
     repairer.has_moved_others
+}
+
+/// Repairs all bases, and restores the loads with the fewest further moves. Returns whether valid
+/// bases moved for this. `None` if the moves or the bounds aren't enough: the draft is then unusable.
+pub(super) fn repair_all(draft: &mut Draft<'_>) -> Option<bool> {
+    let preferred =
+        if draft.solver.differs(CapKind::Even) { CapKind::Even } else { CapKind::Rules };
+    let mut repairer = Repairer { preferred, ..Repairer::new(draft) };
+    let mut all = repairer.group(0..=u16::MAX, |it| Some(it.needed));
+    repairer.draft.repair_directly(&all);
+    repairer.draft.aim_at_bands();
+    repairer.draft.find_candidates();
+    for kind in [preferred, CapKind::Rules] {
+        let draft = &mut *repairer.draft;
+        draft.solver.cap_kind = kind;
+        all.retain(|&repair| draft.is_pending(repair) && draft.repair(repair).is_none());
+    }
+    all.is_empty().then_some(())?;
+    let moves = repairer.make_room(repairer.draft.moves_left);
+    draft.moves_left -= moves;
+    draft.loads.are_within_bounds().then_some(moves > 0)
 }
 
 /// Repairs one group of bases after the other.
@@ -61,11 +83,21 @@ pub(super) struct Repairer<'d, 'a> {
     postponed: VecDeque<Repair>,
     /// Whether valid bases moved to make room.
     has_moved_others: bool,
+    /// The caps that paths try first when they make room.
+    preferred: CapKind,
+    /// The number of postponed repairs that may still fail before each base tries only one.
+    tries_left: usize,
 }
 
 impl<'d, 'a> Repairer<'d, 'a> {
     pub(super) const fn new(draft: &'d mut Draft<'a>) -> Self {
-        Self { draft, postponed: VecDeque::new(), has_moved_others: false }
+        Self {
+            draft,
+            postponed: VecDeque::new(),
+            has_moved_others: false,
+            preferred: CapKind::Rules,
+            tries_left: 0,
+        }
     }
 
     /// Lists pending repairs. `select` returns the number of moves that a base should have. It is only
@@ -84,7 +116,29 @@ impl<'d, 'a> Repairer<'d, 'a> {
     }
 
     /// Makes the repairs of a group, as far as there are moves and room: tactics 3 to 6.
-    pub(super) fn repair_group(&mut self, mut group: Vec<Repair>, may_move_others: bool) {
+    pub(super) fn repair_group(&mut self, group: Vec<Repair>, may_move_others: bool) {
+        if let Some(rest) = self.repair_with_room(group) {
+            self.repair_without_room(rest, may_move_others);
+        }
+    }
+
+    /// Like [`Self::repair_group`], for repairs that make no base valid. If most of a large group have
+    /// room, the others aren't worth a search.
+    fn repair_partly(&mut self, group: Vec<Repair>) {
+        let all = group.len();
+        match self.repair_with_room(group) {
+            Some(rest) if all <= BULK_SIZE || 2 * rest.len() > all => {
+                self.repair_without_room(rest, true)
+            }
+            Some(_) => self
+                .postponed
+                .retain(|&it| self.draft.is_pending(it) && !self.draft.repair_within_bounds(it)),
+            None => {}
+        }
+    }
+
+    /// Tactics 3 and 4. Returns the repairs that are left; `None` if there were no moves for tactic 4.
+    fn repair_with_room(&mut self, mut group: Vec<Repair>) -> Option<Vec<Repair>> {
         let can_afford_any =
             |draft: &Draft<'_>, group: &[Repair]| group.iter().any(|&it| draft.can_afford(it));
         // Postponed repairs are more urgent, so a bulk repair must not use up their moves.
@@ -95,14 +149,20 @@ impl<'d, 'a> Repairer<'d, 'a> {
             self.repair_in_bulk(&mut group);
         }
         if !can_afford_any(self.draft, &group) {
-            return;
+            return None;
         }
+        self.tries_left = FRUITLESS_TRIES;
         self.draft.aim_at_bands();
         self.draft.find_candidates();
         // Most postponed repairs take no moves. So a pair with one of them is better than one repair.
         group.retain(|&repair| !self.repair_in_pair(repair));
         group.retain(|&repair| !self.repair_alone(repair) && !self.repair_in_pair(repair));
 
+        Some(group)
+    }
+
+    /// Tactics 5 and 6.
+    fn repair_without_room(&mut self, group: Vec<Repair>, may_move_others: bool) {
         let (rest, mut attempts) = (self.with_postponed(group), ROOM_ATTEMPTS);
         self.repair_and_make_room(&rest, may_move_others, &mut attempts);
     }
@@ -122,15 +182,27 @@ impl<'d, 'a> Repairer<'d, 'a> {
         }
     }
 
+    /// The number of postponed repairs to try with the next base.
+    fn tries(&self) -> usize {
+        self.tries_left.clamp(1, POSTPONED_TRIES).min(self.postponed.len())
+    }
+
+    /// Makes a postponed repair if all loads are within their bounds afterwards.
+    fn retry(&mut self, repair: Repair) -> bool {
+        let is_done = self.draft.repair_within_bounds(repair);
+        self.tries_left = if is_done { FRUITLESS_TRIES } else { self.tries_left.saturating_sub(1) };
+        is_done
+    }
+
     /// Makes a repair if no load gets worse. It may make room for postponed repairs, so some of these
     /// are tried again.
     fn repair_alone(&mut self, repair: Repair) -> bool {
         if !self.draft.repair_within_bounds(repair) {
             return false;
         }
-        for _ in 0..POSTPONED_TRIES.min(self.postponed.len()) {
+        for _ in 0..self.tries() {
             let Some(other) = self.postponed.pop_front() else { break };
-            if self.draft.is_pending(other) && !self.draft.repair_within_bounds(other) {
+            if self.draft.is_pending(other) && !self.retry(other) {
                 self.postponed.push_back(other);
             }
         }
@@ -143,12 +215,9 @@ impl<'d, 'a> Repairer<'d, 'a> {
             return false;
         }
         let Some(before) = self.draft.repair(repair) else { return false };
-        for _ in 0..POSTPONED_TRIES.min(self.postponed.len()) {
+        for _ in 0..self.tries() {
             let Some(other) = self.postponed.pop_front() else { break };
-            if other.index != repair.index
-                && self.draft.is_pending(other)
-                && self.draft.repair_within_bounds(other)
-            {
+            if other.index != repair.index && self.draft.is_pending(other) && self.retry(other) {
                 return true;
             }
             self.postponed.push_back(other);
@@ -174,6 +243,9 @@ impl<'d, 'a> Repairer<'d, 'a> {
     /// Makes repairs even if this takes loads beyond their bounds, and then brings the loads back.
     /// If that fails, undoes all repairs and tries each half of them. Repairs that fail alone are
     /// postponed.
+    ///
+    /// Among many invalid bases, halves would take too many searches. A move is then reserved to make
+    /// room for each repair, and only the repairs without room are undone.
     fn repair_and_make_room(
         &mut self,
         repairs: &[Repair],
@@ -189,17 +261,19 @@ impl<'d, 'a> Repairer<'d, 'a> {
         let before = self.draft.snapshot();
         self.draft.find_candidates();
         let (mut done, mut rest) = (Vec::new(), Vec::new());
+        let are_many = self.draft.invalid.len() > BULK_SIZE;
         for &repair in repairs {
-            if self.draft.can_afford(repair) {
+            let reserved = if are_many && may_move_others { done.len() } else { 0 };
+            if self.draft.price(repair) + reserved <= self.draft.moves_left {
                 done.extend(self.draft.repair(repair).map(|before| (repair, before)));
             } else {
                 rest.push(repair);
             }
         }
-        let count = done.len();
+        let (count, untried) = (done.len(), rest.len());
         let moves = self.make_room(if may_move_others { self.draft.moves_left } else { 0 });
         self.draft.moves_left -= moves;
-        if !may_move_others {
+        if are_many || !may_move_others {
             rest.extend(self.undo_until_within_bounds(&mut done));
         }
         if !done.is_empty() && self.draft.loads.are_within_bounds() {
@@ -209,6 +283,11 @@ impl<'d, 'a> Repairer<'d, 'a> {
         }
         self.draft.restore(before);
         self.draft.aim_at_bands();
+        if are_many {
+            *attempts /= FAILURE_COST;
+            self.postponed.extend(rest.drain(untried..));
+            return self.repair_and_make_room(&rest, may_move_others, attempts);
+        }
         let (some, others) = repairs.split_at((count / 2).max(1));
         if count > 1 {
             self.repair_and_make_room(some, may_move_others, attempts);
@@ -264,18 +343,27 @@ impl<'d, 'a> Repairer<'d, 'a> {
         let draft = &mut *self.draft;
         draft.solver.set_tree(draft.loads.tree_to_bounds());
         let (mut left, mut price) = (max, 0);
-        while draft.solver.has_source() {
+        draft.solver.cap_kind = self.preferred;
+        while draft.solver.has_source() && price <= left {
             if draft.solver.find_layers() {
-                match draft.take_paths(left.checked_div(price).unwrap_or(usize::MAX)) {
-                    0 => break,
-                    taken => left -= taken * price,
+                let taken = draft.take_paths(left.checked_div(price).unwrap_or(usize::MAX));
+                left -= taken * price;
+                if taken > 0 {
+                    continue;
                 }
+                if draft.solver.cap_kind == CapKind::Rules {
+                    break;
+                }
+            }
+            if draft.solver.cap_kind != CapKind::Rules {
+                draft.solver.cap_kind = CapKind::Rules;
             } else if price < left
                 && let Some(raise) = draft.solver.lowest_raise()
                 && let Some(step) = usize::try_from(raise).ok().filter(|&it| it <= left - price)
             {
                 price += step;
                 draft.solver.raise_by(raise);
+                draft.solver.cap_kind = self.preferred;
             } else {
                 break;
             }

@@ -1,0 +1,73 @@
+//! Limited plans with weights, named caps and holds, each beside its complete plan.
+
+use std::num::NonZeroU16;
+
+use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Service, Topology};
+
+use super::{Case, Run, Size, run};
+
+const NINE: &[Size] = &[Size::new(500, 9)];
+const FIVE: &[Size] = &[Size::new(500, 5)];
+const THREE: &[Size] = &[Size::new(50, 3)];
+
+pub(super) const CASES: [Case; 8] = [
+    Case::new("rebalance-limited-thirds-complete", NINE, |size| {
+        capped(size, [3, 3, 3], free(size))
+    }),
+    Case::new("rebalance-limited-thirds", NINE, |size| {
+        capped(size, [3, 3, 3], free(size).max_moves_per_base(1))
+    }),
+    Case::new("rebalance-limited-named-caps-complete", FIVE, |size| {
+        capped(size, [2, 2, 1], free(size))
+    }),
+    Case::new("rebalance-limited-named-caps", FIVE, |size| {
+        capped(size, [2, 2, 1], free(size).max_moves(40_000))
+    }),
+    Case::new("rebalance-limited-held-complete", THREE, |size| capped(size, [2, 1, 3], held(size))),
+    Case::new("rebalance-limited-held", THREE, |size| {
+        capped(size, [2, 1, 3], held(size).max_moves(30_000))
+    }),
+    Case::new("rebalance-limited-loosely-complete", THREE, |size| {
+        plan(size, sites(size), held(size))
+    }),
+    Case::new("rebalance-limited-loosely", THREE, |size| {
+        plan(size, sites(size), held(size).max_moves(30_000))
+    }),
+];
+
+/// Three sites of 5, 3 and 2 racks. Each host has 5 volumes.
+fn sites(size: Size) -> Topology {
+    let service = |index: usize| {
+        let (rack, host) = (10 * index / size.services, index / 5);
+        let site = usize::from(rack >= 5) + usize::from(rack >= 8);
+        let location = format!("site{site}.rack{rack}.host{host}.disk{index}");
+        Service::new(format!("host{host}:{index}"), location.parse().unwrap())
+    };
+    Topology::new((0..size.services).map(service)).unwrap()
+}
+
+fn free(size: Size) -> RebalanceOptions {
+    RebalanceOptions::new(size.rules().cluster_level())
+}
+
+fn held(size: Size) -> RebalanceOptions {
+    free(size).hold(["site2.rack8"]).drain(["site0.rack1"])
+}
+
+/// The sites get caps, and the services weights from 1 to 20.
+fn capped(size: Size, caps: [u16; 3], options: RebalanceOptions) -> Run {
+    let number = |it| NonZeroU16::new(it).unwrap();
+    let weights = (0..20).map(|at| number(1 + at * 7 % 20)).cycle();
+    let even = sites(size);
+    let services =
+        even.services().iter().zip(weights).map(|(it, weight)| it.clone().with_weight(weight));
+    let caps = ["site0", "site1", "site2"].into_iter().zip(caps.map(number));
+    plan(size, Topology::new(services).unwrap().with_at_most(caps).unwrap(), options)
+}
+
+fn plan(size: Size, topology: Topology, options: RebalanceOptions) -> Run {
+    let mapping =
+        PrefixMapping::bootstrap(&sites(size), Digits::MAX, &BootstrapOptions::new(size.rules()))
+            .unwrap();
+    run(move || mapping.rebalance(&topology, &options).unwrap())
+}
