@@ -31,6 +31,7 @@ pub(super) fn follow(command: &str, hint: &str) -> Vec<String> {
         let mut words = command.split_whitespace().collect_vec();
         match words.iter().position(|word| *word == option && !REPEATED.contains(word)) {
             Some(at) => words[at + 1] = value,
+            None if option == "--location-from-address" => words.push(option),
             None => words.extend([option, value]),
         }
         words.join(" ").replace('\'', "")
