@@ -3,7 +3,7 @@
 //! A certificate bounds all plans to a goal. So it also proves any other changes that reach this
 //! goal with as many moves.
 
-use super::{Plan, Shortfall, Verified};
+use super::{Plan, Shortfall};
 use crate::check::{CheckOptions, CheckReport};
 use crate::cluster::{Level, Topology};
 use crate::mapping::PrefixMapping;
@@ -45,33 +45,39 @@ impl Plan {
         }
         let Self { settings, origin, namespace, proof, shortfall, .. } = self.clone();
         let plan = Self { settings, origin, namespace, proof, shortfall: None, ..other.clone() };
-        let verified = plan.verify(mapping, topology).ok()?;
-        let (goal, report) = (self.goal()?, verified.report()?.clone());
-        if report.is_clean() {
-            return Some(plan);
-        }
         // The verification of a limited plan doesn't prove that its result is the best.
-        if goal.limits_moves() {
-            let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
-            let before = mapping.check(&self.target(topology), &options);
-            leaves_no_more(&verified, shortfall.as_ref()?, &before).then_some(())?;
+        if let Some(goal) = self.goal().filter(|goal| goal.limits_moves()) {
+            let (target, options) = (
+                self.target(topology),
+                CheckOptions::new(goal.rules()).tolerance(goal.tolerance()),
+            );
+            let after = mapping.apply(&plan).ok()?.check(&target, &options);
+            if !after.is_clean()
+                && !leaves_no_more(
+                    &after,
+                    &shortfall.as_ref()?.report,
+                    &mapping.check(&target, &options),
+                )
+            {
+                return None;
+            }
         }
-        let budget = verified.budget().copied();
-        let shortfall = shortfall.map(|left| Box::new(Shortfall { report, budget, ..*left }));
-        Some(Self { shortfall, ..plan })
+        let verified = plan.verify(mapping, topology).ok()?;
+        let (report, budget) = (verified.report()?.clone(), verified.budget().copied());
+        let Some(old) = shortfall.filter(|_| !report.is_clean()) else { return Some(plan) };
+        let left = |it: Budget| (it.to_revive(), it.to_mend(), it.misplaced());
+        (budget.map(left) <= old.budget.map(left))
+            .then(|| plan.with_shortfall(Shortfall { report, budget, ..*old }))
     }
 }
 
 /// Whether a limited plan leaves no more problems than `old`. No load may be worse than both
 /// `before` the plans and after the old one.
-fn leaves_no_more(new: &Verified, old: &Shortfall, before: &CheckReport) -> bool {
-    let Some(after) = new.report() else { return false };
+fn leaves_no_more(after: &CheckReport, old: &CheckReport, before: &CheckReport) -> bool {
     let problems = |it: &CheckReport| [it.without_quorum(), it.breaches(), distances(it).sum()];
-    let left = |it: &Budget| (it.to_revive(), it.to_mend(), it.misplaced());
-    let allowed = distances(before).zip(distances(&old.report)).map(|(a, b)| a.max(b));
+    let allowed = distances(before).zip(distances(old)).map(|(a, b)| a.max(b));
     after.unsatisfiable().is_none()
-        && problems(after).into_iter().zip(problems(&old.report)).all(|(new, old)| new <= old)
-        && new.budget().map(left) <= old.budget().map(left)
+        && problems(after).into_iter().zip(problems(old)).all(|(new, old)| new <= old)
         && distances(after).zip(allowed).all(|(distance, allowed)| distance <= allowed)
 }
 

@@ -11,9 +11,14 @@ use crate::words::{grouped, plural};
 pub(crate) fn load_price(plan: &Plan, other: &Plan, before: Placement<'_>) -> String {
     let price = || {
         let (with, without) = (outside_bands(other, before)?, outside_bands(plan, before)?);
+        let (whose, with, without) = if with.0 == without.0 {
+            ("the loads of domains", with.1, without.1)
+        } else {
+            ("loads", with.0, without.0)
+        };
         let (replicas, instead) = (plural(with, "replica"), grouped(without));
         (with > without).then(|| {
-            format!(", but loads become uneven: they miss their bands by {replicas} instead of {instead}")
+            format!(", but {whose} become uneven: they miss their bands by {replicas} instead of {instead}")
         })
     };
     let shares =
@@ -24,11 +29,13 @@ pub(crate) fn load_price(plan: &Plan, other: &Plan, before: Placement<'_>) -> St
         .unwrap_or_default()
 }
 
-/// By how many replicas the loads of services miss their bands after a plan that may leave them so.
-fn outside_bands(plan: &Plan, (mapping, cluster): Placement<'_>) -> Option<u64> {
+/// By how many replicas the loads of services, and those of domains, miss their bands after a plan
+/// that may leave them so.
+fn outside_bands(plan: &Plan, (mapping, cluster): Placement<'_>) -> Option<(u64, u64)> {
     let goal = plan.goal().filter(|goal| goal.may_miss_bands())?;
     let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
-    mapping.apply(plan).ok()?.check(&plan.target(cluster), &options).outside_band()
+    let after = mapping.apply(plan).ok()?.check(&plan.target(cluster), &options);
+    after.outside_band().zip(after.domains_outside_band())
 }
 
 /// Says how the highest load changes between two checks, and compares it with the lowest one.

@@ -60,8 +60,15 @@ impl VitalSite {
             let text = format!("the loss of site {name} can stop {}", plural(site.hurt(), "base"));
             let (caps, loads) =
                 (caps_text(rules, capped.at_most()), load_price(plan, &other, before));
+            let drawbacks =
+                other.safety(mapping, capped, &transition.options.clone().rules(rules)).ok()?;
+            let harm = if safety.is_kept() && !drawbacks.is_kept() {
+                ", but it moves replicas closer together elsewhere"
+            } else {
+                ""
+            };
             let hint =
-                format!("--at-most {caps} prevents this, with {}{loads}", cost(plan, &other));
+                format!("--at-most {caps} prevents this, with {}{loads}{harm}", cost(plan, &other));
             let free = transition.for_free(&other).map(|(plan, _)| plan);
             Some(Self { note: Note::with_hint(VITAL_SITE, text, hint), free })
         })
