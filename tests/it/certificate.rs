@@ -189,6 +189,23 @@ fn both_verifiers_count_no_more_replicas_than_there_are() {
 
 #[test]
 #[ignore = "needs python3"]
+fn both_verifiers_accept_plans_beside_services_that_are_away() {
+    let mut cases = Cases::new("away");
+    for_all(200, satisfiable(Size::SMALL), |instance, seed| {
+        let topology = instance.topology.with_down_named(instance.far_services()).unwrap();
+        let away = Instance { topology, ..instance };
+        if !away.is_satisfiable() {
+            for (kind, plan) in rebalances(&away).into_iter().chain(decommissions(&away, seed)) {
+                cases.add(format!("{seed}-{kind}"), &away.topology, &away.mapping, &plan.to_json());
+            }
+        }
+    });
+    let accepted = cases.compare(python());
+    assert_if_deep!(accepted > 30, "{accepted}");
+}
+
+#[test]
+#[ignore = "needs python3"]
 fn both_verifiers_accept_honest_plans() {
     let mut cases = Cases::new("honest");
     for_all(150, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {

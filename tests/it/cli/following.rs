@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::meta0;
 use super::nights::night;
-use crate::instance::{Instance, Size, for_all, instances};
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::filled;
 
 /// The options that can be given several times. Any other replaces its former value.
@@ -55,7 +55,11 @@ pub(super) fn follow(command: &str, hint: &str) -> Vec<String> {
 fn command(instance: &Instance, seed: u64, folder: &Path) -> String {
     let Instance { topology, mapping, rules, .. } = instance;
     let mut file = json!(rules);
-    topology.at_most().for_each(|(name, cap)| file["at_most"][name] = json!(cap));
+    // A rules file has no name for the domain of services without a level.
+    topology
+        .at_most()
+        .filter(|(name, _)| *name != "-")
+        .for_each(|(name, cap)| file["at_most"][name] = json!(cap));
     let some = |step: u64| -> &Service {
         &topology.services()[usize::try_from(seed / step).unwrap() % topology.services().len()]
     };
@@ -86,7 +90,7 @@ fn command(instance: &Instance, seed: u64, folder: &Path) -> String {
 #[test]
 fn a_hint_that_is_followed_ends_its_refusal() {
     let (folder, mut followed) = (tempfile::tempdir().unwrap(), 0);
-    for_all(700, instances(Size::SMALL), |instance, seed| {
+    let mut test = |instance: Instance, seed| {
         let command = command(&instance, seed, folder.path());
         let first = report(folder.path(), &command);
         let mut after = |hint: Option<&str>, is_ended: &dyn Fn(&Value) -> bool| {
@@ -113,7 +117,9 @@ fn a_hint_that_is_followed_ends_its_refusal() {
         let caps =
             first["losses"]["kept_by"]["at_most"].as_str().map(|it| format!("--at-most {it}"));
         after(caps.as_deref(), &|it| it["error"].is_null() && it["losses"] != first["losses"]);
-    });
+    };
+    for_all(300, instances(Size::SMALL), &mut test);
+    for_all(700, satisfiable(Size::SMALL), test);
     assert_if_deep!(followed > 200, "{followed}");
 }
 
