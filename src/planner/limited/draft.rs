@@ -172,6 +172,12 @@ impl<'a> Draft<'a> {
         self.price(repair) <= self.moves_left
     }
 
+    /// Whether the base of a repair has too few replicas on services where they may stay.
+    pub(super) fn lacks_replicas(&self, repair: Repair) -> bool {
+        let counts = self.task.counts(self.base_of(repair).base.into());
+        counts.all - counts.leaving < self.task.replicas.into()
+    }
+
     /// Whether a repair is still to be done.
     pub(super) fn is_pending(&self, repair: Repair) -> bool {
         self.base_of(repair).moves < Some(repair.moves)

@@ -20,7 +20,7 @@
 //! 5. Repair the rest together, and restore the loads by other moves. If this fails, try each half
 //!    (`repair_and_make_room`).
 //! 6. While valid bases may not move, first undo only the repairs that make a load worse
-//!    (`undo_until_within_bounds`). Among many invalid bases, this always replaces the halves.
+//!    (`undo_until_within_bounds`). Among many invalid bases, this usually replaces the halves.
 //! 7. Partly repair the bases that need more moves than they can get ([`repair::repair`]).
 //! 8. Move replicas to nearby services that lack some (`move_nearby`).
 //! 9. Take shortest paths, the cheapest first. Those that make a load worse come last (`take_paths`).

@@ -123,18 +123,16 @@ impl<'d, 'a> Repairer<'d, 'a> {
     }
 
     /// Like [`Self::repair_group`], for repairs that make no base valid. If most of a large group have
-    /// room, the others aren't worth a search.
+    /// room, the others are worth a search only if they lack replicas.
     fn repair_partly(&mut self, group: Vec<Repair>) {
         let all = group.len();
-        match self.repair_with_room(group) {
-            Some(rest) if all <= BULK_SIZE || 2 * rest.len() > all => {
-                self.repair_without_room(rest, true)
-            }
-            Some(_) => self
-                .postponed
-                .retain(|&it| self.draft.is_pending(it) && !self.draft.repair_within_bounds(it)),
-            None => {}
+        let Some(rest) = self.repair_with_room(group) else { return };
+        let is_urgent = rest.iter().any(|&it| self.draft.lacks_replicas(it));
+        if is_urgent || all <= BULK_SIZE || 2 * rest.len() > all {
+            return self.repair_without_room(rest, true);
         }
+        let draft = &mut *self.draft;
+        self.postponed.retain(|&it| draft.is_pending(it) && !draft.repair_within_bounds(it));
     }
 
     /// Tactics 3 and 4. Returns the repairs that are left; `None` if there were no moves for tactic 4.
@@ -273,7 +271,11 @@ impl<'d, 'a> Repairer<'d, 'a> {
         let (count, untried) = (done.len(), rest.len());
         let moves = self.make_room(if may_move_others { self.draft.moves_left } else { 0 });
         self.draft.moves_left -= moves;
-        if are_many || !may_move_others {
+        // With a limit for each base, the first paths can use up the bases that later ones need.
+        // Halves take turns, so they may all find room.
+        let solver = &self.draft.solver;
+        let tries_halves = !are_many || moves > 0 && solver.max_moves_per_base < solver.bases.width;
+        if !tries_halves || !may_move_others {
             rest.extend(self.undo_until_within_bounds(&mut done));
         }
         if !done.is_empty() && self.draft.loads.are_within_bounds() {
@@ -283,7 +285,7 @@ impl<'d, 'a> Repairer<'d, 'a> {
         }
         self.draft.restore(before);
         self.draft.aim_at_bands();
-        if are_many {
+        if !tries_halves {
             *attempts /= FAILURE_COST;
             self.postponed.extend(rest.drain(untried..));
             return self.repair_and_make_room(&rest, may_move_others, attempts);
