@@ -71,7 +71,7 @@ fn a_move_adds_a_peer_before_it_drops_one() {
     // A single peer takes writes without an election, so its link comes first.
     assert_eq!(
         from_to("a", "b", ""),
-        "copy a to b; vacuum a; peers a,b; link a,b; link b; peers b; vacuum b; remove a"
+        "copy a to b; vacuum a; peers a,b; link a,b; link b; peers b; vacuum b; copy b to a; remove a"
     );
 }
 

@@ -75,6 +75,18 @@ fn a_base_without_files_is_destroyed_if_all_others_have_many_containers() {
     }
 }
 
+#[test]
+fn stray_files_that_can_be_a_whole_database_stay_until_they_are_given_up() {
+    let mut namespace = namespace(Settings::default(), &[0]);
+    add_stray(&mut namespace, base(0));
+    send(&mut namespace, "copy", base(0), r#"{"from":"a:1","to":"e:1"}"#);
+    let report = repair(&mut namespace, &RunOptions::new("NS"));
+    assert!(report.old_copies.iter().map(|it| it.reason).eq([Retention::Kept; 2]), "{report:?}");
+    assert_eq!(namespace.holders(base(0)).len(), 5);
+    assert!(repair(&mut namespace, &RunOptions::new("NS").remove_kept(true)).is_complete());
+    assert_eq!(namespace.holders(base(0)).len(), 3);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         rng_seed: RngSeed::Fixed(0),

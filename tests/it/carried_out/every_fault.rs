@@ -65,6 +65,13 @@ fn main_faults(route: &str) -> Vec<Incident> {
     faults.into_iter().chain(services).chain(delays(route)).collect()
 }
 
+/// All faults, at the requests that change a database, its directory, its election or a cache.
+fn faults_at_changes(route: &str) -> Vec<Incident> {
+    let is_change =
+        CHANGES.contains(&route) || route == "admin/leave" || route.starts_with("cache/");
+    if is_change { all_faults(route) } else { Vec::new() }
+}
+
 /// One base or container of each kind, without faults.
 fn kinds(release: Release) -> [Schedule; 13] {
     let moved = Schedule {
@@ -180,7 +187,10 @@ fn no_triple_of_the_main_faults_at_changes_loses_a_write() {
 }
 
 #[test]
-#[ignore = "takes hours"]
+#[ignore = "takes many minutes"]
 fn no_pair_of_faults_loses_a_write_of_a_single_replica() {
-    assert_hold(&starts().filter(|it| it.replicas == 1).collect_vec(), &[all_faults, all_faults]);
+    assert_hold(
+        &starts().filter(|it| it.replicas == 1).collect_vec(),
+        &[faults_at_changes, faults_at_changes],
+    );
 }

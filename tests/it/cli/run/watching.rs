@@ -133,6 +133,24 @@ fn other_commands_know_of_a_run() {
 }
 
 #[test]
+fn a_run_that_was_killed_on_this_machine_is_interrupted_at_once() {
+    let lab = Lab::growing();
+    lab.write("other.json", &lab.read("plan.json"));
+    drop(lab.hang_at("admin/has"));
+    assert!(subjects(&lab.json("audit", 0)).contains(&"interrupted"));
+    assert!(subjects(&lab.json("plan run other.json", 0)).contains(&"interrupted"));
+}
+
+#[test]
+fn an_audit_for_cron_is_silent_until_a_service_is_down() {
+    let lab = Lab::new();
+    assert_eq!(lab.stdout("audit --cron", 0), "");
+    lab.server.namespace().stop("b:1");
+    let report = lab.stdout("audit --cron", 1);
+    assert!(report.starts_with("NOT OK: 1 service is down (b:1)"), "{report}");
+}
+
+#[test]
 fn a_finished_run_leaves_no_mark() {
     let lab = Lab::growing();
     lab.report("", 0);
