@@ -1,5 +1,5 @@
 //! The order of modules in `docs/architecture.md`: a module uses only those before it. And no two
-//! files import each other.
+//! files import each other. The folders of the program have their order in its `main.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -196,4 +196,24 @@ fn every_module_is_in_a_table() {
             assert!(modules.iter().any(|module| module.starts_with(&name)), "{name}");
         }
     }
+}
+
+#[test]
+fn a_folder_of_the_program_uses_only_folders_before_it() {
+    let (program, main) = ("src/bin/meta0/", "src/bin/meta0/main.rs");
+    let header = fs::read_to_string(root().join(main)).unwrap();
+    let names = header.lines().filter_map(|line| line.strip_prefix("//! - `")?.split('`').next());
+    let folders: Vec<_> = names.map(|name| format!("{program}{name}")).collect();
+    let place = |file: &str| {
+        place_of(file, &folders).unwrap_or_else(|| panic!("{main} lists no folder for {file}"))
+    };
+    let (imports, mut compared) = (Imports::new(), 0);
+    for file in imports.0.keys().filter(|file| file.starts_with(program) && *file != main) {
+        let own = place(file);
+        for used in imports.used_by(file) {
+            assert!(place(used) <= own, "{file} uses {used}, which is later in the list");
+            compared += usize::from(place(used) < own);
+        }
+    }
+    assert!(compared > 300, "{compared}");
 }

@@ -6,31 +6,41 @@
 //! - 0: all is well.
 //! - 1: the mapping has problems, or the rules can't be satisfied.
 //! - 2: wrong usage, input that looks like a mistake, or a file that can't be read or written.
+//!
+//! # Folders
+//!
+//! Each folder uses only those before it in this list. `tests/it/architecture.rs` checks the order.
+//!
+//! - `system/`: the terminal, signals and threads.
+//! - `text/`: numbers and names in sentences, and the type of a note.
+//! - `cluster/`: queries on a list of services, and mistakes in its locations.
+//! - `failure/`: errors, with their hints and exit statuses.
+//! - `input/`: reads files.
+//! - `output/`: writes files and standard output.
+//! - `safety/`: the losses that a cluster survives, and the cost of safer rules.
+//! - `live/`: reads a running namespace, and sends the requests of a run.
+//! - `args/`: the arguments that several commands share.
+//! - `notes/`: notes about the services and about a plan.
+//! - `report/`: reports as text, JSON and web pages.
+//! - `planning/`: checks a new plan, and writes its files and its report.
+//! - `commands/`: a file for each command.
 
 mod args;
+mod cluster;
 mod commands;
 #[cfg(test)]
 #[path = "../../util/depth.rs"]
 mod depth;
 mod failure;
-mod help;
-mod hints;
 mod input;
 mod live;
-mod monitor;
 mod notes;
 mod output;
-mod parallel;
 mod planning;
-mod price;
 mod report;
-mod rounds;
 mod safety;
-mod signals;
-mod stopped;
-mod terminal;
-mod topology;
-mod words;
+mod system;
+mod text;
 
 use std::env;
 use std::ffi::OsString;
@@ -38,12 +48,13 @@ use std::io::Write;
 use std::process::ExitCode;
 
 use crate::commands::Cli;
+use crate::commands::health::monitor;
+use crate::commands::usage::hints::{name_hint, usage_hint};
 use crate::failure::Failure;
-use crate::hints::{name_hint, usage_hint};
 use crate::output::{Output, be_quiet, is_stdout_used, print_text};
 use crate::report::{Verdict, to_line};
-use crate::terminal::STRONG;
-use crate::words::escaped;
+use crate::system::terminal::{self, STRONG};
+use crate::text::words::escaped;
 
 fn main() -> ExitCode {
     let arguments = arguments();

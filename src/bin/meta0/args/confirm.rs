@@ -9,12 +9,12 @@ use clap::{Args, ValueEnum};
 use meta0::{Base, Level, Mistake, Naming, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::args::rules::RuleArgs;
+use crate::cluster::locations::level_remedy;
+use crate::cluster::topology::has_level;
 use crate::failure::Failure;
-use crate::notes::Note;
-use crate::notes::locations::level_remedy;
-use crate::notes::running::SETTLE;
-use crate::stopped::StoppedBases;
-use crate::topology::has_level;
+use crate::live::running::SETTLE;
+use crate::safety::stopped::StoppedBases;
+use crate::text::note::Note;
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =

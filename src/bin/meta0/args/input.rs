@@ -8,12 +8,12 @@ use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Topology};
 
 use crate::args::confirm::{ConfirmArgs, Inspection, inspect};
 use crate::args::name;
+use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, Input};
-use crate::notes::options::host_option_note;
 use crate::output::{Named, Output, reject_shared_stdin};
-use crate::parallel::both;
+use crate::system::parallel::both;
 
 #[derive(Debug, Args)]
 pub(crate) struct InputArgs {

@@ -6,7 +6,9 @@
 
 pub(crate) mod caps;
 mod confirm;
+pub(crate) mod gone;
 mod input;
+pub(crate) mod no_effect;
 mod output;
 mod rules;
 mod target;

@@ -13,17 +13,17 @@ use meta0::{
 };
 use serde::Serialize;
 
+use crate::args::gone::gone_note;
 use crate::args::{
     Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight, whole,
 };
+use crate::cluster::topology::{find_service, with_changed};
 use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input, Placement, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
-use crate::notes::Note;
-use crate::notes::gone::gone_note;
 use crate::output::{Named, SOURCE};
-use crate::topology::{find_service, with_changed};
-use crate::words::{escaped, if_any, quoted_option, quoted_path};
+use crate::text::note::Note;
+use crate::text::words::{escaped, if_any, quoted_option, quoted_path};
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Rules")]

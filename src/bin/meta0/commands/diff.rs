@@ -8,10 +8,10 @@ use crate::args::{
 };
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::notes::Note;
 use crate::output::{Named, Output, reject_shared_stdin};
 use crate::planning::{Difference, PlanFiles, assumed_cluster};
 use crate::report::Verdict;
+use crate::text::note::Note;
 
 const HELP: &str = "\
 Example: show what a rebalance changed, and write the mapping that undoes it:

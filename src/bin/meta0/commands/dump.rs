@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::output::write_folder;
 use crate::report::{Report, Verdict};
-use crate::words::escaped;
+use crate::text::words::escaped;
 
 const HELP: &str = "\
 The folder gets services.json, mapping.json and rules.json. Give them to other commands with

@@ -1,34 +1,30 @@
 //! The commands: a file for each, with its arguments, its run and its report.
 
-mod audit;
-mod bootstrap;
-mod check;
-mod compare;
-mod completions;
-mod decommission;
+mod change;
 mod diff;
 mod dump;
-mod explain;
-mod grow;
-mod lose;
-mod man;
+pub(crate) mod health;
 mod meta2;
-mod outlive;
 mod plan;
-mod rebalance;
-mod replace;
+mod questions;
+mod rounds;
 mod rules;
-mod scenario;
+pub(crate) mod usage;
 
 use std::ffi::OsString;
 
 use clap::builder::Styles;
 use clap::{ArgMatches, Args, Command, CommandFactory, Error, FromArgMatches, Parser};
 
+use self::change::{bootstrap, decommission, rebalance, replace};
+use self::health::{audit, check};
+use self::questions::{compare, explain, lose, outlive};
+use self::rounds::{grow, scenario};
+use self::usage::help::with_groups;
+use self::usage::{completions, man};
 use crate::failure::Failure;
-use crate::help::with_groups;
 use crate::report::Verdict;
-use crate::terminal::{BAD, STRONG};
+use crate::system::terminal::{BAD, STRONG};
 
 /// The colours of the help. There is no yellow, which is hard to read on white.
 const STYLES: Styles = Styles::styled().error(BAD).invalid(BAD).valid(STRONG);
@@ -102,7 +98,7 @@ fn command<A: Args + 'static>(
     Definition { name, add_options: A::augment_args, parse: Box::new(parse) }
 }
 
-/// All commands. `help.rs` gives each its place in the help.
+/// All commands. `usage/help.rs` gives each its place in the help.
 fn commands() -> impl Iterator<Item = Definition> {
     [
         command("bootstrap", bootstrap::run),

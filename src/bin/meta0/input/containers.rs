@@ -10,7 +10,7 @@ use super::Input;
 use super::not_json::shortened;
 use super::text::{BYTE_ORDER_MARK, detect_non_text, utf16};
 use crate::failure::{Failure, Kind};
-use crate::words::{escaped, grouped};
+use crate::text::words::{escaped, grouped};
 
 /// The maximum number of bytes in a line. The names of OpenIO are much shorter.
 const LINE: usize = 4096;

@@ -25,10 +25,10 @@ use serde_path_to_error::Segment;
 use self::not_json::WrongContent;
 pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};
+use crate::cluster::topology::with_host_locations;
 use crate::failure::{Failure, Kind, RejectedName};
-use crate::notes::Note;
-use crate::topology::with_host_locations;
-use crate::words::{escaped, first_names};
+use crate::text::note::Note;
+use crate::text::words::{escaped, first_names};
 
 /// A mapping, and the cluster that it is for.
 pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);

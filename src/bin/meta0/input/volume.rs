@@ -10,7 +10,7 @@ use walkdir::{DirEntry, WalkDir};
 
 use super::containers::Containers;
 use crate::failure::{Failure, Kind};
-use crate::words::escaped;
+use crate::text::words::escaped;
 
 /// The folders of a volume that have no databases.
 const SKIPPED: [&str; 2] = ["tmp", "lost+found"];

@@ -10,7 +10,7 @@ use configparser::ini::{Ini, IniDefault};
 
 use super::Proxy;
 use crate::failure::Failure;
-use crate::words::escaped;
+use crate::text::words::escaped;
 
 const HINT: &str = "name a proxy with --proxy HOST:PORT";
 

@@ -12,8 +12,8 @@ use crate::live::mark::is_killed;
 use crate::live::progress::ProgressBar;
 use crate::live::proxies::Proxies;
 use crate::output::print_text;
-use crate::signals::watch_interrupts;
-use crate::terminal;
+use crate::system::signals::watch_interrupts;
+use crate::system::terminal;
 
 /// The maximum time between two checks for an interrupt.
 const TICK: Duration = Duration::from_millis(100);

@@ -7,6 +7,8 @@ mod mark;
 mod progress;
 mod proxies;
 mod reading;
+pub(crate) mod running;
+pub(crate) mod stale;
 mod stuck;
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -24,7 +26,7 @@ use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
 pub(crate) use self::stuck::{Stuck, leftover_notes, stuck_hint, stuck_notes};
 use crate::failure::Failure;
-use crate::words::escaped;
+use crate::text::words::escaped;
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;

@@ -7,7 +7,7 @@ use meta0::RunProgress;
 use terminal_size::terminal_size_of;
 
 use crate::output::is_quiet;
-use crate::signals::interrupt;
+use crate::system::signals::interrupt;
 
 const BAR: usize = 20;
 

@@ -11,7 +11,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use super::{Namespace, Proxy};
 use crate::failure::{Failure, Kind};
 use crate::input::Input;
-use crate::words::escaped;
+use crate::text::words::escaped;
 
 /// The time for which a proxy is awaited if another can take its place.
 const HEAD_START: Duration = Duration::from_secs(3);

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use meta0::{Hindrance, OldCopies, Retention, RunReport};
 
-use crate::notes::Note;
-use crate::words::{agree, first_bases, first_names, plural, quoted_option};
+use crate::text::note::Note;
+use crate::text::words::{agree, first_bases, first_names, plural, quoted_option};
 
 const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
                          most 60), or lower --jobs";

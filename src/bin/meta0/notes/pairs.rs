@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use meta0::{BootstrapOptions, CheckReport, Level, PrefixMapping};
 
-use super::Note;
 use crate::safety::{SEARCH_STEPS, Transition, stopped, worst_loss};
-use crate::words::{grouped, plural};
+use crate::text::note::Note;
+use crate::text::words::{grouped, plural};
 
 /// If more hosts than this receive replicas, they share the bases that have to move. No pair then
 /// stands out, and the note isn't worth its time.

@@ -9,13 +9,13 @@ use meta0::{
 };
 
 use crate::args::RuleArgs;
+use crate::cluster::topology::takes_replicas;
 use crate::failure::Failure;
 use crate::notes::pairs::pair_note;
-use crate::notes::{LAST_COPIES, Note, REMOVALS};
 use crate::safety::Transition;
-use crate::stopped::StoppedBases;
-use crate::topology::takes_replicas;
-use crate::words::{agree, plural, quoted_option, repeated_option, some_bases};
+use crate::safety::stopped::StoppedBases;
+use crate::text::note::{LAST_COPIES, Note, REMOVALS};
+use crate::text::words::{agree, plural, quoted_option, repeated_option, some_bases};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;

@@ -5,16 +5,16 @@ use std::num::NonZeroU16;
 
 use meta0::{CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Shares, Topology};
 
-use crate::input::Cluster;
-use crate::notes::Note;
-use crate::notes::locations::{
+use crate::args::no_effect::{GivenCaps, host_option_note, loose_rule_notes};
+use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
     location_mistakes, location_note,
 };
-use crate::notes::options::{GivenCaps, host_option_note, loose_rule_notes};
-use crate::price::times;
-use crate::topology::{has_level, take_domains, with_changed};
-use crate::words::{agree, caps_text, first_names, plural, sorted_names};
+use crate::cluster::topology::{has_level, take_domains, with_changed};
+use crate::input::Cluster;
+use crate::safety::price::times;
+use crate::text::note::Note;
+use crate::text::words::{agree, caps_text, first_names, plural, sorted_names};
 
 /// The notes about a list of services.
 pub(crate) fn service_notes(

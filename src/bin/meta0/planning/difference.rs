@@ -7,13 +7,13 @@ use meta0::{Digits, Plan, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::ReportArgs;
+use crate::cluster::topology::find_service;
 use crate::failure::Failure;
-use crate::notes::Note;
 use crate::planning::files::{NO_FILE_WRITTEN, PlanFiles};
 use crate::report::{Cell, Copies, PlanCounts, Report, Table, Verdict, WIDE};
-use crate::terminal::STRONG;
-use crate::topology::find_service;
-use crate::words::{if_any, plural};
+use crate::system::terminal::STRONG;
+use crate::text::note::Note;
+use crate::text::words::{if_any, plural};
 
 /// Without --all, a table with more than [`WIDE`] rows is cut to this many.
 const MOST_CHANGED: usize = 10;

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, reject_overwrites};
 use crate::planning::journal::replaced_plan_note;
-use crate::words::{agree, first_bases, if_any, plural, quoted_path};
+use crate::text::words::{agree, first_bases, if_any, plural, quoted_path};
 
 /// The text if no output file is requested.
 pub(crate) const NO_FILE_WRITTEN: &str =

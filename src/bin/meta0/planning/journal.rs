@@ -20,9 +20,9 @@ use serde::Deserialize;
 
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::notes::Note;
 use crate::output::{Output, sync, sync_name};
-use crate::words::quoted_path;
+use crate::text::note::Note;
+use crate::text::words::quoted_path;
 
 /// The first word of a journal. Its second line is [`BEGUN`] or [`CLEAN`].
 const FORMAT: &str = "meta0-journal/2";

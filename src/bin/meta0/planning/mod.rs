@@ -23,17 +23,17 @@ use self::review::Review;
 use crate::args::{InputArgs, Inspection, PlanArgs, Unknown};
 use crate::failure::Failure;
 use crate::input::Cluster;
+use crate::live::running::run_note;
 use crate::live::unix_time;
-use crate::notes::Note;
 use crate::notes::plan::{limit_note, missing_note, plan_notes, refill_note, removals_note};
-use crate::notes::running::run_note;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
-use crate::parallel::both;
 use crate::report::{Assessment, Copies, ReducedBases, Snapshot, Verdict};
+use crate::safety::stopped::StoppedBases;
 use crate::safety::{Replan, Spreads, Transition};
-use crate::stopped::StoppedBases;
-use crate::words::quoted_option;
+use crate::system::parallel::both;
+use crate::text::note::Note;
+use crate::text::words::quoted_option;
 
 /// The number of examples that a report shows for each kind of breach.
 pub(crate) const EXAMPLES: usize = 3;

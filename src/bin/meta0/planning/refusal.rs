@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use meta0::{Plan, RebalanceOptions, ReplaceError, Rules, ServiceIndex, Topology};
 
 use super::PlanContext;
+use crate::cluster::topology::take_domains;
 use crate::failure::Failure;
-use crate::topology::take_domains;
-use crate::words::{first_names, repeated_option};
+use crate::text::words::{first_names, repeated_option};
 
 impl PlanContext<'_> {
     /// The failure for an error of the planner on a cluster.

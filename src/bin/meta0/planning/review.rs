@@ -3,8 +3,8 @@
 use meta0::Plan;
 
 use super::vital_site::VitalSite;
-use crate::notes::Note;
 use crate::safety::{Crowding, Losses, Transition};
+use crate::text::note::Note;
 
 /// The drawbacks of a plan that only stricter rules prevent.
 pub(super) struct Review {

@@ -3,11 +3,11 @@
 
 use meta0::{DomainsLost, Level, Plan, PrefixMapping, Rules, Topology, WorstOptions};
 
-use crate::notes::{Note, VITAL_SITE};
-use crate::price::load_price;
+use crate::cluster::topology::with_up;
+use crate::safety::price::load_price;
 use crate::safety::{Transition, cost};
-use crate::topology::with_up;
-use crate::words::{caps_text, plural};
+use crate::text::note::{Note, VITAL_SITE};
+use crate::text::words::{caps_text, plural};
 
 /// Further moves are few if they are at most one in this many moves of the plan.
 const PART_OF_MOVES: usize = 10;

@@ -11,8 +11,8 @@ use meta0::{
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
-use crate::notes::meta0::stale_meta0_note;
-use crate::notes::{LAST_COPIES, Note, REMOVALS, VITAL_SITE, to_text};
+use crate::cluster::topology::has_level;
+use crate::live::stale::stale_meta0_note;
 use crate::report::cluster::{ClusterView, Details, Snapshot};
 use crate::report::copies::Copies;
 use crate::report::outage::Outage;
@@ -23,9 +23,9 @@ use crate::report::sentences::{
 use crate::report::verdict::Verdict;
 use crate::report::{Checks, Fact, Medium, PlanCounts, Report};
 use crate::safety::{Crowding, Losses, Spreads};
-use crate::terminal::STRONG;
-use crate::topology::has_level;
-use crate::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
+use crate::system::terminal::STRONG;
+use crate::text::note::{LAST_COPIES, Note, REMOVALS, VITAL_SITE, to_text};
+use crate::text::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
 /// What a command knows about a mapping, and about the plan that leads to it.
 #[derive(Debug)]

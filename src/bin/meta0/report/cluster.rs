@@ -10,8 +10,8 @@ use crate::report::loads::Loads;
 use crate::report::sentences::counted;
 use crate::report::table::{Cell, Table};
 use crate::report::{Checks, Section, distinct_levels};
-use crate::terminal::{BAD, STRONG};
-use crate::words::{grouped, if_any, natural_key, plural};
+use crate::system::terminal::{BAD, STRONG};
+use crate::text::words::{grouped, if_any, natural_key, plural};
 
 /// The maximum number of pairs of domains in the text, without --all.
 const PAIRS: usize = 4;

@@ -6,7 +6,7 @@ use meta0::{Level, Plan};
 use serde::Serialize;
 
 use crate::input::Placement;
-use crate::words::{agree, grouped};
+use crate::text::words::{agree, grouped};
 
 /// Prints as a sentence. Serializes as the key `cross_site_copies`, for a flattened field.
 #[derive(Debug, Clone, Copy, Serialize)]

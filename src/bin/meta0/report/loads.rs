@@ -10,8 +10,8 @@ use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
 
 use crate::report::table::{Cell, Table, bar};
 use crate::report::{Checks, WIDE};
-use crate::terminal::{BAD, GOOD, PLAIN};
-use crate::words::{agree, grouped, natural_key, plural};
+use crate::system::terminal::{BAD, GOOD, PLAIN};
+use crate::text::words::{agree, grouped, natural_key, plural};
 
 /// In a large cluster, a table with more rows is shortened.
 const SHORT: usize = 8;

@@ -31,10 +31,10 @@ pub(crate) use self::verdict::Verdict;
 pub(crate) use self::worst::{Worst, losses_table};
 use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
-use crate::notes::{Note, to_text};
 use crate::output::{SOURCE, Staged, is_quiet, print_text};
-use crate::terminal::{STRONG, wrap};
-use crate::words::{escaped, if_any};
+use crate::system::terminal::{STRONG, wrap};
+use crate::text::note::{Note, to_text};
+use crate::text::words::{escaped, if_any};
 
 /// The number of services above which a report shortens its tables.
 pub(crate) const WIDE: usize = 32;

@@ -9,9 +9,9 @@ use clap::{Arg, Args, Command};
 use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad, Topology};
 
 use crate::args::InputArgs;
-use crate::notes::Note;
 use crate::report::Checks;
-use crate::words::{first_names, natural_key, quoted, sorted_names};
+use crate::text::note::Note;
+use crate::text::words::{first_names, natural_key, quoted, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use meta0::{CheckReport, Level, ServiceIndex, ServiceLoad, Topology};
 
-use crate::topology::take_domains;
-use crate::words::{first_names, sorted_names};
+use crate::cluster::topology::take_domains;
+use crate::text::words::{first_names, sorted_names};
 
 /// A title such as `Plan to add rack r4`. `None` if the same services have replicas in both checks.
 pub(super) fn title(

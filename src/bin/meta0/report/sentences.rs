@@ -10,11 +10,11 @@ use meta0::{
 use serde::Serialize;
 
 use crate::args::RuleArgs;
+use crate::cluster::topology::{is_up, named_levels};
 use crate::input::Placement;
 use crate::safety::{stopped, worst_loss};
-use crate::terminal::BAD;
-use crate::topology::{is_up, named_levels};
-use crate::words::{agree, escaped, grouped, if_any, plural};
+use crate::system::terminal::BAD;
+use crate::text::words::{agree, escaped, grouped, if_any, plural};
 
 /// The maximum number of named domains whose caps the rules list.
 const NAMED_CAPS: usize = 6;

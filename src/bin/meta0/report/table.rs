@@ -6,8 +6,8 @@ use anstyle::Style;
 use meta0::Band;
 use unicode_width::UnicodeWidthStr;
 
-use crate::terminal::{BAD, PLAIN, STRONG};
-use crate::words::{escaped, if_any};
+use crate::system::terminal::{BAD, PLAIN, STRONG};
+use crate::text::words::{escaped, if_any};
 
 /// The minimum and maximum length of a bar, in characters.
 const BAR: std::ops::RangeInclusive<usize> = 8..=24;

@@ -8,7 +8,7 @@ use anstyle::Style;
 use meta0::{CheckReport, Plan, Progress};
 use serde::Serialize;
 
-use crate::terminal::{BAD, STRONG};
+use crate::system::terminal::{BAD, STRONG};
 
 /// Prints as the first word of a report. Serializes as `ok` and `verdict`, for a flattened field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]

@@ -7,7 +7,7 @@ use crate::input::Placement;
 use crate::report::table::{Cell, Table};
 use crate::report::verdict::Verdict;
 use crate::report::{Report, Section};
-use crate::words::{agree, grouped, if_any, natural_key, plural, sorted_names};
+use crate::text::words::{agree, grouped, if_any, natural_key, plural, sorted_names};
 
 /// The answer of `lose --any`.
 #[derive(Debug, Serialize)]

@@ -9,8 +9,8 @@ use meta0::meta2::{ContainerOutcome as Outcome, Handled};
 
 use crate::input::volume::Volume;
 use crate::live::{Namespace, Stuck, stuck_hint};
-use crate::notes::Note;
-use crate::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
+use crate::text::note::Note;
+use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
 
 /// The maximum number of different problems in a report.
 const PROBLEMS: usize = 10;

@@ -13,10 +13,10 @@ use super::{Checked, CommonArgs};
 use crate::failure::Failure;
 use crate::input::volume::{Leftovers, Paths, Volume};
 use crate::live::{Namespace, duration};
-use crate::notes::Note;
 use crate::report::Verdict;
-use crate::signals::interrupt;
-use crate::words::{agree, escaped, first_names, plural};
+use crate::system::signals::interrupt;
+use crate::text::note::Note;
+use crate::text::words::{agree, escaped, first_names, plural};
 
 const COMMAND: &str = "meta2 index";
 

@@ -19,11 +19,11 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::input::containers::{ALL_CONTAINERS, Containers};
 use crate::live::{Driver, Namespace, confirm, duration, unix_time};
-use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
-use crate::terminal::wrap;
-use crate::words::{agree, escaped};
+use crate::system::terminal::wrap;
+use crate::text::note::{Note, to_text};
+use crate::text::words::{agree, escaped};
 
 const HELP: &str = "\
 A container is ACCOUNT/NAME, its ID of 64 hex digits, or ID.SEQ. NS/ACCOUNT/NAME and NS|ID, which

@@ -8,10 +8,10 @@ use super::{CommonArgs, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
 use crate::input::containers::ALL_CONTAINERS;
-use crate::notes::running::conf_note;
-use crate::notes::{LAST_COPIES, Note};
+use crate::live::running::conf_note;
 use crate::report::Verdict;
-use crate::words::{escaped, plural, quoted};
+use crate::text::note::{LAST_COPIES, Note};
+use crate::text::words::{escaped, plural, quoted};
 
 const COMMAND: &str = "meta2 move";
 

@@ -8,9 +8,9 @@ use super::{CommonArgs, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
 use crate::input::containers::ALL_CONTAINERS;
-use crate::notes::Note;
 use crate::report::Verdict;
-use crate::words::plural;
+use crate::text::note::Note;
+use crate::text::words::plural;
 
 const COMMAND: &str = "meta2 rebuild";
 

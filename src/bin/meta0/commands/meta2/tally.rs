@@ -15,13 +15,13 @@ use crate::args::Format;
 use crate::failure::Failure;
 use crate::input::containers::to_line;
 use crate::input::volume::Volume;
+use crate::live::running::unflushed_notes;
 use crate::live::{Namespace, rounded};
-use crate::notes::running::unflushed_notes;
-use crate::notes::{Note, to_text};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
-use crate::signals::interrupt;
-use crate::words::{agree, escaped, first_names, grouped, if_any};
+use crate::system::signals::interrupt;
+use crate::text::note::{Note, to_text};
+use crate::text::words::{agree, escaped, first_names, grouped, if_any};
 
 /// The number of bytes of a report that stay in memory.
 const IN_MEMORY: usize = 1 << 20;

@@ -21,7 +21,7 @@ use crate::input::Input;
 use crate::output::{Named, Staged, reject_shared_stdin};
 use crate::planning::{NO_FILE_WRITTEN, WrittenFile};
 use crate::report::{PlanCounts, Report, Verdict};
-use crate::words::{agree, first_bases, quoted_path};
+use crate::text::words::{agree, first_bases, quoted_path};
 
 const HELP: &str = "\
 Example: write a plan, verify it, and carry it out:

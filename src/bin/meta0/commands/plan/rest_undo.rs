@@ -8,6 +8,7 @@ use meta0::{
 };
 
 use crate::args::{FormatArgs, Hidden, LocationArgs, WaveArgs, order};
+use crate::cluster::topology::{find_service, takes_replicas};
 use crate::commands::plan::{
     PlanFileArgs, diff_hint, finish, known_services, reject_other_mapping,
 };
@@ -16,8 +17,7 @@ use crate::input::{Input, Placement};
 use crate::output::{Output, reject_shared_stdin};
 use crate::planning::{PlanFiles, assumed_cluster, interrupted_note, no_steps_notes};
 use crate::report::Verdict;
-use crate::topology::{find_service, takes_replicas};
-use crate::words::{agree, first_bases, first_names, some_bases};
+use crate::text::words::{agree, first_bases, first_names, some_bases};
 
 pub(super) const REST_HELP: &str = "\
 Example: continue an interrupted plan with the current services:

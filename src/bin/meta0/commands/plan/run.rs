@@ -13,19 +13,19 @@ use serde::{Deserialize, Serialize};
 use crate::args::{DEFAULT_NAMESPACE, Format, FormatArgs, TargetArgs, at_least, up_to};
 use crate::failure::Failure;
 use crate::input::Input;
+use crate::live::running::{conf_note, mark_note, unflushed_notes};
+use crate::live::stale::{stale_meta0_note, unseen_meta0_note};
 use crate::live::{
     Driver, Event, Namespace, confirm, duration, is_killed, leftover_notes, own_mark, rounded,
     stuck_notes, unix_time,
 };
-use crate::notes::meta0::{stale_meta0_note, unseen_meta0_note};
-use crate::notes::running::{conf_note, mark_note, unflushed_notes};
-use crate::notes::{LAST_COPIES, Note, to_text};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::planning::Journal;
 use crate::report::{Report, Verdict};
-use crate::signals::interrupt;
-use crate::terminal::wrap;
-use crate::words::{agree, escaped, first_bases, grouped, if_any, plural, some_bases};
+use crate::system::signals::interrupt;
+use crate::system::terminal::wrap;
+use crate::text::note::{LAST_COPIES, Note, to_text};
+use crate::text::words::{agree, escaped, first_bases, grouped, if_any, plural, some_bases};
 
 const HELP: &str = "\
 Example: look at what it would do, then do it:

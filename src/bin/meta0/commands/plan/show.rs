@@ -12,7 +12,7 @@ use crate::args::{FormatArgs, Hidden, ListArgs, RuleArgs};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::report::{Cell, Report, Table, Verdict, WIDE, minimum};
-use crate::words::{agree, first_n, if_any, natural_key, plural};
+use crate::text::words::{agree, first_n, if_any, natural_key, plural};
 
 const HELP: &str = "\
 Example:

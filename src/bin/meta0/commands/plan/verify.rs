@@ -9,7 +9,7 @@ use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
-use crate::words::grouped;
+use crate::text::words::grouped;
 
 const HELP: &str = "\
 Example:

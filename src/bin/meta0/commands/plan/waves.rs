@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::output::write_folder;
 use crate::planning::{WrittenFile, emptied_note};
 use crate::report::{PlanCounts, Report, Verdict};
-use crate::words::escaped;
+use crate::text::words::escaped;
 
 const HELP: &str = "\
 Example:

@@ -9,7 +9,7 @@ use meta0::{CheckReport, Curve, CurvePoint, Plan};
 
 use crate::report::html::layout::{Block, Content, PANEL, Scale, blocks};
 use crate::report::html::picture::{clipped, colour};
-use crate::words::plural;
+use crate::text::words::plural;
 
 /// The height of all ribbons together, in pixels.
 const HEIGHT: usize = 200;

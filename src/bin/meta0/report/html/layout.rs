@@ -10,7 +10,7 @@ use std::slice::Iter;
 use meta0::{CheckReport, DomainLoad, Level, ServiceLoad};
 
 use crate::report::distinct_levels;
-use crate::words::natural_key;
+use crate::text::words::natural_key;
 
 /// The maximum width of an outermost block, which fits on a phone.
 pub(crate) const PANEL: u32 = 344;

@@ -22,8 +22,8 @@ use crate::args::PageArgs;
 use crate::report::table::{Cell, Table};
 use crate::report::verdict::Verdict;
 use crate::report::{Medium, Report, Section};
-use crate::terminal::BAD;
-use crate::words::escaped;
+use crate::system::terminal::BAD;
+use crate::text::words::escaped;
 
 #[derive(Debug, Template)]
 #[template(path = "page.html")]

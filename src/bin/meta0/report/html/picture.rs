@@ -8,7 +8,7 @@ use meta0::{Band, CheckReport, Harm, Level, ServiceLoad, WorstOptions};
 
 use crate::input::Placement;
 use crate::report::html::layout::{Block, Cells, Content, Scale, blocks, place};
-use crate::words::{agree, escaped, plural};
+use crate::text::words::{agree, escaped, plural};
 
 /// The classes of the colours, and their meanings.
 pub(crate) const LEGEND: [(&str, &str); 10] = [

@@ -1,0 +1,66 @@
+//! Notes about options that have no effect. Without one, users would take them to be in force.
+
+use meta0::Rules;
+
+use crate::args::caps::Caps;
+use crate::input::Cluster;
+use crate::text::note::Note;
+use crate::text::words::plural;
+
+/// The caps of `--at-most` as they are given. The rules drop those that a base can't exceed.
+pub(crate) type GivenCaps<'a> = Option<&'a Caps>;
+
+/// The subject of these notes.
+const NO_EFFECT: &str = "no_effect";
+
+/// A note about the options that are given although a command doesn't use them. Each comes with
+/// whether it is given.
+pub(crate) fn ignored_note(command: &str, options: &[(&str, bool)]) -> Option<Note> {
+    let given = options.iter().filter(|(_, is_given)| *is_given).map(|(option, _)| *option);
+    let given: Vec<_> = given.collect();
+    let have = if given.len() == 1 { "has" } else { "have" };
+    let text = format!("{} {have} no effect on {command}", given.join(" and "));
+    (!given.is_empty()).then(|| Note::new(NO_EFFECT, text))
+}
+
+/// A note if `--location-from-address` has changed no location.
+pub(crate) fn host_option_note(cluster: &Cluster) -> Option<Note> {
+    let text = "--location-from-address has no effect: every service has a location, and these are \
+                not just one name for each machine";
+    cluster.is_host_option_unused.then(|| Note::new(NO_EFFECT, text))
+}
+
+/// Notes about rules that forbid nothing that `--min-dist` and `--replicas` allow.
+pub(crate) fn loose_rule_notes(caps: GivenCaps<'_>, rules: Rules) -> impl Iterator<Item = Note> {
+    [loose_caps_note(caps, rules), loose_degradation_note(rules)].into_iter().flatten()
+}
+
+/// A note if no cap of `--at-most` has an effect. Some of them may well have none, as in `2.2.1.1`.
+fn loose_caps_note(caps: GivenCaps<'_>, rules: Rules) -> Option<Note> {
+    let (apart, caps) =
+        (rules.get_min_dist().level(), &caps.filter(|it| it.domains.is_empty())?.levels);
+    let &coarsest = caps.keys().next()?;
+    if caps.iter().any(|(&level, &cap)| level < apart && cap < rules.replicas()) {
+        return None;
+    }
+    let reason = if coarsest < apart {
+        format!("a base has only {}", plural(rules.replicas(), "replica"))
+    } else {
+        format!("replicas are on different {apart}s anyway")
+    };
+    let caps =
+        caps.iter().map(|(level, cap)| format!("{level}={cap}")).collect::<Vec<_>>().join(",");
+    Some(Note::new(NO_EFFECT, format!("--at-most {caps} limits nothing: {reason}")))
+}
+
+/// A note if `--degradation` applies to a level whose domains have one replica of a base anyway.
+fn loose_degradation_note(rules: Rules) -> Option<Note> {
+    let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
+    (rules.get_degradation() > 0 && level >= apart).then(|| {
+        let text = format!(
+            "--degradation limits nothing: it applies to {level}s, the domains of --level, and \
+             replicas are on different {apart}s anyway"
+        );
+        Note::new(NO_EFFECT, text)
+    })
+}

@@ -1,0 +1,4 @@
+//! Queries on a list of services, and the mistakes in its locations.
+
+pub(crate) mod locations;
+pub(crate) mod topology;

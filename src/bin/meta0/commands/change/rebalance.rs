@@ -1,0 +1,132 @@
+//! `meta0 rebalance`: the fewest moves that make a mapping valid and balanced.
+
+use clap::Args;
+use meta0::{Curve, CurvePoint, RebalanceOptions};
+use serde::Serialize;
+
+use crate::args::{InputArgs, PlanArgs, at_least, order};
+use crate::failure::Failure;
+use crate::planning::PlanContext;
+use crate::report::{Cell, Chart, Report, Section, Table, Verdict};
+use crate::system::terminal::STRONG;
+use crate::text::words::{agree, if_any, plural};
+
+const EVERYDAY: &str =
+    "INPUT level weight spread add down drain max-moves max-per-service plan html format";
+
+const HELP: &str = "\
+Examples: first look at the result of draining a host, then write the plan:
+  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
+    --drain par1.r01.h01
+  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
+    --drain par1.r01.h01 --plan plan.json --namespace OPENIO
+
+Next: carry out the plan. Name every proxy of the namespace:
+  meta0 plan run plan.json --proxy http://10.0.0.1:6006 --proxy http://10.0.0.2:6006
+
+Example: show the plan to others as a web page:
+  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
+    --drain par1.r01.h01 --html plan.html
+
+`meta0 decommission` moves only the replicas of the drained services. It needs fewer moves, but
+leaves other problems as they are.
+
+If the rules can't be satisfied, the exit status is 1 and no file is written.";
+
+/// Repair and balance a mapping with the fewest moves.
+///
+/// The plan makes every base valid and puts every load in its band. The report says whether a plan
+/// with fewer moves exists. Without --plan and --output, no file is written.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_args(|option| order(option, EVERYDAY)))]
+pub(crate) struct RebalanceArgs {
+    #[command(flatten)]
+    input: InputArgs,
+
+    /// Maximum number of moves. The plan first restores quorums, then repairs bases, then balances
+    /// loads
+    #[arg(long, value_name = "N", help_heading = "Limits")]
+    #[arg(value_parser = at_least(0), allow_negative_numbers = true)]
+    max_moves: Option<usize>,
+
+    /// Maximum number of moves of each base
+    #[arg(long, value_name = "N", help_heading = "Limits")]
+    #[arg(value_parser = at_least(0), allow_negative_numbers = true)]
+    max_moves_per_base: Option<usize>,
+
+    /// Show the best result for each number of moves. No plan is written
+    #[arg(long, help_heading = "Output")]
+    #[arg(conflicts_with_all = ["max_moves", "max_moves_per_base", "max_per_service"])]
+    #[arg(conflicts_with_all = ["max_per_wave", "output", "plan", "strict", "all", "svg"])]
+    curve: bool,
+
+    #[command(flatten)]
+    plan: PlanArgs,
+}
+
+pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
+    args.input.open()?;
+    let mut context = PlanContext::new(&args.input, &args.plan, &[])?;
+    let (most, per_base) = (args.max_moves.into_iter(), args.max_moves_per_base.into_iter());
+    context.options = most.fold(context.options, RebalanceOptions::max_moves);
+    context.options = per_base.fold(context.options, RebalanceOptions::max_moves_per_base);
+    let (topology, mapping) = (&context.cluster.topology, &context.mapping);
+    if args.curve {
+        let curve = mapping.rebalance_curve(topology, &context.options);
+        let curve = curve.map_err(|error| context.refused(error.into(), topology))?;
+        return report_curve(&curve, &context, &args.plan);
+    }
+    context.plan(
+        "rebalance",
+        |cluster, options| Ok(mapping.rebalance(cluster, &options)?),
+        |_, _| Ok(Vec::new()),
+    )
+}
+
+/// Reports the result for each number of moves.
+fn report_curve(
+    curve: &Curve,
+    context: &PlanContext<'_>,
+    args: &PlanArgs,
+) -> Result<Verdict, Failure> {
+    #[derive(Serialize)]
+    struct Json<'a> {
+        moves: usize,
+        #[serde(flatten)]
+        curve: &'a Curve,
+    }
+    let (moves, is_held) = (curve.moves(), context.is_restricted());
+    let head = match moves {
+        0 if is_held => "no move improves the mapping".to_owned(),
+        0 => "no move is needed".to_owned(),
+        _ if is_held => format!("{} in all", plural(moves, "move")),
+        _ => agree(moves, "move makes", "moves make") + " every base valid and every load balanced",
+    };
+    let claim = if is_held {
+        "not counted: problems that stay because services or bases keep their replicas"
+    } else {
+        "proven: no plan with as many moves leaves less"
+    };
+    let full_head = format!("{STRONG}{head}{STRONG:#}\n{claim}\n");
+    let head = if moves == 0 { head + "\n" } else { full_head.clone() };
+    let mut report =
+        Report::new("rebalance", Verdict::DONE, head).warnings(context.cluster.obsolete.as_slice());
+    report.page_head = Some(full_head);
+    report.sections.push(curve_section(curve));
+    report.publish(&Json { moves, curve }, args.report.format, &args.page)
+}
+
+fn curve_section(curve: &Curve) -> Section {
+    let words = "Invalid bases are repaired first. Then misplaced replicas move, until every load is in \
+                 its band.";
+    let legend = "misplaced  replicas that have to move until every load is in its band";
+    let table = Table::new([">moves", ">invalid bases", ">misplaced", ">moves per improvement"]);
+    let row =
+        |it: &CurvePoint| [it.moves(), it.to_mend(), it.misplaced(), it.price()].map(Cell::new);
+    Section::new("Result for each number of moves", words)
+        .figure("", &Chart::new(curve, "invalid bases", CurvePoint::to_mend))
+        .figure("", &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced))
+        .table("Results", table.rows(curve.points().iter().map(row)))
+        .text(if_any(curve.moves(), |_| format!("{curve}\n{legend}\n")))
+}

@@ -1,0 +1,290 @@
+//! `meta0 explain`: why a base or a load is where it is.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use hmac_sha256::Hash;
+use meta0::{
+    Alternative, Band, Base, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle, Partner,
+    Prefix, RebalanceError, Topology,
+};
+use serde::Serialize;
+
+use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
+use crate::cluster::topology::{has_level, take_domains};
+use crate::failure::Failure;
+use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE};
+use crate::system::terminal::{BAD, PLAIN};
+use crate::text::words::{escaped, first_bases, if_any, plural};
+
+const HELP: &str = "\
+Example: where is a container, and why is it not on another host?
+  meta0 explain --container AUTH_demo/photos --services services.json \\
+    --mapping mapping.json --min-dist 2 --all
+
+Example: why does a rack have this load?
+  meta0 explain par1.r01 --services services.json --mapping mapping.json --min-dist 2
+
+Give the rules of the namespace: the answers depend on them.";
+
+/// Explain the place of a base, or the load of a service.
+///
+/// For a base, the report shows its services, its quorum, and why it is on no other service. The
+/// last columns show how many moves would bring it there.
+///
+/// For a service or location, the report shows the load, the fair share, and the services with most
+/// bases in common.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_args(|option| order(option, "container INPUT all format")))]
+pub(crate) struct ExplainArgs {
+    /// Base, prefix, container ID, service or location
+    #[arg(value_name = "WHAT", required_unless_present = "container", value_parser = name())]
+    what: Option<String>,
+
+    /// Explain the base of this container
+    #[arg(long, value_name = "ACCOUNT/REFERENCE", conflicts_with = "what")]
+    #[arg(value_parser = container_id)]
+    container: Option<String>,
+
+    #[command(flatten)]
+    input: InputArgs,
+
+    #[command(flatten)]
+    report: ReportArgs,
+}
+
+/// Parses the names of a container, and returns its ID: the SHA-256 hash of its account, a zero
+/// byte and its reference.
+fn container_id(text: &str) -> Result<String, &'static str> {
+    let names = text.split_once('/');
+    let (account, reference) = names
+        .filter(|(account, reference)| !account.is_empty() && !reference.is_empty())
+        .ok_or("expected ACCOUNT/REFERENCE, like AUTH_demo/photos")?;
+    let hash = Hash::hash(format!("{account}\0{reference}").as_bytes());
+    Ok(hash.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().concat())
+}
+
+const ID_DIGITS: usize = 64;
+
+pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
+    args.input.open()?;
+    let rule_args = &args.input.rules;
+    let (cluster, mapping, inspection) = args.input.inspect_for_question()?;
+    let topology = &cluster.topology;
+    let options =
+        rule_args.options(rule_args.to_rules()?, (&mapping, topology), &inspection.kept)?;
+    let refused = |error| {
+        Failure::from_library(
+            "no answer",
+            error,
+            topology,
+            options.get_drain(),
+            &rule_args.max_load,
+        )
+    };
+    let (ReportArgs { format, all }, warnings) = (args.report, &inspection.warnings);
+    let container = args.container.as_deref();
+    let what = container.or(args.what.as_deref()).unwrap_or_default();
+    if let Some(base) = parse_base(what, mapping.digits()) {
+        // A site can have the name of a base, such as `cafe`.
+        if !topology.select(what).is_empty() || mapping.names().any(|other| other == what) {
+            return Err(Failure::new(format!("{what:?} is both a base and a service or location"))
+                .hint("name the base by a whole container ID, or the service by its address"));
+        }
+        let refused = |error| {
+            let services = mapping.services_of(base).collect::<Vec<_>>();
+            let on = if services.is_empty() {
+                "missing"
+            } else {
+                &format!("on {}", services.join(", "))
+            };
+            match refused(error) {
+                failure if failure.is_impossible() => {
+                    failure.with_fact(format_args!("base {} is {on}", base.first_prefix()))
+                }
+                failure => failure,
+            }
+        };
+        let explained = mapping.explain_base(topology, base, &options).map_err(refused)?;
+        let is_held = options.get_hold_bases().contains(&base);
+        let found = FoundBase { container, explained: &explained, is_held };
+        base_report(&found, topology, all).warnings(warnings).print(&found, format, false)
+    } else {
+        let what = &Naming { cluster: topology, mapping: Some(&mapping) }.one(what)?;
+        let explained = mapping.explain_load(topology, what, &options);
+        let explained = explained.map_err(|error| match error {
+            RebalanceError::UnknownService { service } if service == *what => not_found(what),
+            error => refused(error),
+        })?;
+        load_report(&explained, topology, all).warnings(warnings).print(&explained, format, false)
+    }
+}
+
+/// Parses a base from its digits, one of its prefixes, or a container ID.
+fn parse_base(text: &str, digits: Digits) -> Option<Base> {
+    let is_length = [digits.get().into(), 4, ID_DIGITS].contains(&text.len());
+    let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let prefix: Prefix = format!("{text:0<4}").get(..4)?.parse().ok()?;
+    (is_length && is_hex).then(|| Base::of(prefix, digits))
+}
+
+fn not_found(name: &str) -> Failure {
+    Failure::new(format!("no base, service or location is named {name:?}"))
+        .hint(format!("for a base, --digits has to be {DIGITS}"))
+}
+
+/// The maximum number of domains that a row lists.
+const DOMAINS: usize = 3;
+
+/// The number of partners that are shown without --all.
+const PARTNERS: usize = 8;
+
+#[derive(Debug, Serialize)]
+struct FoundBase<'a> {
+    /// The ID of the container, if the user named one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    container: Option<&'a str>,
+    #[serde(flatten)]
+    explained: &'a ExplainedBase,
+    #[serde(skip)]
+    is_held: bool,
+}
+
+/// The report about a base: its services, and why it is on no other service.
+fn base_report<'a>(found: &FoundBase<'_>, topology: &Topology, all: bool) -> Report<'a> {
+    let explained = found.explained;
+    let (replicas, up, quorum) = (explained.replicas(), explained.up(), explained.quorum());
+    let state = match up {
+        _ if replicas.is_empty() => format!("{BAD}missing{BAD:#}"),
+        _ if up < quorum => format!("{BAD}no quorum{BAD:#}, {quorum} needed"),
+        _ => "it has a quorum".to_owned(),
+    };
+    let (prefix, count) = (explained.base().first_prefix(), plural(replicas.len(), "replica"));
+    let mut facts = Vec::from_iter(found.container.map(|id| Fact::new("container", id)));
+    facts.push(Fact::new("base", format_args!("{prefix}, {count}, {up} up: {state}")));
+    let can_move = !found.is_held && replicas.iter().any(|replica| !replica.is_held());
+    if !explained.is_sound() && can_move {
+        let text = "the mapping has problems, and a rebalance may move this base to solve them";
+        facts.push(Fact::new("note", text));
+    }
+    let others = if all || topology.services().len() <= WIDE {
+        alternatives_table(explained)
+    } else {
+        reasons_table(explained, topology)
+    };
+    let on = if_any(replicas.len(), |_| replicas_table(explained).to_string());
+    report(facts, [on, others.to_string()])
+}
+
+fn report<'a>(facts: Vec<Fact>, tables: impl IntoIterator<Item = String>) -> Report<'a> {
+    let mut report = Report::new("explain", Verdict::DONE, String::new());
+    (report.facts, report.sections) = (facts, tables.into_iter().map(Section::plain).collect());
+    report
+}
+
+/// A row for each replica.
+fn replicas_table(explained: &ExplainedBase) -> Table {
+    Table::new(["on", "location", "state"]).rows(explained.replicas().iter().map(|replica| {
+        let style = if replica.state().is_up() { PLAIN } else { BAD };
+        let held = if replica.is_held() && !replica.state().is_up() { ", held" } else { "" };
+        let state = Cell::styled(format_args!("{}{held}", replica.state()), style);
+        [Cell::new(replica.name()), Cell::optional(replica.location()), state]
+    }))
+}
+
+/// A row for each other service.
+fn alternatives_table(explained: &ExplainedBase) -> Table {
+    let rows = explained.alternatives().iter().map(|other| {
+        let (reason, cost) = (Cell::optional(other.obstacle()), Cell::new(other.cost()));
+        [Cell::new(other.address()), Cell::new(other.location()), reason, cost]
+    });
+    Table::new(["not on", "location", "reason", "cost"]).rows(rows)
+}
+
+/// A row for each reason, with the number of services.
+fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
+    let mut reasons: Vec<(Option<&Obstacle>, Vec<&Alternative>)> = Vec::new();
+    for other in explained.alternatives() {
+        match reasons.iter_mut().find(|(obstacle, _)| *obstacle == other.obstacle()) {
+            Some((_, others)) => others.push(other),
+            None => reasons.push((other.obstacle(), vec![other])),
+        }
+    }
+    let rows = reasons.into_iter().map(|(obstacle, others)| {
+        let count = |is: fn(&Cost) -> bool| {
+            Cell::positive(others.iter().filter(|it| is(it.cost())).count())
+        };
+        [
+            Cell::new(others.len()),
+            Cell::new(filled_domains(&others, explained, topology)),
+            obstacle.map_or_else(|| Cell::new("none: the base could be here"), Cell::new),
+            count(|cost| matches!(cost, Cost::OneMove { .. })),
+            count(|cost| matches!(cost, Cost::TwoMovesOrMore)),
+        ]
+    });
+    Table::new([">services", "in", "reason", ">1 move", ">2 or more"]).rows(rows)
+}
+
+/// The domains that consist of these services. Services that hold the base are ignored. Empty if
+/// there are more than [`DOMAINS`].
+fn filled_domains(
+    others: &[&Alternative],
+    explained: &ExplainedBase,
+    topology: &Topology,
+) -> String {
+    let all: BTreeSet<_> = explained.alternatives().iter().map(Alternative::service).collect();
+    let mut left: BTreeSet<_> = others.iter().map(|other| other.service()).collect();
+    let names = take_domains(topology, &mut left, |service| all.contains(service), 1);
+    if names.len() > DOMAINS { String::new() } else { names.join(" ") }
+}
+
+/// The report about the load of a service or location. `all` lists all bases and partners.
+fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Report<'a> {
+    let noun = match (explained.level(), explained.state()) {
+        (Some(level), _) => level.to_string(),
+        (None, Some(_)) => "service".to_owned(),
+        (None, None) => "location".to_owned(),
+    };
+    let state = match explained.state() {
+        Some(state) => format!(", {state}"),
+        None if explained.band() == Some(Band::default()) => ", can't get replicas".to_owned(),
+        None => String::new(),
+    };
+    let band = explained.band().map(|band| {
+        let available = explained.load() - explained.unavailable();
+        let style = if band.distance(available) == 0 { PLAIN } else { BAD };
+        format!(", band {style}{band}{style:#}")
+    });
+    let load = plural(explained.load() - explained.unavailable(), "replica");
+    let unavailable =
+        if_any(explained.unavailable(), |count| format!(", and {count} on unavailable services"));
+    let name = escaped(explained.name());
+    let mut facts = vec![
+        Fact::new(noun, format_args!("{name}{state}")),
+        Fact::new("load", format_args!("{load}{}{unavailable}", band.unwrap_or_default())),
+    ];
+    // Levels that the locations lack have no effect on the share.
+    let is_named = |level| has_level(topology, level);
+    let portions = explained.portions().iter().filter(|it| it.level().is_none_or(is_named));
+    facts.extend(Fact::list("share", portions));
+    let bases = explained.bases();
+    if !bases.is_empty() {
+        let names = bases.iter().map(|base| base.first_prefix().to_string());
+        let names = if all { names.collect::<Vec<_>>().join(", ") } else { first_bases(bases) };
+        let count = plural(bases.len(), "base");
+        facts.push(Fact::new("holds", format_args!("{count}: {names}")));
+    }
+    report(facts, [partners(explained.partners(), all)])
+}
+
+/// The services with most bases in common.
+fn partners(partners: &[Partner], all: bool) -> String {
+    let count = partners.len();
+    let shown = if all { count } else { PARTNERS.min(count) };
+    let rows = partners[..shown].iter().map(|it| [Cell::new(it.name()), Cell::new(it.bases())]);
+    let rest = if_any(count - shown, |_| {
+        format!("{shown} of {count} services are shown (--all shows all)\n")
+    });
+    if_any(shown, |_| format!("{}{rest}", Table::new(["partner", ">bases in common"]).rows(rows)))
+}

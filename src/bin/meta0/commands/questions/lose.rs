@@ -1,0 +1,468 @@
+//! `meta0 lose`: the effects of losing services, the worst losses, and rolling restarts.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use meta0::{
+    Base, CheckOptions, CheckReport, Harm, Level, Loss, LossOptions, Naming, Plan, PrefixMapping,
+    RebalanceOptions, RollingRestart, ServiceIndex, Topology, WorstOptions,
+};
+use serde::Serialize;
+use serde_json::json;
+
+use crate::args::{
+    Dead, InputArgs, Inspection, PageArgs, ReportArgs, at_least, name, order, require_level,
+};
+use crate::cluster::topology::with_up;
+use crate::failure::Failure;
+use crate::input::Placement;
+use crate::output::reject_overwrites;
+use crate::report::{
+    Assessment, Cell, ClusterView, Copies, Fact, Medium, PlanCounts, Report, Section, Snapshot,
+    Table, Verdict, Worst, losses_table, survived_losses,
+};
+use crate::safety::stopped::StoppedBases;
+use crate::safety::{Losses, Transition};
+use crate::system::terminal::{BAD, STRONG};
+use crate::text::note::Note;
+use crate::text::words::{agree, first_names, if_any, plural, sorted_names};
+
+/// The help of `--level`. In this command, the option also chooses the domains that fail.
+const LEVEL: &str =
+    "Level of --any and --temporary [default: host], and of equal loads after the repair";
+
+const HELP: &str = "\
+Example: what happens if a rack fails? Which 2 hosts would be the worst loss?
+  meta0 lose par1.r01 --services services.json --mapping mapping.json --min-dist 2
+  meta0 lose --any 2 --services services.json --mapping mapping.json
+
+Example: in which order can the hosts of a site restart, so that no base stops?
+  meta0 lose par1 --temporary --services services.json --mapping mapping.json
+
+Services that are already down are counted as if they failed now.
+
+The exit status is 1 if a base can lose its quorum.";
+
+/// Show which bases stop if services fail, and what repairs the mapping.
+///
+/// No file is written, except by --html and --svg.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_args(|option| order(option, "any temporary INPUT level html format")))]
+#[command(mut_arg("level", |level| level.help(LEVEL).long_help(LEVEL)))]
+pub(crate) struct LoseArgs {
+    /// Services that fail: addresses, IDs or locations
+    #[arg(value_name = "SERVICE", required_unless_present_any = ["any", "temporary"])]
+    #[arg(value_parser = name())]
+    what: Vec<String>,
+
+    /// Find the N hosts whose loss stops most bases. --level chooses racks, sites or volumes
+    /// instead
+    #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
+    #[arg(conflicts_with_all = ["what", "temporary", "all"])]
+    any: Option<usize>,
+
+    /// Which damage counts with --any
+    #[arg(long, value_parser = harm(), default_value = "without-quorum", requires = "any")]
+    harm: Harm,
+
+    /// Plan a restart: which hosts can restart together while every base keeps its quorum
+    #[arg(long)]
+    temporary: bool,
+
+    #[command(flatten)]
+    input: InputArgs,
+
+    /// List every base that loses replicas
+    #[arg(long, help_heading = "Output", conflicts_with = "any")]
+    list: bool,
+
+    #[command(flatten)]
+    page: PageArgs,
+
+    #[command(flatten)]
+    report: ReportArgs,
+}
+
+fn harm() -> impl TypedValueParser<Value = Harm> {
+    PossibleValuesParser::new([
+        PossibleValue::new("without-quorum").help("Bases that lose their quorum"),
+        PossibleValue::new("dead").help("Bases that lose all replicas"),
+    ])
+    .try_map(|text| text.parse::<Harm>())
+}
+
+/// The keys of the JSON for a loss or a restart.
+#[derive(Default, Serialize)]
+struct Json<'a> {
+    #[serde(flatten)]
+    loss: Option<&'a Loss>,
+    #[serde(flatten)]
+    plan: Option<PlanCounts>,
+    #[serde(flatten)]
+    copies: Option<Copies>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    losses: Option<&'a Losses>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    restart: Option<&'a RollingRestart>,
+}
+
+pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
+    args.input.open()?;
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    let (cluster, mapping, Inspection { warnings, .. }) = args.input.inspect_for_question()?;
+    let placement = (&mapping, &args.input.rules.restrict(&cluster.topology, Some(&mapping))?);
+    match args.any {
+        Some(count) => args.lose_any(placement, &warnings, count),
+        None if args.temporary => args.restart(placement, &warnings),
+        None => args.lose(placement, &warnings),
+    }
+}
+
+impl LoseArgs {
+    /// The level of --any and --temporary.
+    fn level(&self, topology: &Topology) -> Result<Level, Failure> {
+        let level = self.input.rules.typed_level.unwrap_or(Level::Host);
+        require_level(topology, level).map(|()| level)
+    }
+
+    /// Reports the worst losses of `count` domains.
+    fn lose_any(
+        &self,
+        (mapping, topology): Placement<'_>,
+        warnings: &[Note],
+        count: usize,
+    ) -> Result<Verdict, Failure> {
+        let level = self.level(topology)?;
+        let domains = topology.domains(level).len();
+        if count > domains {
+            let domains = plural(domains, level);
+            return Err(Failure::new(format!("--any {count}: the cluster has only {domains}")));
+        }
+        let options = CheckOptions::new(self.input.rules.to_rules()?);
+        let check = self.page.is_requested().then(|| mapping.check(topology, &options));
+        let losses =
+            mapping.worst_losses(topology, &WorstOptions::new(level, count).harm(self.harm));
+        let worst = Worst::new((mapping, topology), losses);
+        let mut report = worst.report();
+        report.cluster =
+            check.as_ref().map(|it| Snapshot::new("now", it, (mapping, topology)).into());
+        report.warnings(warnings).publish(&worst, self.report.format, &self.page)
+    }
+
+    /// Reports the loss of the named services, and its repair.
+    fn lose(
+        &self,
+        (mapping, topology): Placement<'_>,
+        warnings: &[Note],
+    ) -> Result<Verdict, Failure> {
+        let rule_args = &self.input.rules;
+        let (mut held, rules) = (rule_args.held_bases(mapping.digits())?, rule_args.to_rules()?);
+        let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
+        // Services that are already down count as if they failed now.
+        let down = services.iter().filter(|it| !topology.services()[it.index()].is_up()).count();
+        let topology = &with_up(topology, &services);
+        let rest = &topology.with_down(&services);
+        let stopped = StoppedBases::new((mapping, rest));
+        held.extend(stopped.dead.iter().filter(|_| self.input.confirm.dead == Dead::Leave));
+        let find_loss = |immovable: &[Base]| {
+            let options = LossOptions::new(rules).hold_bases([&held, immovable].concat());
+            self.loss((mapping, topology), &services, options)
+        };
+        let (loss, immovable) =
+            stopped.plan_around((mapping, rest), true, Loss::plan, find_loss)?;
+        let held = &Vec::from_iter(BTreeSet::from_iter([&held[..], &immovable].concat()));
+        let options =
+            RebalanceOptions::new(rules).tolerance(rule_args.tolerance()).hold_bases(held.clone());
+        let before = (mapping, rest);
+        let repair =
+            loss.plan().map(|plan| Repair::new(plan.clone(), before, &options)).transpose()?;
+        let mut report =
+            self.loss_report(&loss, down, mapping, [topology, rest]).warnings(warnings);
+        let copies = repair.as_ref().and_then(|it| Copies::new(&it.plan, before));
+        if let Some(Repair { plan, after, check, losses }) = &repair {
+            report.facts.push(Fact::new("  after", survived_losses(check, topology)));
+            let is_restricted = !held.is_empty() || topology.put_locked().next().is_some();
+            let verdict = Verdict::for_plan(plan, check, losses.is_some(), is_restricted);
+            let subject = Snapshot::new("after the repair", check, (after, topology));
+            let assessment = Assessment {
+                before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
+                held_bases: held,
+                plan: Some(plan),
+                bound: plan.lower_bound(),
+                copies,
+                losses: losses.as_ref(),
+                notes: stopped.note(&immovable, before, rules).into_iter().collect(),
+                ..Assessment::new("lose", verdict, subject, rule_args, rules)
+            };
+            add_repair(&mut report, assessment.report(self.report.all), &loss);
+        }
+        let plan = repair.as_ref().map(|it| PlanCounts::new(&it.plan));
+        let losses = repair.as_ref().and_then(|it| it.losses.as_ref());
+        let json = Json { loss: Some(&loss), plan, copies, losses, restart: None };
+        if let Some(safer) = repair.as_ref().filter(|it| Some(&it.plan) != loss.plan()) {
+            let mut json = json!(json);
+            json["after"] = json!(safer.check);
+            return report.publish(&json, self.report.format, &self.page);
+        }
+        report.publish(&json, self.report.format, &self.page)
+    }
+
+    /// The report of a loss, without its repair. `down` of the services are already down.
+    /// `clusters` are those before and after the loss.
+    fn loss_report<'a>(
+        &self,
+        loss: &'a Loss,
+        down: usize,
+        mapping: &'a PrefixMapping,
+        clusters: [&'a Topology; 2],
+    ) -> Report<'a> {
+        let verdict = match [Harm::WithoutQuorum, Harm::Dead].map(|harm| loss.hurt(harm)) {
+            [0, 0] if down > 0 && !loss.bases().is_empty() => Verdict::AT_RISK,
+            hurt => Verdict::ok_if(hurt == [0, 0]),
+        };
+        let already =
+            if_any(down, |it| agree(it, "service is", "services are") + " down already; ");
+        let mut report = Report::new(
+            "lose",
+            verdict,
+            format!("{verdict}: {already}without {}, {}\n", first_names(&self.what), effect(loss)),
+        );
+        self.add_loss(&mut report, loss, down, mapping, clusters);
+        for (lacking, bases) in loss.short() {
+            let lack = agree(bases, "base lacks", "bases lack");
+            report.facts.push(Fact::new("short", format!("{lack} {}", plural(lacking, "replica"))));
+        }
+        let states = [("survives", loss.meanwhile()), ("  before", loss.before())];
+        for (title, state) in states {
+            report.facts.push(Fact::new(title, survived_losses(state, clusters[0])));
+        }
+        if let Some(proof) = loss.meanwhile().unsatisfiable() {
+            report
+                .sections
+                .push(Section::plain(format!("{BAD}no repair is possible{BAD:#}: {proof}\n")));
+        }
+        report.facts.extend(no_repair(loss));
+        report
+    }
+
+    /// Adds the lost services, the bases of --list, and the pictures before and after the loss.
+    fn add_loss<'a>(
+        &self,
+        report: &mut Report<'a>,
+        loss: &'a Loss,
+        down: usize,
+        mapping: &'a PrefixMapping,
+        [before, after]: [&'a Topology; 2],
+    ) {
+        let already = match down {
+            0 => String::new(),
+            all if all == loss.services().len() => ", already down".to_owned(),
+            some => format!(", {some} of them already down"),
+        };
+        let (services, bases) =
+            (plural(loss.services().len(), "service"), plural(loss.bases().len(), "base"));
+        report
+            .facts
+            .push(Fact::new("lost", format!("{services} with replicas of {bases}{already}")));
+        if self.list {
+            let lines = loss.bases().iter().map(|base| format!("{base}\n"));
+            report.sections.push(Section::plain(lines.collect::<String>()));
+        }
+        report.cluster = Some(ClusterView {
+            earlier: vec![Snapshot::new("before", loss.before(), (mapping, before))],
+            latest: Snapshot::new("after the loss", loss.meanwhile(), (mapping, after)),
+            details: None,
+        });
+    }
+
+    /// Reports the rounds in which the named services, or all, can restart.
+    fn restart(
+        &self,
+        (mapping, topology): Placement<'_>,
+        warnings: &[Note],
+    ) -> Result<Verdict, Failure> {
+        let level = self.level(topology)?;
+        let named = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
+        let find_loss = || {
+            self.loss(
+                (mapping, topology),
+                &named,
+                LossOptions::new(self.input.rules.to_rules()?).temporary(),
+            )
+        };
+        let loss = (!self.what.is_empty()).then(find_loss).transpose()?;
+        let services = if loss.is_some() { &named } else { topology.by_location() };
+        let (restart, rest) =
+            (mapping.rolling_restart(topology, services, level), topology.with_down(&named));
+        let verdict = Verdict::ok_if(restart.never().is_empty());
+        let mut report = Report::new(
+            "lose",
+            verdict,
+            format!(
+                "{verdict}: {}\n",
+                restart_head(&restart, &self.what, mapping.bases_without_quorum(topology).len())
+            ),
+        );
+        if let Some(loss) = &loss {
+            self.add_loss(&mut report, loss, 0, mapping, [topology, &rest]);
+            report.facts.push(Fact::new("at once", effect(loss)));
+            report.facts.extend(no_repair(loss));
+        }
+        report.sections.push(restart_section(&restart, self.report.all));
+        let json = Json { loss: loss.as_ref(), restart: Some(&restart), ..Json::default() };
+        report.warnings(warnings).publish(&json, self.report.format, &self.page)
+    }
+
+    fn loss(
+        &self,
+        (mapping, topology): Placement<'_>,
+        services: &[ServiceIndex],
+        options: LossOptions,
+    ) -> Result<Loss, Failure> {
+        mapping
+            .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
+            .map_err(|error| Failure::impossible("no repair is possible", &error))
+    }
+}
+
+/// The repair of a loss, and its result.
+struct Repair {
+    plan: Plan,
+    after: PrefixMapping,
+    check: CheckReport,
+    losses: Option<Losses>,
+}
+
+impl Repair {
+    /// Judges a plan. Takes a safer one if that costs nothing, as `meta0 rebalance` does.
+    fn new(
+        plan: Plan,
+        before @ (mapping, rest): Placement<'_>,
+        options: &RebalanceOptions,
+    ) -> Result<Self, Failure> {
+        let (rules, after, target) =
+            (options.get_rules(), mapping.apply(&plan)?, plan.target(rest));
+        let replan = &|rules, rest: &Topology| {
+            mapping.rebalance(rest, &options.clone().rules(rules)).map_err(|it| it.to_string())
+        };
+        let safety = &plan.safety(mapping, rest, options)?;
+        let losses = Losses::new(&Transition {
+            rules,
+            plan: &plan,
+            before,
+            after: (&after, &target),
+            safety,
+            options,
+            replan,
+        });
+        if let Some(safer) = losses.as_ref().and_then(Losses::free) {
+            return Self::new(safer, before, options);
+        }
+        let check =
+            after.check(&target, &CheckOptions::new(rules).tolerance(options.get_tolerance()));
+        Ok(Self { plan, after, check, losses })
+    }
+}
+
+/// Adds the report of a repair to that of its loss. A page sums it up in one fact.
+fn add_repair<'a>(report: &mut Report<'a>, mut repair: Report<'a>, loss: &Loss) {
+    let emptied = loss.after().map_or(0, |after| loss.meanwhile().dead() - after.dead());
+    let emptied = (emptied > 0).then(|| format!("{} lost all data", plural(emptied, "base")));
+    let summary: Vec<_> = repair.head.lines().chain(emptied.as_deref()).collect();
+    report.facts.push(Fact::new("repair", summary.join("; ")).only(Medium::Page));
+    if let (Some(lost), Some(repaired)) = (&mut report.cluster, repair.cluster.take()) {
+        lost.earlier.push(lost.latest);
+        (lost.latest, lost.details) = (repaired.latest, repaired.details);
+    }
+    let emptied = emptied.map(|text| format!(" ({text})")).unwrap_or_default();
+    let text = format!("{STRONG}After the repair{STRONG:#}{emptied}\n{}", repair.text());
+    report.sections.push(Section::plain(text));
+    report.notes = repair.notes;
+}
+
+/// The fact of a page that says why no repair is possible.
+fn no_repair(loss: &Loss) -> Option<Fact> {
+    let proof = loss.meanwhile().unsatisfiable()?;
+    Some(Fact::new("repair", format!("not possible: {proof}")).only(Medium::Page))
+}
+
+/// The number of bases that lose their quorum or all replicas.
+fn effect(loss: &Loss) -> String {
+    let [quorum, dead] = [Harm::WithoutQuorum, Harm::Dead].map(|harm| loss.hurt(harm));
+    let stopped = agree(quorum, "base loses its quorum", "bases lose their quorum");
+    match (quorum, dead, loss.before().without_quorum()) {
+        (0, 1.., _) => agree(
+            dead,
+            "base that had no quorum already loses all replicas",
+            "bases that had no quorum already lose all replicas",
+        ),
+        (0, _, 0) => "every base keeps its quorum".to_owned(),
+        (0, _, already) => {
+            let have = agree(already, "base has", "bases have");
+            format!("no base loses its quorum; {have} none already")
+        }
+        (_, 0, _) => stopped + "; each still has a replica to copy",
+        _ => format!("{stopped}; {} all replicas", agree(dead, "base loses", "bases lose")),
+    }
+}
+
+/// The number of rounds, and the proof of their minimum. `named` are the services that restart,
+/// unless all do. `stopped` bases have no quorum already.
+fn restart_head(restart: &RollingRestart, named: &[String], stopped: usize) -> String {
+    let (level, rounds) = (restart.level(), restart.rounds().len());
+    let in_rounds = plural(rounds, "round");
+    let (never, names) = (restart.never().len(), first_names(named));
+    let of = if_any(named.len(), |_| format!(" of {names}"));
+    let stops = format!("the restart of {}{of} stops bases", plural(never, level));
+    let restarts = format!("can restart in {in_rounds}, and no base stops");
+    let head = match (never, rounds) {
+        (0, _) if named.is_empty() => format!("all {level}s {restarts}"),
+        (0, _) => format!("{names} {restarts}"),
+        (1, 0) if !named.is_empty() => format!("the restart of {names} stops bases"),
+        (_, 0) => stops,
+        _ => format!("{stops}; the others can restart in {in_rounds}"),
+    };
+    let head = head
+        + &if_any(stopped, |it| {
+            format!("; {} no quorum already", agree(it, "base has", "bases have"))
+        });
+    match restart.at_least() {
+        _ if rounds == 0 => head,
+        least if least == rounds => head + "\nproven: no plan has fewer rounds",
+        least => format!("{head}\nproven: every plan has at least {}", plural(least, "round")),
+    }
+}
+
+/// The rounds of a restart, and the domains that are in none. Without `all`, the text has only the
+/// first domains of each.
+fn restart_section(restart: &RollingRestart, all: bool) -> Section {
+    let (level, never) = (restart.level().to_string(), restart.never());
+    let [in_round, in_none] = if all { [usize::MAX; 2] } else { [4, 8] };
+    let rounds = |most: usize| {
+        let rows = restart.rounds().enumerate().map(|(place, round)| {
+            let names = sorted_names(round);
+            let more = if names.len() > most { " …" } else { "" };
+            let shown = names[..most.min(names.len())].join(" ") + more;
+            [Cell::new(place + 1), Cell::new(names.len()), Cell::new(shown)]
+        });
+        Table::new([">round", &*format!(">{level}s"), ""]).rows(rows)
+    };
+    let mut text =
+        Vec::from_iter((restart.rounds().len() > 0).then(|| rounds(in_round).to_string()));
+    if !never.is_empty() {
+        let (shown, rest) = never.split_at(in_none.min(never.len()));
+        let rest = if_any(rest.len(), |more| format!("and {more} more (--all shows them)\n"));
+        text.push(format!(
+            "{BAD}in no round{BAD:#}: each of these stops bases whenever it restarts\n{}{rest}",
+            losses_table(&level, shown)
+        ));
+    }
+    let words = "Those of one round can restart together, and every base keeps its quorum. Each of the \
+                 others stops bases whenever it restarts.";
+    Section::new("Restart", words)
+        .table("Rounds", rounds(usize::MAX))
+        .table("In no round", losses_table(&level, never))
+        .text(text.join("\n"))
+}

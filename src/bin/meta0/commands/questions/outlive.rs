@@ -1,0 +1,235 @@
+//! `meta0 outlive`: changes with which a cluster survives a loss.
+
+use clap::Args;
+use meta0::{CheckOptions, CheckReport, Level, Rules, Topology, Way};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level, up_to};
+use crate::failure::Failure;
+use crate::output::reject_overwrites;
+use crate::report::{Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict};
+use crate::safety::price::load_change;
+use crate::text::words::{caps_text, escaped, if_any, plural};
+
+const HELP: &str = "\
+Example: how can the cluster survive the loss of any site? Of any 2 racks?
+  meta0 outlive 1 site --services services.json --mapping mapping.json --min-dist 2
+  meta0 outlive 2 racks --services services.json --mapping mapping.json --min-dist 2";
+
+/// Find the smallest changes with which the cluster survives a loss.
+///
+/// The report lists changes of rules, replicas or services, those without new services first, then
+/// those with the fewest moves.
+/// After each of them, no base loses its quorum, whichever domains fail. The report also says what
+/// each does to the loads. No plan is written.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_args(|option| order(option, "INPUT html format")))]
+pub(crate) struct OutliveArgs {
+    /// Number of domains that fail together
+    #[arg(value_name = "N", value_parser = up_to(u16::MAX))]
+    losses: u16,
+
+    /// Their level
+    #[arg(value_name = "LEVEL", value_parser = level())]
+    lost: Level,
+
+    #[command(flatten)]
+    input: InputArgs,
+
+    #[command(flatten)]
+    page: PageArgs,
+
+    #[command(flatten)]
+    report: FormatArgs,
+}
+
+pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
+    args.input.open()?;
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
+    let rules = rule_args.to_rules()?;
+    let (cluster, mapping, inspection) = args.input.inspect_for_question()?;
+    let cluster = &cluster.topology;
+    require_level(cluster, level)?;
+    let options = rule_args.options(rules, (&mapping, cluster), &inspection.kept)?;
+    let ways = mapping
+        .ways_to_outlive(cluster, level, losses, &options)
+        .map_err(|error| Failure::because("no answer", &error))?;
+    let target = rule_args.restrict(cluster, Some(&mapping))?;
+    let holds = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
+    let obstacle = if target.available() < losses.into() {
+        "even twice the services are too few"
+    } else if holds || target.put_locked().next().is_some() {
+        "too many services or bases are held or put-locked"
+    } else {
+        "the maximum loads leave no room"
+    };
+    let risk = Risk::new((&mapping, cluster), level, losses);
+    let outlived = Outlived { risk, ways: &ways, cluster, obstacle };
+    let check = CheckOptions::new(rules).tolerance(rule_args.tolerance());
+    let check = mapping.check(cluster, &check);
+    let mut report = outlived.report(rules, &check).warnings(&inspection.warnings);
+    report.cluster = Some(Snapshot::new("now", &check, (&mapping, cluster)).into());
+    report.publish(&outlived, args.report.format, &args.page)
+}
+
+#[derive(Debug, Serialize)]
+struct Outlived<'a> {
+    /// The worst loss now.
+    #[serde(flatten)]
+    risk: Risk,
+    ways: &'a [Way],
+    #[serde(skip)]
+    cluster: &'a Topology,
+    /// The reason if there is no way.
+    #[serde(skip)]
+    obstacle: &'static str,
+}
+
+impl Outlived<'_> {
+    const fn verdict(&self) -> Verdict {
+        match self.risk {
+            _ if self.ways.is_empty() => Verdict::NOT_OK,
+            Risk { stopped: 0, without_quorum: 0, .. } => Verdict::OK,
+            _ => Verdict::AT_RISK,
+        }
+    }
+
+    /// The first line of the report.
+    fn risk_line(&self) -> String {
+        let Risk { level, losses, stopped: at_risk, without_quorum, .. } = self.risk;
+        let lost = plural(losses, level);
+        let risk = match at_risk {
+            0 if self.ways.is_empty() => format!(
+                "no loss of {lost} can stop a base now, but no rules were found that keep it so"
+            ),
+            0 => format!("no loss of {lost} can stop a base now"),
+            bases => {
+                let (bases, share) = (plural(bases, "base"), self.risk.share());
+                format!("the loss of {lost} can stop {bases} now, with {share}")
+            }
+        };
+        let stopped =
+            if_any(without_quorum, |bases| format!("; {} already stopped", plural(bases, "base")));
+        format!("{}: {risk}{stopped}\n", self.verdict())
+    }
+
+    /// The first two lines of the text and of the page: the risk, and whether a change prevents it.
+    /// The page names a change, since its picture has no table.
+    fn heads(&self, rules: Rules) -> [String; 2] {
+        let effect = if self.risk.stopped == 0 { "keeps it so" } else { "prevents this" };
+        let none = format!("no change was found that {effect}: {}", self.obstacle);
+        let lines = match self.ways.first() {
+            None => [none.clone(), none],
+            Some(first) => [
+                format!("each of these changes {effect}:"),
+                format!("the smallest change that {effect}: {}", changes_in_words(first, rules)),
+            ],
+        };
+        lines.map(|line| format!("{}{line}\n", self.risk_line()))
+    }
+
+    /// Two facts of the page for each way: the change, and its price in load.
+    fn facts(&self, rules: Rules, now: &CheckReport) -> impl Iterator<Item = Fact> {
+        let facts = self.ways.iter().zip(1..).flat_map(move |(way, number)| {
+            let moves = plural(way.outlook().plan().moves(), "move");
+            let change = format!("{}, with {moves}", changes_in_words(way, rules));
+            let loads = load_change(now, way.outlook().report());
+            let loads = loads.map(|text| Fact::new("  loads", text));
+            [Fact::new(format!("change {number}"), change)].into_iter().chain(loads)
+        });
+        facts.map(|fact| fact.only(Medium::Page))
+    }
+
+    /// A line of the text for the loads of each way.
+    fn load_lines(&self, rules: Rules, now: &CheckReport) -> String {
+        let line = |way: &Way| {
+            let loads = escaped(&load_change(now, way.outlook().report())?);
+            Some(format!("with {}: {loads}\n", changes(way, rules, self.cluster)))
+        };
+        self.ways.iter().filter_map(line).collect()
+    }
+
+    /// The report. `rules` are the current ones, and `now` is the check with them.
+    fn report<'a>(&self, rules: Rules, now: &CheckReport) -> Report<'a> {
+        let [head, page_head] = self.heads(rules);
+        let mut report = Report::new("outlive", self.verdict().as_finding(), head);
+        report.page_head = Some(page_head);
+        report.facts.extend(self.facts(rules, now));
+        report.risks.push(("", self.risk));
+        if !self.ways.is_empty() {
+            let words = "After each of these changes, the loss stops no base. No plan for these \
+                         changes has fewer moves.";
+            let table =
+                Table::new([">moves", ">removals", "change"]).rows(self.ways.iter().map(|way| {
+                    let plan = way.outlook().plan();
+                    [
+                        Cell::new(plan.moves()),
+                        Cell::positive(plan.removals()),
+                        Cell::new(changes(way, rules, self.cluster)),
+                    ]
+                }));
+            report.sections = vec![
+                Section::new("Changes", words).table("Rules and services", table),
+                Section::plain(self.load_lines(rules, now)),
+                Section::plain("proven: no plan for these changes has fewer moves\n"),
+            ];
+        }
+        report
+    }
+}
+
+/// The new services of a way, and the options that differ from the current rules.
+fn changes(way: &Way, old: Rules, cluster: &Topology) -> String {
+    let new = way.outlook().rules();
+    let (new_keys, old_keys) = (json!(new), json!(old));
+    // A way never changes the level, but its default depends on the minimum distance.
+    let keys = new_keys.as_object().into_iter().flatten().rev();
+    let differing = keys.filter(|&(key, value)| key != "level" && old_keys.get(key) != Some(value));
+    let option = |(key, value): (&String, &Value)| {
+        let value = match value {
+            // This cap allows everything. It only overrides the caps of a rules file.
+            Value::Object(caps) if caps.is_empty() && cluster.at_most().next().is_none() => {
+                format!("{}={}", Level::Site, new.replicas())
+            }
+            Value::Object(_) => caps_text(new, cluster.at_most()),
+            value => value.to_string(),
+        };
+        format!("--{} {value}", key.replace('_', "-"))
+    };
+    let options: Vec<_> = differing.map(option).collect();
+    with_additions(way, (!options.is_empty()).then(|| options.join(" ")))
+}
+
+/// Like [`changes`], for readers who don't know the options.
+fn changes_in_words(way: &Way, old: Rules) -> String {
+    let new = way.outlook().rules();
+    let (apart, lost) =
+        (new.get_min_dist().level(), plural(new.get_degradation(), new.get_level()));
+    let degradation = match new.get_degradation() {
+        0 => "no rule for degradation".to_owned(),
+        _ => format!("a quorum after the loss of {lost}"),
+    };
+    let rules = [
+        (new.replicas() != old.replicas(), plural(new.replicas(), "replica") + " of each base"),
+        (new.get_min_dist() != old.get_min_dist(), format!("replicas on different {apart}s")),
+        (new.get_degradation() != old.get_degradation(), degradation),
+    ];
+    let caps = Level::ALL.map(|level| {
+        let text = match new.get_at_most(level) {
+            Some(cap) => format!("at most {} of a base in a {level}", plural(cap, "replica")),
+            None => format!("any number of replicas of a base in a {level}"),
+        };
+        (new.get_at_most(level) != old.get_at_most(level), text)
+    });
+    let changed = rules.into_iter().chain(caps).filter(|(is_changed, _)| *is_changed);
+    with_additions(way, changed.map(|(_, text)| text))
+}
+
+/// The new services of a way, followed by its changes of rules.
+fn with_additions(way: &Way, rules: impl IntoIterator<Item = String>) -> String {
+    let changes: Vec<_> = way.additions().iter().map(ToString::to_string).chain(rules).collect();
+    if changes.is_empty() { "only a rebalance".to_owned() } else { changes.join(", ") }
+}

@@ -1,0 +1,210 @@
+//! Plays the rounds of `meta0 grow` and `meta0 scenario`, and reports their results.
+
+pub(super) mod grow;
+pub(super) mod scenario;
+
+use meta0::{
+    ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, RebalanceOptions, Round, RoundFile,
+    RulesFile, Scenario, Shortfall,
+};
+use serde::Serialize;
+
+use crate::args::{Dead, Format, PageArgs};
+use crate::cluster::topology::named_levels;
+use crate::failure::Failure;
+use crate::input::Cluster;
+use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict};
+use crate::system::terminal::BAD;
+use crate::text::note::Note;
+use crate::text::words::{escaped, plural};
+
+/// A round with its name and its expected result.
+pub(crate) type NamedRound = (String, Round, ExpectedOutcome);
+
+/// A scenario with its rounds, as [`Scenario::of_files`] makes them.
+pub(crate) fn prepare(
+    rules: &RulesFile,
+    files: &[RoundFile],
+    cluster: &Cluster,
+    mapping: Option<PrefixMapping>,
+    dead: Dead,
+) -> Result<(Scenario, Vec<NamedRound>), InputError> {
+    let (scenario, rounds) =
+        Scenario::of_files(rules, files, &cluster.topology, &cluster.list, mapping)?;
+    let rounds = rounds.into_iter().zip(files).enumerate();
+    let rounds = rounds.map(|(at, (round, file))| (file.title(at), round, file.expect.clone()));
+    let scenario = if dead == Dead::Recreate { scenario.recreate_dead_bases() } else { scenario };
+    Ok((scenario, rounds.collect()))
+}
+
+pub(crate) fn play(
+    scenario: &mut Scenario,
+    rounds: Vec<NamedRound>,
+) -> Result<PlayedRounds, Failure> {
+    let levels = named_levels(scenario.topology()).collect();
+    let mut played = Vec::new();
+    for (name, round, expected) in rounds {
+        let failed = |error| Failure::because(&name, &error);
+        let before = scenario.mapping().clone();
+        let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
+        let refused = refused.map(|error| format!("the rules can't be satisfied: {error}"));
+        let missed = refused.into_iter().chain(expected.differences(&outcome)).collect();
+        let weaker = new_harm(&before, scenario);
+        played.push(PlayedRound { name, outcome, missed, weaker });
+    }
+    Ok(PlayedRounds { levels, rounds: played })
+}
+
+/// A loss that harms bases after the plans of a round, and none `before`. The plans count as one,
+/// since a later one can make up for an earlier one.
+fn new_harm(before: &PrefixMapping, after: &Scenario) -> Option<String> {
+    let plan = before.diff(after.mapping()).ok().filter(|plan| !plan.is_empty())?;
+    let options = RebalanceOptions::new(after.rules());
+    let safety = plan.safety(before, after.topology(), &options).ok()?;
+    let stops = safety.losses.first().map(ToString::to_string);
+    stops.or_else(|| safety.confined.last().map(ToString::to_string))
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct PlayedRounds {
+    /// The levels that the locations have before the first round.
+    #[serde(skip)]
+    levels: Vec<Level>,
+    pub(crate) rounds: Vec<PlayedRound>,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct PlayedRound {
+    name: String,
+    #[serde(flatten)]
+    pub(crate) outcome: Outcome,
+    /// The differences from the expected result.
+    missed: Vec<String>,
+    /// A loss that harms bases only after the round, as a sentence.
+    #[serde(skip)]
+    weaker: Option<String>,
+}
+
+/// What the last plan of a round leaves undone.
+fn shortfall(outcome: &Outcome) -> Option<&Shortfall> {
+    outcome.plans().last()?.shortfall()
+}
+
+impl PlayedRounds {
+    /// Whether all rounds ended as expected.
+    pub(crate) fn verdict(&self) -> Verdict {
+        Verdict::ok_if(self.rounds.iter().all(|round| round.missed.is_empty()))
+    }
+
+    /// Prints the report, and writes its page. `end` is the scenario after the last round.
+    pub(crate) fn report(
+        &self,
+        command: &'static str,
+        warnings: &[Note],
+        end: &Scenario,
+        page: &PageArgs,
+        format: Format,
+    ) -> Result<Verdict, Failure> {
+        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
+        let (rounds, moves) = (plural(self.rounds.len(), "round"), plural(moves, "move"));
+        let mut head = format!("after {rounds} and {moves}{}\n", self.worst().unwrap_or_default());
+        let mut report = Report::new(command, self.verdict(), head.clone()).warnings(warnings);
+        head.extend(self.missed().map(|missed| format!("unexpected: {}\n", escaped(&missed))));
+        report.page_head = Some(head);
+        report.sections.push(self.section());
+        report.cluster = self.rounds.last().map(|last| {
+            let placement = (end.mapping(), end.topology());
+            Snapshot::new("after the last round", last.outcome.report(), placement).into()
+        });
+        report.publish(self, format, page)
+    }
+
+    /// What is most wrong, as the end of the first line. `None` without rounds.
+    fn worst(&self) -> Option<String> {
+        let unexpected = self.rounds.iter().filter(|it| !it.missed.is_empty()).count();
+        let weaker = self.rounds.iter().find(|it| it.weaker.is_some());
+        Some(match (self.rounds.last()?.outcome.report(), weaker) {
+            _ if unexpected > 0 => format!(", {} ended unexpectedly", plural(unexpected, "round")),
+            (end, _) if end.without_quorum() > 0 => {
+                format!(", {} can't reach a quorum", plural(end.without_quorum(), "base"))
+            }
+            (end, _) if !end.is_clean() => ", the mapping has problems".to_owned(),
+            (_, Some(round)) => format!(
+                ", every base is valid, but a round makes the cluster less safe: {}",
+                escaped(&round.name)
+            ),
+            _ => ", every base is valid, every load is in its band".to_owned(),
+        })
+    }
+
+    /// A row for each round.
+    fn table(&self) -> Table {
+        let levels: Vec<_> = self.levels.iter().map(|level| format!(">{level}s")).collect();
+        let titles = ["round", ">moves", ">minimum", ">dead", ">no quorum"].into_iter();
+        let table = Table::new(titles.chain(levels.iter().map(String::as_str)).chain([""]));
+        table.rows(self.rounds.iter().map(|PlayedRound { name, outcome, weaker, .. }| {
+            let report = outcome.report();
+            let mut row = vec![
+                Cell::new(name),
+                Cell::new(outcome.moves()),
+                Cell::optional(outcome.lower_bound()),
+            ];
+            row.extend([report.dead(), report.without_quorum()].map(|it| Cell::positive(it).bad()));
+            let tolerated = self.levels.iter().map(|&level| report.tolerated(level));
+            row.extend(
+                tolerated.map(|losses| losses.map_or_else(|| Cell::new("-").bad(), Cell::new)),
+            );
+            row.push(Cell::new(match shortfall(outcome) {
+                _ if report.is_clean() && weaker.is_some() => "OK, BUT",
+                _ if report.is_clean() => "OK",
+                Some(_) => "PARTLY",
+                None => "NOT OK",
+            }));
+            row
+        }))
+    }
+
+    /// The differences from the expected results: `round 2: 5 moves, expected at most 3`.
+    fn missed(&self) -> impl Iterator<Item = String> {
+        self.rounds.iter().flat_map(|PlayedRound { name, missed, .. }| {
+            missed.iter().map(move |missed| format!("{name}: {missed}"))
+        })
+    }
+
+    fn text(&self) -> String {
+        if self.rounds.is_empty() {
+            return "no rounds\n".to_owned();
+        }
+        let levels: Vec<_> = self.levels.iter().map(|level| format!("{level}s")).collect();
+        let left = self.rounds.iter().filter_map(|PlayedRound { name, outcome, .. }| {
+            let left = shortfall(outcome).filter(|_| !outcome.report().is_clean())?;
+            Some(format!("{name}: {left}\n"))
+        });
+        let weaker = self.rounds.iter().filter_map(|PlayedRound { name, weaker, .. }| {
+            Some(format!("{name}: {}. --at-most can prevent this\n", weaker.as_ref()?))
+        });
+        let missed = self.missed().map(|missed| format!("{BAD}unexpected{BAD:#}: {missed}\n"));
+        format!(
+            "{}\nminimum  a complete plan has at least this many moves\n\
+             {}  how many can fail after the round without stopping a base\n{}",
+            self.table(),
+            levels.join(", "),
+            left.chain(weaker).chain(missed).collect::<String>()
+        )
+    }
+
+    fn section(&self) -> Section {
+        let words = "Each picture shows the cluster after a round. The colours are explained below. A \
+                     complete plan has at least as many moves as the column minimum shows. The columns \
+                     from sites to volumes show how many can fail after the round without stopping a \
+                     base.";
+        let mut table = self.table();
+        let off = self.rounds.iter().map(|it| Cell::optional(it.outcome.report().outside_band()));
+        table.push_column(">replicas outside bands", off);
+        let section = Section::new("Rounds", words).table("Rounds", table).text(self.text());
+        self.rounds.iter().fold(section, |section, PlayedRound { name, outcome, .. }| {
+            let caption = format!("{name}: {}", plural(outcome.moves(), "move"));
+            section.figure(&caption, &Miniature::new(outcome.report()))
+        })
+    }
+}

@@ -1,0 +1,161 @@
+//! `meta0 scenario`: the moves and risks of a series of events.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueHint};
+use meta0::{FilePart, Naming, RulesFile, Scenario, ScenarioFile};
+
+use crate::args::{
+    ConfirmArgs, FormatArgs, Hidden, Inspection, LocationArgs, PageArgs, RuleArgs, ServicesArgs,
+    inspect, order,
+};
+use crate::commands::rounds::{NamedRound, PlayedRounds, play, prepare};
+use crate::failure::Failure;
+use crate::input::{FileKind, Input};
+use crate::output::{reject_overwrites, write_folder};
+use crate::report::Verdict;
+use crate::text::note::Note;
+
+const HELP: &str = "\
+Example:
+  meta0 scenario fixtures/scenarios/the-night-a-rack-died.json
+
+The file is a JSON object:
+  services  list of services, or the path of a file
+  mapping   mapping, or a path; a new mapping by default
+  rules     rules as `meta0 rules` prints them, or a path
+  rounds    list of objects with any of these keys:
+    name         name of the round
+    rules        rules from this round on: replicas, min_dist, level, degradation, at_most
+    add          locations of new services: [\"par1.r09.h{1..4}.d0\"]
+    return       services that are up again, or no longer drained
+    lose         services that go down
+    drain        services to empty
+    replace      pairs of services: [[\"old\", \"new\"]]
+    decommission services to empty without other moves
+    rebalance    true, or {\"max_moves\": 20000}
+    expect       expected result: moves, dead and without_quorum, each with at_least and
+                 at_most; tolerated, like {\"rack\": 1}; clean";
+
+/// Show the moves and risks of a series of events.
+///
+/// A file describes the cluster and the events of each round: services that join, fail, return or
+/// are drained, and what is planned. If a round ends otherwise than expected, the exit status is 1.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_args(|option| order(option, "plans html format")))]
+pub(crate) struct ScenarioArgs {
+    /// Scenario, a JSON file
+    #[arg(id = "story", value_name = "FILE", value_hint = ValueHint::FilePath)]
+    file: Input,
+
+    #[command(flatten)]
+    location: LocationArgs,
+
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+
+    #[command(flatten)]
+    services: Hidden<ServicesArgs>,
+
+    #[command(flatten)]
+    rules: Hidden<RuleArgs>,
+
+    /// Write the plans of each round to a new folder
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = "Output")]
+    plans: Option<PathBuf>,
+
+    #[command(flatten)]
+    page: PageArgs,
+
+    #[command(flatten)]
+    report: FormatArgs,
+}
+
+pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
+    let Story { mut scenario, rounds, rules, inspection } = read(args)?;
+    if args.plans.is_some() {
+        inspection.reject_warnings()?;
+    }
+    let mut warnings = inspection.warnings;
+    warnings.extend(args.unused_options_note());
+    let played = play(&mut scenario, rounds)?;
+    // The rules can name services that join in a round.
+    let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
+    warnings.extend(rules.obsolete_note(naming));
+    if let Some(dir) = &args.plans {
+        write_folder("--plans", dir, &plan_files(&played))?;
+    }
+    played.report("scenario", &warnings, &scenario, &args.page, args.report.format)
+}
+
+impl ScenarioArgs {
+    /// A note about options that every command accepts, and that have no effect here.
+    fn unused_options_note(&self) -> Option<Note> {
+        let has_rules =
+            |rules: &RuleArgs| rules.file.is_some() || rules.to_file() != RulesFile::default();
+        (self.services.0.as_ref().is_some_and(|it| it.services.is_some())
+            || self.rules.0.as_ref().is_some_and(has_rules))
+        .then(|| {
+            let text = format!(
+                "{} has its own services and rules: options for them have no effect",
+                self.file
+            );
+            Note::with_hint("options", text, "change the keys `services` and `rules` of the file")
+        })
+    }
+}
+
+/// The plans of each round with the names of their files, such as `round-01-1.json`.
+fn plan_files(played: &PlayedRounds) -> Vec<(String, String)> {
+    let mut files = Vec::new();
+    for (round, played) in played.rounds.iter().enumerate() {
+        for (number, plan) in played.outcome.plans().iter().enumerate() {
+            files.push((format!("round-{:02}-{}.json", round + 1, number + 1), plan.to_json()));
+        }
+    }
+    files
+}
+
+/// The content of a scenario file.
+struct Story {
+    scenario: Scenario,
+    rounds: Vec<NamedRound>,
+    rules: RuleArgs,
+    /// What looks like a mistake in the mapping.
+    inspection: Inspection,
+}
+
+/// Reads a scenario and the files that it names.
+fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
+    let (input, without_location) = (&args.file, args.location.missing());
+    let file: ScenarioFile = input.read_object(FileKind::SCENARIO)?;
+    let folder = match input {
+        Input::File(path) => path.parent().unwrap_or(Path::new("")),
+        _ => Path::new(""),
+    };
+    let part = |key: &str, part: &FilePart| match part {
+        FilePart::Path(path) => Input::File(folder.join(path)),
+        FilePart::Json(text) => Input::Text { name: format!("{input}: {key}"), text: text.clone() },
+    };
+    let services = part("services", &file.services);
+    let mapping = file.mapping.as_ref().map(|mapping| part("mapping", mapping));
+    let rules = file.rules.as_ref().map(|rules| part("rules", rules));
+    let inputs = [
+        ("the scenario", Some(input)),
+        ("the services of the scenario", Some(&services)),
+        ("its mapping", mapping.as_ref()),
+        ("its rules", rules.as_ref()),
+    ];
+    reject_overwrites(&inputs, &args.page.outputs())?;
+    let rules = rules.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
+    let cluster = services.read_cluster(without_location)?;
+    let mapping = mapping.map(|it| it.read_mapping(rules.digits(), Some(&cluster.topology)));
+    let (has_mapping, dead) = (mapping.is_some(), args.confirm.dead);
+    let (scenario, rounds) =
+        prepare(&rules.to_file(), &file.rounds, &cluster, mapping.transpose()?, dead)
+            .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
+    let inspect = || inspect(args.confirm, &rules, scenario.topology(), scenario.mapping(), &[]);
+    let inspection = has_mapping.then(inspect).transpose()?.unwrap_or_default();
+    Ok(Story { scenario, rounds, rules, inspection })
+}

@@ -1,0 +1,195 @@
+//! Hints for rejected arguments: the option, command or spelling that the user probably meant.
+
+use std::ffi::OsString;
+
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use meta0::{BreachKind, Level};
+
+use crate::args::parse_level;
+use crate::failure::RejectedName;
+use crate::text::words::quoted_option;
+
+/// The hint for an error of the argument parser.
+pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<String> {
+    if matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument) {
+        return unknown_word_hint(arguments).map(Into::into);
+    }
+    let text = |kind| match error.get(kind) {
+        Some(ContextValue::String(text)) => Some(text.as_str()),
+        _ => None,
+    };
+    let option = text(ContextKind::InvalidArg)?.split([' ', '[']).next()?;
+    let value = text(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
+    rule_hint(option, value)
+        .or_else(|| value_hint(command(arguments), option, value).map(Into::into))
+}
+
+/// The hint for an invalid value of an option that sets a rule.
+fn rule_hint(option: &str, value: &str) -> Option<String> {
+    let number = value.parse::<u16>().ok().filter(|number| *number > 0);
+    let level = parse_level(value).ok();
+    Some(match (option, level, number) {
+        ("--min-dist", Some(level), _) => apart(level),
+        ("--min-dist", ..) => {
+            "--min-dist puts replicas on different volumes (1), hosts (2), racks (3) or sites (4)"
+                .to_owned()
+        }
+        ("--level", _, Some(number)) => {
+            let level = *Level::ALL.iter().rev().nth(usize::from(number) - 1)?;
+            format!("{}; `--level {level}` gives them equal loads", apart(level))
+        }
+        ("--degradation" | "--tolerance", Some(level), _) => format!(
+            "`--level {level} --degradation 1` keeps the quorum of every base if one {level} fails"
+        ),
+        ("--degradation", ..) => "--degradation is the number of domains that can fail, and \
+            --level is their level, as in `--level rack --degradation 1`"
+            .to_owned(),
+        ("--at-most" | "--spread", Some(level), _) => {
+            format!("`--at-most {level}=1` allows 1 replica of a base in a {level}")
+        }
+        ("--at-most", _, Some(cap)) => format!(
+            "name the level, as in `--at-most site={cap}`; `--max-moves {cap}` limits a rebalance"
+        ),
+        ("--weight", ..) if value.starts_with("tag.") && !value.contains('=') => {
+            let option = quoted_option("--weight-from", value);
+            format!("`{option}` takes the weights from the list of services")
+        }
+        ("--weight", ..) => {
+            let (name, _) = value.rsplit_once('=').filter(|(name, weight)| {
+                !name.is_empty()
+                    && weight.contains('0')
+                    && weight.trim_matches(['0', '.']).is_empty()
+            })?;
+            format!("`{}` empties it", quoted_option("--drain", name))
+        }
+        _ => return None,
+    })
+}
+
+/// The hint for an invalid value of any other option or argument.
+fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> {
+    let is_share = value.contains(['%', '/']) || value.starts_with("0.");
+    Some(match (option, value) {
+        ("--max-moves", _) if is_share => {
+            "--max-moves is a number of moves, and a rebalance without it prints their total. \
+             `--tolerance 10%` saves moves by accepting uneven loads"
+        }
+        ("--max-per-wave" | "--max-per-service", _) if is_share => {
+            "the limit is a number, and a plan without it prints the total"
+        }
+        ("--digits", "16") => "16 bases are `--digits 1`",
+        ("--digits", "256") => "256 bases are `--digits 2`",
+        ("--digits", "4096") => "4,096 bases are `--digits 3`",
+        ("--digits", "65536") => "65,536 bases are `--digits 4`",
+        ("--format", "html") => "`--html FILE` writes a web page, in the commands that have one",
+        ("--format", "nagios" | "prometheus") => "`meta0 check` has this format",
+        ("--fail-on", _) if value.parse::<BreachKind>().is_ok() => {
+            "`--fail-on rules` includes this kind, and --list lists its bases"
+        }
+        ("<N>" | "<LEVEL>", _) if command == "outlive" => {
+            "give a number and then a level, as in `meta0 outlive 1 rack`; `meta0 lose NAME` shows \
+             the loss of a named domain"
+        }
+        _ => return None,
+    })
+}
+
+/// The hint for a name of the wrong kind, such as a base in place of a service.
+pub(crate) fn name_hint(rejected: &RejectedName, arguments: &[OsString]) -> Option<String> {
+    let hint = match rejected {
+        RejectedName::Service { option, name } => {
+            return service_name_hint(command(arguments), option, name);
+        }
+        RejectedName::Base { name, .. } if is_hex(name) => return None,
+        RejectedName::Base { option, .. } => match option.as_str() {
+            "--hold-base" => "--hold takes a service or a location",
+            "--base" => "name services and locations without --base",
+            _ => return None,
+        },
+    };
+    Some(hint.to_owned())
+}
+
+fn service_name_hint(command: &str, option: &str, name: &str) -> Option<String> {
+    const NAMES: &str = "the list of services has the addresses, IDs and locations";
+    let is_base = name.len() <= 4 && is_hex(name);
+    let is_count = name.len() <= 2 && name.parse::<u8>().is_ok();
+    let is_loss = option == "--down" || (command, option) == ("lose", "");
+    Some(match option {
+        "--drain" | "--hold" | "--down" if name.contains(',') => {
+            format!("repeat {option} for each name")
+        }
+        "--drain" if is_base => {
+            format!("{NAMES}. To move a base, use `meta0 decommission SERVICE --base {name}`")
+        }
+        "--hold" if is_base => format!("{NAMES}. To hold a base, use `--hold-base {name}`"),
+        _ if is_loss && is_count => {
+            format!("`meta0 lose --any {name} --level LEVEL` finds the worst loss of this size")
+        }
+        "" if is_base && matches!(command, "lose" | "replace") => {
+            format!("{NAMES}. `meta0 explain {name}` shows a base")
+        }
+        "" if is_base => format!("to name a base, use --base {name}"),
+        _ if is_loss => {
+            let level = parse_level(name).ok()?;
+            format!("`meta0 lose --any 1 --level {level}` finds the worst loss of a {level}")
+        }
+        _ => return None,
+    })
+}
+
+/// The --min-dist that puts replicas on different domains of a level, as a sentence.
+fn apart(level: Level) -> String {
+    let distance = Level::ALL.into_iter().filter(|other| *other >= level).count();
+    format!("`--min-dist {distance}` puts replicas on different {level}s")
+}
+
+fn is_hex(name: &str) -> bool {
+    !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// The name of the command. It is the first word without a dash, since no option before it takes a
+/// value.
+fn command(arguments: &[OsString]) -> &str {
+    let mut words = arguments.iter().skip(1).filter_map(|word| word.to_str());
+    words.find(|word| !word.starts_with('-')).unwrap_or_default()
+}
+
+/// Commands and options that `meta0` doesn't have, and the hint for each. Most are those of `openio
+/// directory`.
+const WORDS: [(&str, &str); 9] = [
+    ("--check", "`meta0 check` checks a mapping"),
+    ("--force", "leave it out: `meta0` replaces output files"),
+    (
+        "--ignore-replicas-number-errors",
+        "`--missing place` confirms missing bases, and `--replicas N` sets the number of replicas",
+    ),
+    (
+        "--I-know-what-I-am-doing --meta0-timeout --no-rdir",
+        "leave it out: planning contacts no server",
+    ),
+    (
+        "drain",
+        "`meta0 rebalance --drain SERVICE` or `meta0 decommission SERVICE` empties a service",
+    ),
+    ("dump list", "`openio directory dump > mapping.json` writes the file that `--mapping` takes"),
+    (
+        "restore",
+        "`meta0 plan undo` undoes a plan and copies the databases back; `openio directory restore` \
+         copies nothing, and uploads a mapping only with --I-know-what-I-am-doing",
+    ),
+    ("warmup", "`meta0 plan run` carries out a plan and starts the elections"),
+    (
+        "apply rest run runner show status undo verify waves",
+        "the commands for plan files begin with `meta0 plan`, like `meta0 plan status`",
+    ),
+];
+
+/// The hint for the first argument that is in [`WORDS`].
+fn unknown_word_hint(arguments: &[OsString]) -> Option<&'static str> {
+    arguments.iter().find_map(|argument| {
+        let name = argument.to_str()?.split('=').next()?;
+        let found = WORDS.iter().find(|(words, _)| words.split(' ').any(|word| word == name));
+        found.map(|(_, hint)| *hint)
+    })
+}

@@ -1,0 +1,6 @@
+//! Help with the command line: lists of commands, hints, manual pages and completions.
+
+pub(super) mod completions;
+pub(super) mod help;
+pub(crate) mod hints;
+pub(super) mod man;

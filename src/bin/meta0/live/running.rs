@@ -1,0 +1,75 @@
+//! Notes about a run that is under way or was interrupted, and about proxies that don't answer.
+
+use std::path::Path;
+
+use meta0::{PrefixMapping, RunMark, RunReport};
+
+use crate::live::{Namespace, unix_time};
+use crate::text::note::Note;
+use crate::text::words::{agree, quoted_path};
+
+/// What to do about half-changed bases.
+pub(crate) const SETTLE: &str =
+    "wait for that run, or finish these bases with `meta0 plan run PLAN --settle`";
+
+/// A note about the mark of a run.
+pub(crate) fn mark_note(mark: &RunMark) -> Note {
+    let (plan, machine) = (quoted_path(Path::new(&mark.plan)), &mark.machine);
+    let settle = format!("`meta0 plan run {plan} --settle` on {machine} finishes them");
+    if mark.is_running(unix_time()) {
+        let hint =
+            format!("wait for its end. If it was killed and left half-changed bases, {settle}");
+        Note::with_hint("running", format!("a run is under way: {mark}"), hint)
+    } else {
+        let hint = format!(
+            "some bases may be half changed: {settle}. The next run of any plan ends this note"
+        );
+        Note::with_hint("interrupted", format!("a run was interrupted: {mark}"), hint)
+    }
+}
+
+/// A note about the mark of a run. Without one, a note if some bases have one replica more than most,
+/// as half-changed ones do.
+pub(crate) fn run_note(
+    mark: Option<&RunMark>,
+    mapping: &PrefixMapping,
+    replicas: u16,
+) -> Option<Note> {
+    mark.map(mark_note).or_else(|| {
+        let with = |size| mapping.iter().filter(|(_, row)| row.len() == size).count();
+        let (usual, surplus) = (with(replicas.into()), with(usize::from(replicas) + 1));
+        let have = agree(surplus, "base has", "bases have");
+        let text =
+            format!("{have} one replica more, as when a run is under way or was interrupted");
+        let hint = format!("if so, {SETTLE}");
+        (1..usual).contains(&surplus).then(|| Note::with_hint("half_changed", text, hint))
+    })
+}
+
+/// A note for each proxy that doesn't answer.
+pub(crate) fn proxy_notes(namespace: &Namespace) -> Vec<Note> {
+    let hint =
+        "restart this proxy. If it is gone for good, take it out of --proxy or the rules file";
+    let text = |proxy, reason| format!("the proxy {proxy} fails: {reason}");
+    let silent = namespace.silent.iter();
+    silent.map(|it| Note::with_hint("proxy", text(&it.proxy, &it.reason), hint)).collect()
+}
+
+/// A note before a run that flushes proxies, if only `sds.conf` has named them.
+pub(crate) fn conf_note(namespace: &Namespace) -> Option<Note> {
+    let text =
+        "a run flushes only the proxies that sds.conf names: clients of others can get errors";
+    namespace
+        .is_from_conf
+        .then(|| Note::with_hint("proxies", text, "name every proxy with --proxy"))
+}
+
+/// A note for each proxy that has missed the last flush of a run.
+pub(crate) fn unflushed_notes(namespace: &Namespace, report: &RunReport) -> Vec<Note> {
+    let note = |&proxy: &usize| {
+        let text =
+            format!("{} was not flushed, so its clients can get errors", namespace.proxies[proxy]);
+        Note::with_hint("unflushed", text, "restart this proxy, or repeat the command")
+    };
+    report.unflushed.iter().map(note).collect()
+}

@@ -1,0 +1,436 @@
+//! Writes files and standard output, and checks that no output replaces an input.
+//!
+//! Files are written completely or not at all. [`Staged::add`] writes to a temporary file beside
+//! the output, and [`Staged::commit`] renames it at the end of a run. Pipes and devices can't be
+//! replaced, so they are written at once.
+
+use std::ffi::OsString;
+use std::fmt;
+use std::fs::{self, File, Metadata, OpenOptions};
+use std::io::{self, BufWriter, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use meta0::Base;
+use same_file::Handle;
+use tempfile::{Builder, NamedTempFile};
+
+use crate::failure::{Failure, Kind};
+use crate::input::Input;
+use crate::system::signals::{interrupt, watch_interrupts};
+use crate::system::terminal;
+use crate::text::words::escaped;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Output {
+    Stdout,
+    File(PathBuf),
+}
+
+impl Output {
+    /// Whether its reader gets the content at once, so that it can't be taken back.
+    pub(crate) fn is_stream(&self) -> bool {
+        match self {
+            Self::Stdout => true,
+            Self::File(path) => fs::metadata(path).is_ok_and(|old| !old.is_file()),
+        }
+    }
+}
+
+impl From<OsString> for Output {
+    fn from(path: OsString) -> Self {
+        if path == "-" || path == "/dev/stdout" { Self::Stdout } else { Self::File(path.into()) }
+    }
+}
+
+impl fmt::Display for Output {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Stdout => f.write_str("standard output"),
+            Self::File(path) => escaped(&path.to_string_lossy()).fmt(f),
+        }
+    }
+}
+
+/// A temporary file and the path that it gets. `None` if the output is already written.
+type Temporary = Option<(NamedTempFile, PathBuf)>;
+
+/// The output files of a command, by their kind, such as `plan`.
+#[derive(Debug, Default)]
+#[must_use = "only `commit` writes the files"]
+pub(crate) struct Staged<'a> {
+    files: Vec<(&'static str, &'a Output, Temporary)>,
+    /// The bases that lose their last replica. A mapping file can't express this.
+    pub(crate) emptied: Vec<Base>,
+    /// Lines about the files, for the report.
+    pub(crate) notes: Vec<String>,
+    /// The command to run next, as a line of the text.
+    pub(crate) next: Option<String>,
+}
+
+impl<'a> Staged<'a> {
+    /// Writes an output to a temporary file, if the user named one.
+    pub(crate) fn add(
+        &mut self,
+        kind: &'static str,
+        output: Option<&'a Output>,
+        content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), Failure> {
+        let Some(output) = output else { return Ok(()) };
+        // A page is written in thousands of small pieces, so it needs a buffer.
+        let content = |out: &mut dyn Write| {
+            let mut out = BufWriter::new(out);
+            content(&mut out)?;
+            out.flush()
+        };
+        let temporary = match output {
+            Output::Stdout => {
+                terminal::end_progress();
+                ignore_closed_pipe(to_stdout(content)).map(|()| None)
+            }
+            Output::File(path) => stage_file(path, content),
+        };
+        self.files.push((kind, output, temporary.map_err(|error| cant_write(output, &error))?));
+        Ok(())
+    }
+
+    /// The kind of each file, and the output that the user named.
+    pub(crate) fn files(&self) -> impl Iterator<Item = (&'static str, &'a Output)> {
+        self.files.iter().map(|&(kind, output, _)| (kind, output))
+    }
+
+    /// Whether a file goes to standard output. The report then goes to standard error.
+    pub(crate) fn use_stdout(&self) -> bool {
+        self.files().any(|(_, output)| *output == Output::Stdout)
+    }
+
+    /// A line for each file, such as `plan written to plan.json`, and the notes. `nothing` is the
+    /// text if there is no file.
+    pub(crate) fn describe(&self, nothing: &str) -> String {
+        let nothing = self.files.is_empty().then(|| nothing.to_owned());
+        let lines = self.files().map(|(kind, output)| format!("{kind} written to {output}"));
+        let notes = self.next.iter().chain(&self.notes).cloned();
+        let lines = nothing.into_iter().chain(lines).chain(notes);
+        lines.collect::<Vec<_>>().join("\n")
+    }
+
+    /// Renames all temporary files to their paths, unless the program was interrupted before.
+    pub(crate) fn commit(self) -> Result<(), Failure> {
+        fail_if_interrupted()?;
+        for (file, path) in self.files.into_iter().filter_map(|(_, _, temporary)| temporary) {
+            file.persist(&path).map_err(|error| cant_write(path.display(), &error.error))?;
+            sync_name(&path);
+        }
+        Ok(())
+    }
+}
+
+/// Writes to standard output. On a terminal, it adds a missing newline at the end.
+fn to_stdout(content: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+    IS_STDOUT_USED.store(true, Ordering::Relaxed);
+    let mut stdout = io::stdout().lock();
+    if !stdout.is_terminal() {
+        return content(&mut stdout);
+    }
+    let mut text = Vec::new();
+    content(&mut text)?;
+    if text.last().is_some_and(|&last| last != b'\n') {
+        text.push(b'\n');
+    }
+    stdout.write_all(&text)
+}
+
+pub(crate) fn cant_write(what: impl fmt::Display, error: &io::Error) -> Failure {
+    Failure::because(format_args!("can't write {what}"), error).of_kind(Kind::Output)
+}
+
+fn stage_file(
+    path: &Path,
+    content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<Temporary> {
+    // Replaces the file that a link points to, not the link.
+    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let old = fs::metadata(&path).ok();
+    if old.as_ref().is_some_and(|old| !old.is_file()) {
+        let mut file = OpenOptions::new().write(true).open(&path)?;
+        return ignore_closed_pipe(content(&mut file)).map(|()| None);
+    }
+    let folder = folder_of(&path);
+    let mut file = temporary_in(folder, 0o666)?.tempfile_in(folder)?;
+    if let Some(old) = old {
+        copy_access(&old, file.as_file())?;
+    }
+    content(&mut file as &mut NamedTempFile<File>)?;
+    // Otherwise a crash of the machine can leave an empty file in place of the old one.
+    sync(file.as_file())?;
+    Ok(Some((file, path)))
+}
+
+/// Waits until a file is on its disk, if its file system supports this.
+pub(crate) fn sync(file: &File) -> io::Result<()> {
+    use io::ErrorKind::{InvalidInput, PermissionDenied, ReadOnlyFilesystem, Unsupported};
+    file.sync_all().or_else(|error| match error.kind() {
+        InvalidInput | PermissionDenied | ReadOnlyFilesystem | Unsupported => Ok(()),
+        _ => Err(error),
+    })
+}
+
+/// Waits until the name of a file is on its disk. Errors are ignored, since not every folder can be
+/// opened or synced.
+pub(crate) fn sync_name(path: &Path) {
+    _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
+}
+
+/// Gives a file the owner, the group and the mode of the one that it replaces.
+fn copy_access(old: &Metadata, new: &File) -> io::Result<()> {
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::{MetadataExt, fchown};
+        // Only root may give a file away. Other users can still keep a group of theirs.
+        let group = Some(old.gid());
+        _ = fchown(new, Some(old.uid()), group).or_else(|_| fchown(new, None, group));
+    }
+    // This comes last, since a change of the owner clears some bits of the mode.
+    new.set_permissions(old.permissions())
+}
+
+/// Prepares a temporary file or folder in `folder`. The umask applies to `mode`, as for any new
+/// file.
+fn temporary_in(folder: &Path, mode: u32) -> io::Result<Builder<'static, 'static>> {
+    if !folder.is_dir() {
+        let message = format!("there is no folder {}", folder.display());
+        return Err(io::Error::new(io::ErrorKind::NotFound, message));
+    }
+    let mut builder = Builder::new();
+    builder.prefix(".meta0-");
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(mode));
+    #[cfg(not(unix))]
+    let _ = mode;
+    watch_interrupts();
+    Ok(builder)
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."))
+}
+
+/// Writes to standard output, even with `--quiet`.
+pub(crate) fn print_with(
+    content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> Result<(), Failure> {
+    Staged::default().add("", Some(&Output::Stdout), content)
+}
+
+static IS_STDOUT_USED: AtomicBool = AtomicBool::new(false);
+
+/// Whether a report or a file has gone to standard output.
+pub(crate) fn is_stdout_used() -> bool {
+    IS_STDOUT_USED.load(Ordering::Relaxed)
+}
+
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Suppresses all reports, for `--quiet`.
+pub(crate) fn be_quiet() {
+    IS_QUIET.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn is_quiet() -> bool {
+    IS_QUIET.load(Ordering::Relaxed)
+}
+
+/// Prints a text, even with `--quiet`.
+pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
+    terminal::end_progress();
+    let (name, mut out): (_, Box<dyn Write>) = if to_stderr {
+        ("standard error", Box::new(anstream::stderr().lock()))
+    } else {
+        IS_STDOUT_USED.store(true, Ordering::Relaxed);
+        ("standard output", Box::new(anstream::stdout().lock()))
+    };
+    let result = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    match ignore_closed_pipe(result) {
+        // The status has to tell what the command did, even if its reader is gone.
+        Err(error) if !is_closed_terminal(&error, to_stderr) => Err(cant_write(name, &error)),
+        _ => Ok(()),
+    }
+}
+
+/// Whether a write failed because the terminal of the stream was closed.
+#[cfg(unix)]
+fn is_closed_terminal(error: &io::Error, is_stderr: bool) -> bool {
+    use std::os::unix::fs::FileTypeExt;
+
+    const EIO: i32 = 5;
+    // `is_terminal` is false for a closed terminal. A faulty disk gives the same error for a file.
+    let stream = if is_stderr { Handle::stderr() } else { Handle::stdout() };
+    let metadata = stream.and_then(|stream| stream.as_file().metadata());
+    error.raw_os_error() == Some(EIO) && metadata.is_ok_and(|it| it.file_type().is_char_device())
+}
+
+#[cfg(not(unix))]
+const fn is_closed_terminal(_: &io::Error, _: bool) -> bool {
+    false
+}
+
+/// The input that came from a namespace, in words. Every report ends with it.
+pub(crate) static SOURCE: OnceLock<String> = OnceLock::new();
+
+/// Ignores the error of a pipe whose reader has ended, as in `meta0 … | head`.
+fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        result => result,
+    }
+}
+
+/// Fails if there was an interrupt.
+fn fail_if_interrupted() -> Result<(), Failure> {
+    let failure = |signal| Failure::interrupted(signal, "interrupted: no file was written");
+    interrupt().map(failure).map_or(Ok(()), Err)
+}
+
+/// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty.
+/// They are written to a temporary folder first, and get their place at the end.
+pub(crate) fn write_folder(
+    option: &str,
+    dir: &Path,
+    files: &[(String, String)],
+) -> Result<(), Failure> {
+    let cant_write = |error| cant_write(dir.display(), &error);
+    reject_used(option, dir)?;
+    // An existing folder is filled and not replaced. So it keeps its owner and its mode, and it can
+    // be the working directory, a link or a mount point.
+    let exists = dir.is_dir();
+    let parent = if exists { dir } else { folder_of(dir) };
+    let temporary = temporary_in(parent, 0o777).and_then(|builder| builder.tempdir_in(parent));
+    let temporary = temporary.map_err(cant_write)?;
+    for (name, text) in files {
+        fs::write(temporary.path().join(name), text).map_err(cant_write)?;
+    }
+    fail_if_interrupted()?;
+    if exists {
+        return move_files(files, temporary.path(), dir).map_err(cant_write);
+    }
+    fs::rename(temporary.path(), dir).map_err(cant_write)?;
+    let _ = temporary.keep();
+    Ok(())
+}
+
+/// Moves files to another folder. After an error, this folder has none of them.
+fn move_files(files: &[(String, String)], from: &Path, to: &Path) -> io::Result<()> {
+    for (moved, (name, _)) in files.iter().enumerate() {
+        if let Err(error) = fs::rename(from.join(name), to.join(name)) {
+            for (name, _) in &files[..moved] {
+                _ = fs::remove_file(to.join(name));
+            }
+            return Err(error);
+        }
+    }
+    Ok(())
+}
+
+/// Fails if `dir` is a file, or a folder that is not empty.
+fn reject_used(option: &str, dir: &Path) -> Result<(), Failure> {
+    let is_empty = fs::read_dir(dir).map(|mut entries| entries.next().is_none());
+    let problem = match is_empty {
+        Ok(false) => "is not empty",
+        Err(_) if dir.exists() => "is not a readable folder",
+        Ok(true) | Err(_) => return Ok(()),
+    };
+    Err(Failure::new(format!("{} {problem}", dir.display()))
+        .hint(format!("give {option} a new or empty folder")))
+}
+
+/// The name of an argument, and its value if it is given.
+pub(crate) type Named<'a, T> = (&'a str, Option<&'a T>);
+
+pub(crate) fn reject_shared_stdin(inputs: &[Named<'_, Input>]) -> Result<(), Failure> {
+    let mut stdin = inputs.iter().filter(|(_, input)| *input == Some(&Input::Stdin));
+    match (stdin.next(), stdin.next()) {
+        (Some((first, _)), Some((second, _))) => {
+            Err(Failure::new(format!("{first} and {second} can't both be standard input"))
+                .hint("give a file for one of them"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Fails if an output would replace an input or another output.
+pub(crate) fn reject_overwrites(
+    inputs: &[Named<'_, Input>],
+    outputs: &[Named<'_, Output>],
+) -> Result<(), Failure> {
+    let inputs: Vec<_> = inputs
+        .iter()
+        .filter_map(|&(name, input)| Some((name, Target::from_input(input?)?)))
+        .filter(|(_, target)| matches!(target, Target::File(_)))
+        .collect();
+    let mut earlier: Vec<(&str, Target)> = Vec::new();
+    for &(name, output) in outputs {
+        let Some(output) = output else { continue };
+        let Some(target) = Target::from_output(output) else { continue };
+        if let Some((input, _)) = inputs.iter().find(|(_, input)| *input == target) {
+            return Err(Failure::new(format!("{name} {output} is the same file as {input}"))
+                .hint(format!("give {name} another file")));
+        }
+        if let Some((other, _)) = earlier.iter().find(|(_, other)| *other == target) {
+            return Err(Failure::new(format!("{other} and {name} are the same file"))
+                .hint("give another file to one of them"));
+        }
+        earlier.push((name, target));
+    }
+    Ok(())
+}
+
+/// What a path refers to. Two paths of one file have equal targets, since links are followed.
+#[derive(Debug, PartialEq, Eq)]
+enum Target {
+    /// A regular file.
+    File(Handle),
+    /// A pipe, a device, or a file that doesn't exist yet, with its absolute path.
+    Path(PathBuf),
+    /// Standard output, if it isn't redirected to a regular file.
+    Stdout,
+}
+
+impl Target {
+    fn from_input(input: &Input) -> Option<Self> {
+        match input {
+            Input::Stdin => Self::from_stream(Handle::stdin()),
+            Input::File(path) => Self::from_path(path),
+            Input::Text { .. } => None,
+        }
+    }
+
+    fn from_output(output: &Output) -> Option<Self> {
+        match output {
+            Output::Stdout => Self::from_stream(Handle::stdout()).or(Some(Self::Stdout)),
+            Output::File(path) => Self::from_path(path),
+        }
+    }
+
+    /// The regular file that a stream is redirected to, if it is.
+    fn from_stream(stream: io::Result<Handle>) -> Option<Self> {
+        let stream = stream.ok()?;
+        let is_file = stream.as_file().metadata().is_ok_and(|metadata| metadata.is_file());
+        is_file.then_some(Self::File(stream))
+    }
+
+    /// `None` if the folder doesn't exist. Writing the file reports this error later.
+    fn from_path(path: &Path) -> Option<Self> {
+        // A pipe must not be opened here: if it is closed again, its writer fails.
+        if path.is_file()
+            && let Ok(file) = Handle::from_path(path)
+        {
+            return Some(Self::File(file));
+        }
+        let full = fs::canonicalize(path).ok().or_else(|| {
+            let folder = fs::canonicalize(folder_of(path)).ok()?;
+            Some(folder.join(path.file_name()?))
+        });
+        full.map(Self::Path)
+    }
+}

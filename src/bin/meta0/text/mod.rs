@@ -1,0 +1,4 @@
+//! The parts of all messages: numbers and names in sentences, and notes.
+
+pub(crate) mod note;
+pub(crate) mod words;
