@@ -12,7 +12,6 @@ use crate::util::{Listed, Shown, WordError, read_word};
 ///
 /// Prints, and reads and writes with serde, as its name in reports, such as `missing` or
 /// `too_close`. [`CheckReport::count`](crate::CheckReport::count) counts breaches by kind.
-/// [`Breach`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -139,8 +138,6 @@ pub struct Breach {
 }
 
 /// A rule that a base breaks, with the numbers that show why.
-///
-/// [`Breach`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 #[non_exhaustive]
@@ -188,7 +185,7 @@ pub enum BrokenRule {
     Crowded(OverCap),
 }
 
-/// A domain with more replicas of a base than its cap. [`Breach`] has an example.
+/// A domain with more replicas of a base than its cap.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct OverCap {

@@ -21,8 +21,6 @@ use crate::util::{Shown, padded, serialize_object};
 /// mapping names, `location` is null, `score` is 0, and `up` is false. A
 /// [drained](crate::Topology::drained) service has the `score` that it had before, and
 /// `"drained": true`.
-///
-/// [`CheckReport`](crate::CheckReport) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ServiceLoad {
     #[serde(rename = "addr")]
@@ -176,7 +174,7 @@ impl fmt::Display for ServiceLoad {
 ///
 /// Serializes as an object with `name`, `load`, `unavailable`, `floor` and `ceil`. Without a band,
 /// `floor` and `ceil` are null. The level is the key of the list that has the object in a
-/// [`CheckReport`](crate::CheckReport), which has an example.
+/// [`CheckReport`](crate::CheckReport).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct DomainLoad {
     #[serde(skip)]

@@ -56,7 +56,7 @@ pub use spread::Spread;
 /// The options of a check: the rules, the tolerance, and the number of examples.
 ///
 /// With serde, they are an object with the keys `rules`, `tolerance` and `examples`. An absent key
-/// has its default, and an unknown key is an error. [`CheckReport`] has an example.
+/// has its default, and an unknown key is an error.
 #[must_use]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -133,7 +133,7 @@ impl PrefixMapping {
     ///
     /// Takes `O(bases * replicas)` for bases that keep the rules, and `O(replicas * log(replicas))`
     /// for each other base. Besides the report, it allocates at most 200 bytes for each service and
-    /// name, and 4 KiB. [`CheckReport`] has an example.
+    /// name, and 4 KiB.
     #[doc(alias = "check_replicas")]
     #[must_use]
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {

@@ -219,8 +219,7 @@ impl CheckReport {
 
     /// The report in a few numbers, without services, domains and examples.
     ///
-    /// As JSON, it takes a few hundred bytes, whatever the size of the cluster. [`CheckReport`]
-    /// has an example.
+    /// As JSON, it takes a few hundred bytes, whatever the size of the cluster.
     #[must_use]
     pub fn summary(&self) -> CheckSummary {
         CheckSummary {
@@ -337,8 +336,6 @@ impl fmt::Display for CheckReport {
 ///
 /// [`CheckReport::summary`] makes it. With serde, it is an object with its fields. Those that the
 /// report also has are equal to them.
-///
-/// [`CheckReport`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CheckSummary {

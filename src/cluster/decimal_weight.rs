@@ -136,7 +136,7 @@ impl<'de> Deserialize<'de> for DecimalWeight {
     }
 }
 
-/// Text that is no [`DecimalWeight`], which has an example.
+/// Text that is no [`DecimalWeight`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{} is not a weight: expected a number above 0, like 4 or 3.64", Shown(.text))]
 pub struct DecimalWeightError {

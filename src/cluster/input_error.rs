@@ -7,8 +7,6 @@ use crate::util::Shown;
 
 /// A value of a rules file or a scenario file that is invalid, or doesn't fit the cluster. Prints
 /// with its key, and without its hint.
-///
-/// [`Naming`](crate::Naming) has an example.
 #[derive(Debug, Clone, Default, PartialEq, Eq, thiserror::Error)]
 #[error("{}{}{}", Shown(.key), if .key.is_empty() { "" } else { ": " }, Shown(.reason))]
 #[non_exhaustive]

@@ -8,8 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// A level of a location, from coarse to fine.
 ///
-/// Reads and prints as a word, with serde too: `site`, `rack`, `host` or `volume`. [`MinDist`] has
-/// an example.
+/// Reads and prints as a word, with serde too: `site`, `rack`, `host` or `volume`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
@@ -177,7 +176,7 @@ pub struct Location {
 }
 
 impl Location {
-    /// Creates a location from its tokens, coarsest first. [`Location`] has an example.
+    /// Creates a location from its tokens, coarsest first.
     ///
     /// # Errors
     ///
@@ -209,7 +208,7 @@ impl Location {
 
     /// Makes a location from an address: its host part is the host, and its port is the volume.
     ///
-    /// Dots become dashes, since a dot separates two levels. [`Location`] has an example.
+    /// Dots become dashes, since a dot separates two levels.
     #[must_use]
     pub fn of_host(address: &str) -> Self {
         let (host, port) = address.rsplit_once(':').unwrap_or((address, "0"));

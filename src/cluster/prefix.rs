@@ -18,7 +18,7 @@ pub const PREFIXES: usize = 1 << 16;
 /// The first four hex digits of a container ID.
 ///
 /// Prints as four upper-case hex digits. Lower case can be read too. With serde, a prefix is this
-/// string. [`Base`] has an example.
+/// string.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Prefix(u16);
 
@@ -80,7 +80,7 @@ impl Digits {
     pub const MAX: Self = Self(4);
 
     /// Creates a number of digits; `None` if it is above 4. `Digits::try_from` returns an error
-    /// with the reason instead. [`Digits`] has an example.
+    /// with the reason instead.
     #[must_use]
     pub const fn new(digits: u8) -> Option<Self> {
         if digits <= 4 { Some(Self(digits)) } else { None }
@@ -115,7 +115,7 @@ impl Digits {
         }
     }
 
-    /// All bases, in ascending order. [`Digits`] has an example.
+    /// All bases, in ascending order.
     #[must_use]
     pub fn bases(self) -> impl DoubleEndedIterator<Item = Base> + ExactSizeIterator + Clone {
         #[expect(clippy::cast_possible_truncation, reason = "below 65,536")]
@@ -195,7 +195,7 @@ impl Base {
     }
 
     /// Reads a base from its short name, with as many hex digits as `digits`, or from its file
-    /// name, which is the short name padded with `0` to four digits. [`Base`] has an example.
+    /// name, which is the short name padded with `0` to four digits.
     ///
     /// # Errors
     ///
@@ -262,14 +262,13 @@ impl fmt::Display for Base {
 }
 
 /// The number of bases with this many digits, `16^digits`. The same as [`Digits::count`].
-/// [`prefix_siblings`] has an example.
 #[must_use]
 pub const fn count_prefixes(digits: Digits) -> usize {
     digits.count()
 }
 
 /// The first prefix of every base, in ascending order: the short names padded with `0` to four
-/// digits. [`prefix_siblings`] has an example.
+/// digits.
 pub fn generate_prefixes(
     digits: Digits,
 ) -> impl DoubleEndedIterator<Item = Prefix> + ExactSizeIterator + Clone {
@@ -277,7 +276,6 @@ pub fn generate_prefixes(
 }
 
 /// All bases, in ascending order. Each prints as its short name. The same as [`Digits::bases`].
-/// [`prefix_siblings`] has an example.
 #[must_use]
 pub fn generate_short_prefixes(
     digits: Digits,
@@ -285,7 +283,7 @@ pub fn generate_short_prefixes(
     digits.bases()
 }
 
-/// The base of a prefix. The same as [`Base::of`]. [`prefix_siblings`] has an example.
+/// The base of a prefix. The same as [`Base::of`].
 #[must_use]
 pub const fn prefix_to_base(prefix: Prefix, digits: Digits) -> Base {
     Base::of(prefix, digits)

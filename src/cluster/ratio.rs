@@ -68,7 +68,7 @@ impl Ratio {
     }
 
     /// The nearest floating-point number, for display and statistics. Different fractions can have
-    /// the same one, so compare the fractions themselves. [`Ratio`] has an example.
+    /// the same one, so compare the fractions themselves.
     #[must_use]
     #[expect(clippy::cast_precision_loss, reason = "the result is rounded")]
     pub fn to_f64(self) -> f64 {

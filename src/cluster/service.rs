@@ -222,7 +222,6 @@ impl Service {
     /// weights, as far as the rules allow ([`Shares`](crate::Shares)). Only proportions count: 7
     /// for all services is the same as 1 for all. The domains of the level get equal loads,
     /// whatever the weights of their services.
-    /// [`Topology::with_weight_named`](crate::Topology::with_weight_named) has an example.
     #[must_use]
     pub const fn with_weight(mut self, weight: NonZeroU16) -> Self {
         self.weight = weight;
@@ -323,7 +322,6 @@ impl Service {
     ///
     /// Only an available service is put-locked: `false` if it is unavailable, whatever
     /// [`Service::with_put_locked`] has set. A put-locked service still has its fair share.
-    /// [`Topology::with`](crate::Topology::with) has an example.
     #[must_use]
     pub const fn is_put_locked(&self) -> bool {
         self.put_locked && self.is_available()

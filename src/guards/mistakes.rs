@@ -16,7 +16,6 @@ const SHOWN: usize = 4;
 /// A property of valid input that is probably not meant.
 ///
 /// Prints as a sentence. Serializes as an object with `kind` and the fields of the variant.
-/// [`PrefixMapping::mistakes`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 #[non_exhaustive]

@@ -72,7 +72,7 @@ pub struct Safety {
 /// A level at which a cluster survives fewer losses after a plan: fewer domains can fail, or the
 /// loss of certain ones stops bases.
 ///
-/// Prints as a sentence. [`Safety`] has an example.
+/// Prints as a sentence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ToleranceDrop {
@@ -94,7 +94,7 @@ pub struct ToleranceDrop {
 
 /// A level at which bases have all their replicas in one domain after a plan, and none had before.
 ///
-/// Prints as a sentence. [`Safety`] has an example.
+/// Prints as a sentence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Confined {
@@ -113,7 +113,7 @@ impl Plan {
     ///
     /// `mapping` and `topology` are those before the plan. Of the options, the rules, the tolerance
     /// and the drained services count. Services that are down count as up, since people rebalance
-    /// when something is down. Takes a few passes over the table. [`Safety`] has an example.
+    /// when something is down. Takes a few passes over the table.
     ///
     /// # Errors
     ///

@@ -112,7 +112,6 @@ impl PrefixMapping {
     ///
     /// If any domain can fail without this harm, the rules get a cap for the level. If only certain
     /// ones can, the topology gets a cap for each of these. Services that are down count as up.
-    /// [`Safety`](crate::Safety) has an example.
     ///
     /// # Errors
     ///

@@ -59,7 +59,6 @@ impl PrefixMapping {
     }
 
     /// Like [`PrefixMapping::assign_services`], but rejects a base that has services.
-    /// [`PrefixMapping::assign_services`] has an example.
     ///
     /// # Errors
     ///
@@ -78,8 +77,7 @@ impl PrefixMapping {
 
     /// Adds a service to a base, which keeps its other services.
     ///
-    /// Takes as long as [`PrefixMapping::assign_services`]. [`PrefixMapping::assign_services`] has
-    /// an example.
+    /// Takes as long as [`PrefixMapping::assign_services`].
     ///
     /// # Errors
     ///

@@ -66,7 +66,7 @@ impl PrefixMapping {
     ///
     /// This is an `Extend` that can fail. It takes `O(b + r + n log n)` for all bases, replicas and
     /// names of the result, even if few bases change. For a few bases,
-    /// [`PrefixMapping::assign_services`] is faster. [`PrefixMapping::from_rows`] has an example.
+    /// [`PrefixMapping::assign_services`] is faster.
     ///
     /// # Errors
     ///

@@ -129,8 +129,7 @@ pub struct PrefixMapping {
 }
 
 impl PrefixMapping {
-    /// Creates a mapping in which all bases are missing. It allocates nothing. [`PrefixMapping`]
-    /// has an example.
+    /// Creates a mapping in which all bases are missing. It allocates nothing.
     pub const fn new(digits: Digits) -> Self {
         Self {
             digits,
@@ -186,7 +185,7 @@ impl PrefixMapping {
 
     /// All names in the mapping, ascending.
     ///
-    /// After changes, this can include names that no base has. [`PrefixMapping`] has an example.
+    /// After changes, this can include names that no base has.
     pub fn names(&self) -> impl DoubleEndedIterator<Item = &str> + ExactSizeIterator + Clone {
         self.names.iter().map(AsRef::as_ref)
     }
@@ -196,7 +195,7 @@ impl PrefixMapping {
     /// There are none if the base is missing, or if its number of digits is not that of the
     /// mapping.
     ///
-    /// Takes `O(log r)` for `r` replicas. [`PrefixMapping`] has an example.
+    /// Takes `O(log r)` for `r` replicas.
     #[must_use]
     #[inline]
     pub fn services_of(&self, base: Base) -> ServicesOf<'_> {
@@ -208,7 +207,7 @@ impl PrefixMapping {
     ///
     /// `name` is the name of the service in the mapping. The mapping has no index by service, so
     /// visiting all bases takes `O(b + r)` for `b` bases and `r` replicas. For many services, use
-    /// [`PrefixMapping::iter`], which visits each base once. [`PrefixMapping`] has an example.
+    /// [`PrefixMapping::iter`], which visits each base once.
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let wanted = self.name_of(name);
@@ -218,8 +217,7 @@ impl PrefixMapping {
 
     /// The number of bases that each service holds, ascending by name.
     ///
-    /// Takes `O(b + r + n)` for `b` bases, `r` replicas and `n` names. [`PrefixMapping`] has an
-    /// example.
+    /// Takes `O(b + r + n)` for `b` bases, `r` replicas and `n` names.
     #[doc(alias = "count_pfx_by_svc")]
     pub fn count_bases_by_service(
         &self,
@@ -230,8 +228,7 @@ impl PrefixMapping {
 
     /// The bases without any service, ascending.
     ///
-    /// Visiting all of them takes `O(b)` for `b` bases in the mapping. [`PrefixMapping`] has an
-    /// example.
+    /// Visiting all of them takes `O(b)` for `b` bases in the mapping.
     pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let first_cell = |base: &Base| self.table.get(base.index() * self.width);
         self.digits.bases().filter(move |base| first_cell(base).is_none_or(|cell| cell.is_none()))
@@ -338,7 +335,6 @@ impl PrefixMapping {
     /// All bases, ascending, each with its services, ascending by name.
     ///
     /// A missing base has no services. Each step takes `O(log r)` for a base with `r` replicas.
-    /// [`PrefixMapping`] has an example.
     #[must_use]
     pub fn iter(&self) -> Rows<'_> {
         Rows { mapping: self, bases: 0..self.num_bases() }
@@ -389,7 +385,6 @@ impl<'a> IntoIterator for &'a PrefixMapping {
 }
 
 /// Iterator over the bases of a mapping and their services, made by [`PrefixMapping::iter`].
-/// [`PrefixMapping`] has an example.
 #[derive(Debug, Clone)]
 pub struct Rows<'a> {
     mapping: &'a PrefixMapping,
@@ -429,7 +424,7 @@ impl ExactSizeIterator for Rows<'_> {}
 impl FusedIterator for Rows<'_> {}
 
 /// Iterator over the services of a base, ascending by name. It is made by
-/// [`PrefixMapping::services_of`]. [`PrefixMapping`] has an example.
+/// [`PrefixMapping::services_of`].
 #[derive(Clone)]
 pub struct ServicesOf<'a> {
     names: &'a [Box<str>],

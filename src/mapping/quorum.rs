@@ -62,7 +62,6 @@ impl PrefixMapping {
     /// The bases without a quorum, ascending: they have replicas, but too few of them are up.
     ///
     /// A base with `n` services needs `n / 2 + 1` that are up. This includes dead bases.
-    /// [`PrefixMapping::dead_bases`] has an example.
     ///
     /// Takes as long as [`PrefixMapping::dead_bases`].
     #[must_use]
@@ -76,8 +75,7 @@ impl PrefixMapping {
     /// itself, it may lack the latest writes: if the others can return soon, hold the base. For
     /// bases with no replica up, see [`PrefixMapping::dead_bases`].
     ///
-    /// Takes as long as [`PrefixMapping::dead_bases`]. [`PrefixMapping::dead_bases`] has an
-    /// example.
+    /// Takes as long as [`PrefixMapping::dead_bases`].
     #[must_use]
     pub fn bases_to_revive(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, can_restore_quorum)
@@ -90,8 +88,7 @@ impl PrefixMapping {
     /// services is back. Until then, [hold](crate::RebalanceOptions::hold_bases) it: otherwise a plan
     /// has changes for it that [can't be carried out](crate::Plan::bases_without_steps).
     ///
-    /// Takes as long as [`PrefixMapping::dead_bases`]. [`PrefixMapping::dead_bases`] has an
-    /// example.
+    /// Takes as long as [`PrefixMapping::dead_bases`].
     #[must_use]
     pub fn stuck_bases(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| up > 0 && up < replicas / 2)

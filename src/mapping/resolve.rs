@@ -24,7 +24,6 @@ impl PrefixMapping {
     /// ID, it has the service twice afterwards. The check counts it as a duplicate.
     ///
     /// Takes `O(b + r + n log n)` for `b` bases, `r` replicas and `n` names.
-    /// [`PrefixMapping::replaced_names`] has an example.
     pub fn resolve(&self, topology: &Topology) -> Self {
         self.resolved(topology).into_owned()
     }

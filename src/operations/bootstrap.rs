@@ -74,8 +74,7 @@ const STRIDE: usize = 4;
 /// Options of [`PrefixMapping::bootstrap`]: the rules and the seed.
 ///
 /// With serde, the options are an object with a key for each setter: `rules` and `seed`. Absent
-/// keys have their defaults, and unknown keys are an error. [`PrefixMapping::bootstrap`] has an
-/// example.
+/// keys have their defaults, and unknown keys are an error.
 #[must_use]
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]

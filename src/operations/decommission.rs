@@ -222,8 +222,6 @@ fn nowhere_to_go(task: &Task<'_>, survey: &Survey<'_>) -> DecommissionError {
 }
 
 /// Bases with freed replicas that no service can take, all for the same reason.
-///
-/// [`DecommissionError`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stuck {

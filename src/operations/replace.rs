@@ -34,7 +34,7 @@ use crate::planner::{RebalanceError, Role, Selection, Survey, Task, count_moves}
 use crate::proof::{DecommissionOptions, Goal, RebalanceOptions};
 use crate::util::plural;
 
-/// Options of [`PrefixMapping::replace_pairs`], which has an example.
+/// Options of [`PrefixMapping::replace_pairs`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReplaceOptions {
     rebalance: RebalanceOptions,

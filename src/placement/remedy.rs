@@ -74,7 +74,7 @@ pub enum Remedy {
 
 /// New volumes, hosts, racks or sites in a domain.
 ///
-/// Prints as `2 more hosts in paris.rack1`. [`Remedy`] has an example.
+/// Prints as `2 more hosts in paris.rack1`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Addition {
@@ -157,8 +157,6 @@ impl Topology {
     /// Each remedy is enough by itself, and the smallest of its kind. Looser rules come first, then
     /// more services. The list is empty if a base can have all its replicas. Maximum loads don't
     /// count here: [`Unsatisfiable::max_load`](crate::Unsatisfiable::max_load) is their remedy.
-    ///
-    /// [`Remedy`] has an example.
     ///
     /// This takes `O(replicas * services)`.
     #[must_use]

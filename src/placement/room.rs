@@ -144,7 +144,7 @@ pub struct Unsatisfiable {
 
 /// A domain that limits the replicas of a base with its cap.
 ///
-/// Prints as `2 in site paris`. [`Unsatisfiable`] has an example.
+/// Prints as `2 in site paris`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct FullDomain {

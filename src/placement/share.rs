@@ -22,7 +22,7 @@ pub(super) const NO_CAP: u16 = u16::MAX;
 /// [maximum load](crate::Service::with_max_load). If a topology can satisfy the rules, there is
 /// always a valid mapping with the loads of all services and domains in their bands.
 ///
-/// Prints as `floor..ceil`, or as one number if both are the same. [`Shares`] has an example.
+/// Prints as `floor..ceil`, or as one number if both are the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Band {
     /// The lowest load in the band.

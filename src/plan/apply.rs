@@ -58,7 +58,7 @@ impl PrefixMapping {
     }
 
     /// Returns the mapping after the first `waves` waves of a plan. If there are fewer, all are
-    /// applied. [`PrefixMapping::apply`] has an example, and takes as long.
+    /// applied. Takes as long as [`PrefixMapping::apply`].
     ///
     /// # Errors
     ///
@@ -108,8 +108,7 @@ impl Plan {
 
     /// Returns the plan that undoes this one, the last wave first.
     ///
-    /// [`PrefixMapping::apply`] has an example. To undo a partly completed plan, use
-    /// [`Plan::undo_from`].
+    /// To undo a partly completed plan, use [`Plan::undo_from`].
     ///
     /// The inverse has no [goal](Plan::goal) and no proof. Takes `O(changes + names)`. Besides the
     /// new plan, allocates at most 8 bytes per change, 64 per service, and 4 KiB.
@@ -136,8 +135,7 @@ impl Plan {
 
     /// Returns the plan without the changes of some bases. `mapping` is the one before the plan.
     ///
-    /// The result has no goal and no proof, unless no base is left out. [`Plan::rest_on`] has an
-    /// example.
+    /// The result has no goal and no proof, unless no base is left out.
     ///
     /// # Errors
     ///

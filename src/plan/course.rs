@@ -213,7 +213,6 @@ impl Plan {
     /// ascending.
     ///
     /// Make a new plan for these bases when their services are up again, or without these services.
-    /// [`Plan::steps`] has an example.
     ///
     /// # Errors
     ///
@@ -313,7 +312,7 @@ impl Plan {
 
 /// The reason why a base of a plan has no steps. Prints as a sentence without its subject, the
 /// base. Serializes as `no_election`, `last_replica`, or an object like
-/// `{"down": {"service": "a"}}`. [`Plan::steps`] has an example.
+/// `{"down": {"service": "a"}}`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

@@ -59,8 +59,6 @@ pub(crate) use settings::Settings;
 /// | How is it carried out? | [`Run`](crate::Run), [`partial`](Plan::partial), [`rollback`](Plan::rollback), [`steps`](Plan::steps), [`cross_site_copies`](Plan::cross_site_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_service`](Plan::max_per_service), [`max_per_wave`](Plan::max_per_wave) |
 /// | How is it stored? | [`to_json`](Plan::to_json), [`from_json`](Plan::from_json), [`read_json`](Plan::read_json), [`write_json`](Plan::write_json) |
 /// | How much is done, and how does it continue? | [`progress`](Plan::progress), [`rest_on`](Plan::rest_on), [`undo_on`](Plan::undo_on), [`rest_from`](Plan::rest_from), [`undo_from`](Plan::undo_from), [`split_at`](Plan::split_at) |
-///
-/// [`PrefixMapping::apply`] has an example.
 #[derive(Debug, Clone, Eq)]
 #[must_use = "a plan changes nothing until it is applied or carried out"]
 pub struct Plan {
@@ -176,7 +174,7 @@ impl Plan {
     }
 
     /// Returns the plan with the name of its namespace, which its file then has. Plans that are
-    /// made from this one don't have the name. [`Run`](crate::Run) has an example.
+    /// made from this one don't have the name.
     pub fn with_namespace(mut self, namespace: &str) -> Self {
         self.namespace = Some(namespace.into()).filter(|_| !namespace.is_empty());
         self
@@ -210,7 +208,6 @@ impl Plan {
 
     /// The service IDs that the mapping named when the plan was made, each with the address that
     /// the plan uses instead; ascending. The plan also applies to a mapping with these IDs.
-    /// [`PrefixMapping::replaced_names`] has an example.
     #[must_use]
     pub fn replaced_names(&self) -> impl ExactSizeIterator<Item = (&str, &str)> + Clone {
         self.aliases.iter().map(|(name, address)| (&**name, &**address))
@@ -382,8 +379,7 @@ impl Plan {
     /// The numbers from which anyone can recompute the lower bound.
     ///
     /// `None` for plans that don't look for the fewest moves: a diff, an inverse, a part of a plan,
-    /// and a decommission with a strategy other than the optimal one. [`Plan::verify`] has an
-    /// example.
+    /// and a decommission with a strategy other than the optimal one.
     #[must_use]
     pub fn certificate(&self) -> Option<&Certificate> {
         self.proof.as_ref().map(|proof| &proof.certificate)

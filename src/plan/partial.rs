@@ -16,8 +16,7 @@ use crate::util::{PlanName, distinct_sorted};
 /// A JSON object for meta0 to merge, and the bases that no object can express.
 ///
 /// meta0 keeps the services of a base that gets an empty list. So an object can't remove the last
-/// replica of a base. [`unsaid`](Partial::unsaid) lists these bases. [`Plan::partial`] has an
-/// example.
+/// replica of a base. [`unsaid`](Partial::unsaid) lists these bases.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Partial {
     json: Option<String>,
@@ -65,7 +64,7 @@ impl Partial {
     }
 }
 
-/// The objects that write one wave to meta0 and undo it. [`Plan::partial`] has an example.
+/// The objects that write one wave to meta0 and undo it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct WavePartial {
@@ -111,7 +110,7 @@ impl Plan {
     }
 
     /// Returns the object that undoes [`Plan::partial`]: the same bases with their services before
-    /// the plan. [`Plan::partial`] has an example.
+    /// the plan.
     ///
     /// # Errors
     ///
@@ -123,7 +122,7 @@ impl Plan {
     /// Returns the objects that write each wave to meta0 and undo it, in the order of the waves.
     ///
     /// For all waves together, takes as long as one [`PrefixMapping::apply`], and writes the base
-    /// of each change twice. [`Plan::partial`] has an example.
+    /// of each change twice.
     ///
     /// # Errors
     ///
@@ -141,7 +140,6 @@ impl Plan {
     /// Returns the object of [`Plan::partial`], without the bases that no object can express.
     ///
     /// Besides the text, allocates at most 4 bytes per replica, 100 per service, and 4 KiB.
-    /// [`Plan::partial`] has an example.
     ///
     /// # Errors
     ///
@@ -151,7 +149,6 @@ impl Plan {
     }
 
     /// Returns the object of [`Plan::rollback`], without the bases that no object can express.
-    /// [`Plan::partial`] has an example.
     ///
     /// # Errors
     ///
@@ -165,7 +162,6 @@ impl Plan {
     ///
     /// `None` if there is nothing to write, or no such wave. For several waves, use
     /// [`Plan::wave_partials`], which takes less time than two calls of this method.
-    /// [`Plan::partial`] has an example.
     ///
     /// # Errors
     ///
@@ -181,7 +177,7 @@ impl Plan {
     }
 
     /// Returns the object that undoes [`Plan::wave_json`]: the bases of the wave with their
-    /// services before it. All earlier waves are done. [`Plan::partial`] has an example.
+    /// services before it. All earlier waves are done.
     ///
     /// # Errors
     ///

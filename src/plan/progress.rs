@@ -10,7 +10,7 @@ use crate::plan::position::{Position, Stage};
 use crate::plan::{ApplyError, Plan};
 use crate::util::{first_few, grouped, plural};
 
-/// How much of a plan is done. [`Plan::progress`] returns it, and has an example.
+/// How much of a plan is done. [`Plan::progress`] returns it.
 ///
 /// Prints as one line: `10 of 40 changes done: 2 of 5 waves, and 1 of 9 changes of the next wave`.
 /// Serializes as an object of its numbers. Foreign bases are named by their first prefix.

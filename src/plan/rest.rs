@@ -41,8 +41,7 @@ impl Plan {
     /// wave. So a part that has only some of its waves has no steps for it.
     ///
     /// The first part has no goal and no proof. The second part keeps those of the whole plan, as
-    /// in [`Plan::rest_from`]. Takes as long as [`PrefixMapping::apply_waves`]. [`Plan::rest_from`]
-    /// has an example.
+    /// in [`Plan::rest_from`]. Takes as long as [`PrefixMapping::apply_waves`].
     ///
     /// # Errors
     ///
@@ -109,7 +108,7 @@ impl Plan {
     }
 
     /// Returns the plan that undoes the completed changes, the last wave first. `now` is the
-    /// current mapping. [`Plan::rest_from`] has an example.
+    /// current mapping.
     ///
     /// Bases that [started empty](Plan::starting_empty) stay as they are: an undo would copy
     /// them over their old copies, which have the data.
@@ -133,8 +132,7 @@ impl Plan {
     /// the plan, ascending. Everything that the plan doesn't change stays as it is too.
     ///
     /// If somebody else has changed the mapping, the rest has no goal and no proof, and may break a
-    /// rule that the whole plan keeps. So check the mapping that it leads to. [`Plan::rest_on`] has
-    /// an example.
+    /// rule that the whole plan keeps. So check the mapping that it leads to.
     ///
     /// # Errors
     ///
@@ -150,8 +148,8 @@ impl Plan {
     }
 
     /// Like [`Plan::undo_from`], but also works if somebody else has changed the mapping.
-    /// [`Plan::rest_around`] describes the result, and has an example. Bases that started empty are
-    /// among those that are left out.
+    /// [`Plan::rest_around`] describes the result. Bases that started empty are among those that
+    /// are left out.
     ///
     /// # Errors
     ///
@@ -225,7 +223,7 @@ impl Plan {
     }
 
     /// Like [`Plan::undo_around`], but leaves out bases that the current services don't allow to
-    /// change. [`Plan::rest_on`] describes these bases, and has an example.
+    /// change. [`Plan::rest_on`] describes these bases.
     ///
     /// # Errors
     ///

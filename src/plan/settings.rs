@@ -44,7 +44,7 @@ impl Plan {
     /// Returns the topology on which to check the mapping after the plan.
     ///
     /// The drained services of the plan are unavailable there, and all services have the weights of
-    /// the plan ([`Plan::weigh`]). [`Plan::weigh`] has an example.
+    /// the plan ([`Plan::weigh`]).
     #[must_use]
     pub fn target(&self, topology: &Topology) -> Topology {
         let drained = self.drained().filter_map(|name| topology.find(name));

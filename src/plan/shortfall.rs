@@ -15,7 +15,7 @@ const SHOWN: usize = 3;
 /// The problems that a plan leaves because of its restrictions.
 ///
 /// Prints as one line, with the reasons. Serializes as an object with the keys `report`, `held`,
-/// `held_bases`, `moves` and `budget`. [`Shortfall::budget`] has an example.
+/// `held_bases`, `moves` and `budget`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Shortfall {
     pub(crate) report: CheckReport,

@@ -19,7 +19,6 @@ use crate::util::{PlanName, Shown, padded};
 ///
 /// Prints as `0050: a -> b`, and serializes as `{"base": "0050", "from": "a", "to": "b"}`. The base
 /// is its first 4-digit prefix. An absent service is `-` in text, and null in JSON.
-/// [`PrefixMapping::diff`](crate::PrefixMapping::diff) has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct Change<'a> {
     /// The base.
@@ -57,8 +56,8 @@ impl fmt::Display for Change<'_> {
 /// - has fewer replicas up than before, up to the wanted number, or
 /// - lacks a quorum that it had.
 ///
-/// [`Plan::waves`] returns the waves, and has an example. [`Plan::max_per_service`] and
-/// [`Plan::max_per_wave`] make them smaller.
+/// [`Plan::waves`] returns the waves. [`Plan::max_per_service`] and [`Plan::max_per_wave`] make
+/// them smaller.
 #[derive(Debug, Clone, Copy)]
 pub struct Wave<'a> {
     plan: &'a Plan,
@@ -137,8 +136,7 @@ impl Plan {
     ///
     /// Takes `O(changes * log(changes))`, unless `most` is much smaller than the number of changes
     /// of one service. Then there are many full waves to skip, 64 at a time. Besides the plan,
-    /// allocates at most 64 bytes per change, 100 per service, and 4 KiB. [`Plan::waves`] has an
-    /// example.
+    /// allocates at most 64 bytes per change, 100 per service, and 4 KiB.
     pub fn max_per_service(self, most: usize) -> Self {
         self.in_waves(most, Senders::leaving, &[])
     }
@@ -201,8 +199,7 @@ impl Plan {
     /// first.
     ///
     /// Limits per service still hold. Set them first, since [`Plan::max_per_service`] and
-    /// [`Plan::max_per_live_service`] make all waves again. Takes `O(waves)`. [`Plan::waves`] has
-    /// an example.
+    /// [`Plan::max_per_live_service`] make all waves again. Takes `O(waves)`.
     pub fn max_per_wave(mut self, most: usize) -> Self {
         let mut start = 0;
         let mut ends = Vec::with_capacity(self.ends.len());

@@ -13,7 +13,7 @@ use crate::placement::Band;
 use crate::proof::Role;
 use crate::util::{Id, Place};
 
-/// A service that can take a freed replica. [`Freed`] has an example.
+/// A service that can take a freed replica.
 #[derive(Debug, Clone, Copy)]
 pub struct Candidate<'a> {
     service: &'a Service,

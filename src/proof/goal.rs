@@ -302,7 +302,7 @@ impl RebalanceOptions {
 /// How a decommission chooses the new service of each freed replica, among those that the rules
 /// allow.
 ///
-/// Only the default strategy comes with a proof. [`DecommissionOptions`] has an example.
+/// Only the default strategy comes with a proof.
 ///
 /// For your own strategy, pass a closure to
 /// [`PrefixMapping::decommission_with`](crate::PrefixMapping::decommission_with).

@@ -21,8 +21,8 @@ const MESSAGE: usize = 300;
 /// The start of the message of an error that isn't in the format of OpenIO.
 const FOREIGN: &str = "not an answer of OpenIO";
 
-/// The answer to a [`Request`](crate::Request), which has an example. Prints as the reason of a
-/// failure. [`Answer::into_result`] makes a failure an error.
+/// The answer to a [`Request`](crate::Request). Prints as the reason of a failure.
+/// [`Answer::into_result`] makes a failure an error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Answer {
@@ -136,7 +136,7 @@ pub enum Answer {
     },
 }
 
-/// The size of one cache of a proxy. [`AdminRequest`](crate::AdminRequest) has an example.
+/// The size of one cache of a proxy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct CacheStatus {
@@ -148,7 +148,7 @@ pub struct CacheStatus {
     pub ttl: u64,
 }
 
-/// The answer of one service to a forwarded request. [`Request`](crate::Request) has an example.
+/// The answer of one service to a forwarded request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PeerAnswer {

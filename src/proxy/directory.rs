@@ -123,7 +123,7 @@ pub enum DirectoryRequest {
     },
 }
 
-/// A service that is linked to a reference. [`DirectoryRequest`] has an example.
+/// A service that is linked to a reference.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkedService {
     /// The number of the link. The replicas of one database share it.

@@ -45,8 +45,7 @@ pub(crate) enum DatabaseId {
     Container(ContainerId),
 }
 
-/// A request of a [`Maintenance`](crate::meta2::Maintenance), which has an example. Nothing else
-/// makes such requests.
+/// A request of a [`Maintenance`](crate::meta2::Maintenance). Nothing else makes such requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Meta2Request {
     pub(super) route: Route,

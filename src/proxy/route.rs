@@ -114,7 +114,6 @@ pub(crate) fn percent_encode(text: &str) -> String {
 }
 
 /// An entry of the directory, such as a container.
-/// [`DirectoryRequest`](crate::DirectoryRequest) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Reference {
@@ -146,7 +145,7 @@ impl Reference {
 
 /// A replicated database of meta0, meta1 or meta2, and the services to ask about it.
 ///
-/// A [`Base`] converts to its meta1 database. [`AdminRequest`](crate::AdminRequest) has an example.
+/// A [`Base`] converts to its meta1 database.
 #[doc(alias = "loc_params")]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Database {

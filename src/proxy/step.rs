@@ -12,7 +12,6 @@ use crate::cluster::Base;
 use crate::util::{WordError, read_word};
 
 /// The kind of a step. Prints, and reads and writes with serde, as words, such as `set peers`.
-/// [`Plan::steps`](crate::Plan::steps) has an example.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
@@ -120,8 +119,7 @@ impl FromStr for StepKind {
     }
 }
 
-/// The reaction to an unexpected answer to a step. [`Plan::steps`](crate::Plan::steps) has an
-/// example.
+/// The reaction to an unexpected answer to a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Otherwise {
@@ -138,8 +136,6 @@ pub enum Otherwise {
 ///
 /// Prints as method, route, query and body. Serializes as in a plan file: `docs/formats.md`
 /// describes the keys.
-///
-/// [`Plan::steps`](crate::Plan::steps) has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
     pub(crate) wave: usize,

@@ -7,7 +7,7 @@ use super::directory::LinkedService;
 use crate::cluster::ServiceList;
 use crate::mapping::PrefixMapping;
 
-/// The failure of a request. [`Answer::into_result`] has an example.
+/// The failure of a request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct AnswerError(Box<Answer>);

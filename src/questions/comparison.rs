@@ -33,7 +33,6 @@ use crate::util::serialize_object;
 ///
 /// Prints as one line with the costs and the benefits of the new rules. Serializes as an object
 /// with the keys `now`, a report, and `from`, `to` and `anew`, each an [`Outlook`] or null.
-/// [`PrefixMapping::compare_rules`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Comparison {
     #[serde(skip)]
@@ -47,7 +46,7 @@ pub struct Comparison {
 /// A cluster under some rules: the plan that leads there, and a check of the mapping after it.
 ///
 /// Prints as the plan and the rules. Serializes as an object with the keys `rules`, `moves`,
-/// `removals`, `lower_bound` and `report`. [`PrefixMapping::compare_rules`] has an example.
+/// `removals`, `lower_bound` and `report`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outlook {
     rules: Rules,
@@ -101,8 +100,8 @@ impl PrefixMapping {
         self.compare_rules_and_weights(topology, from, topology, to)
     }
 
-    /// Like [`PrefixMapping::compare_rules`], which has an example, but each set of rules has its
-    /// own topology: the same services with other [weights](crate::Service::with_weight).
+    /// Like [`PrefixMapping::compare_rules`], but each set of rules has its own topology: the same
+    /// services with other [weights](crate::Service::with_weight).
     ///
     /// The current mapping is checked with the old rules and the old weights.
     ///

@@ -32,7 +32,7 @@ const BAR: usize = 40;
 ///
 /// Prints as a table with a bar for the misplaced replicas. Serializes as an object with the keys
 /// `to_revive`, `moves_to_revive` and `points`. Each point has `moves`, `to_mend`, `misplaced`,
-/// `price` and `certificate`. [`PrefixMapping::rebalance_curve`] has an example.
+/// `price` and `certificate`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Curve {
     to_revive: usize,
@@ -54,8 +54,6 @@ fn ascending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<CurvePoin
 }
 
 /// The problems that are left after a number of moves.
-///
-/// [`PrefixMapping::rebalance_curve`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CurvePoint {
     moves: usize,

@@ -38,7 +38,7 @@ use crate::questions::comparison::Outlook;
 /// A change with which every base survives a loss.
 ///
 /// Prints as an [`Outlook`] with the new services. Serializes as an outlook with the key
-/// `additions`. [`PrefixMapping::ways_to_outlive`] has an example.
+/// `additions`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Way {
     additions: Vec<Addition>,

@@ -9,7 +9,7 @@ use crate::cluster::Topology;
 /// after 60 s, and a link then takes a few more. No option changes this time.
 pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
 
-/// The options of a [`Run`](crate::Run), which has an example.
+/// The options of a [`Run`](crate::Run).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct RunOptions {

@@ -162,9 +162,9 @@ impl Rules {
     /// rounded up. A base is *crowded* if it has more replicas in a domain than this. A bootstrap
     /// crowds no base, so this rule never makes the others unsatisfiable.
     ///
-    /// Without this rule, a plan crowds bases only if this saves moves. With it, a rebalance repairs
-    /// all crowded bases, and a check reports them as [`BreachKind::Crowded`](crate::BreachKind).
-    /// [`Spread`](crate::Spread) has an example.
+    /// Without this rule, a plan crowds bases only if this saves moves. With it, a rebalance
+    /// repairs all crowded bases, and a check reports them as
+    /// [`BreachKind::Crowded`](crate::BreachKind).
     #[must_use]
     pub const fn spread(mut self, spread: bool) -> Self {
         self.spread = spread;

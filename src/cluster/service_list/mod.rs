@@ -18,7 +18,7 @@ use super::location::{Location, LocationError};
 use super::service::Service;
 use crate::util::{Shown, byte_offset};
 
-/// What to do with a service that has no location. [`read_services`] has an example.
+/// What to do with a service that has no location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub enum MissingLocation {
@@ -120,7 +120,6 @@ impl<'de, F: FnMut(&Value)> Visitor<'de> for Entries<F> {
 /// scores.
 ///
 /// [`Topology::new`](crate::Topology::new) takes a list as it is.
-/// [`read_services`](super::read_services) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ServiceList {
     services: Vec<Service>,

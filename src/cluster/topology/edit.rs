@@ -41,15 +41,12 @@ impl Topology {
     /// The same topology with some services down.
     ///
     /// They get no replicas, and nothing can be copied from them.
-    ///
-    /// [`Topology::drained`] has an example.
     #[must_use]
     pub fn with_down(&self, services: &[ServiceIndex]) -> Self {
         self.with_each(services, |service| service.with_up(false))
     }
 
     /// Like [`Topology::drained`], for services given by address, ID or location.
-    /// [`Topology::drained`] has an example.
     ///
     /// # Errors
     ///
@@ -63,8 +60,6 @@ impl Topology {
 
     /// Like [`Topology::with_down`], for services given by address, ID or location.
     ///
-    /// [`Topology::drained`] has an example.
-    ///
     /// # Errors
     ///
     /// [`TopologyError::NotFound`] with all names that stand for no service.
@@ -76,8 +71,6 @@ impl Topology {
     }
 
     /// Like [`Topology::without`], for services given by address, ID or location.
-    ///
-    /// [`Topology::drained`] has an example.
     ///
     /// # Errors
     ///
@@ -159,7 +152,7 @@ impl Topology {
     ///
     /// To keep services in the list, [drain](Topology::drained) them instead.
     ///
-    /// Takes `O(services * log(services))`. [`Topology::drained`] has an example.
+    /// Takes `O(services * log(services))`.
     #[must_use]
     pub fn without(&self, services: &[ServiceIndex]) -> Self {
         let mut is_gone = vec![false; self.services.len()];
@@ -175,8 +168,6 @@ impl Topology {
 
     /// The same topology with another score for one service, given by address or ID.
     ///
-    /// [`Topology::with`] has an example.
-    ///
     /// # Errors
     ///
     /// [`TopologyError::UnknownService`] if no service has this name.
@@ -185,8 +176,6 @@ impl Topology {
     }
 
     /// The same topology with one service up or down, given by address or ID.
-    ///
-    /// [`Topology::with`] has an example.
     ///
     /// # Errors
     ///
@@ -198,8 +187,6 @@ impl Topology {
     /// The same topology with one service put-locked or not, given by address or ID.
     ///
     /// A [put-locked](Service::is_put_locked) service keeps its replicas and gets no new ones.
-    ///
-    /// [`Topology::with`] has an example.
     ///
     /// # Errors
     ///
@@ -273,8 +260,7 @@ impl Topology {
     /// The same topology with another [weight](crate::Service::with_weight) for one service, given
     /// by address or ID.
     ///
-    /// [`Topology::with_weight_named`] has an example. Takes `O(services)`, since the domains are
-    /// shared.
+    /// Takes `O(services)`, since the domains are shared.
     ///
     /// # Errors
     ///

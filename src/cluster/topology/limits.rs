@@ -63,8 +63,7 @@ impl Topology {
         Err(TopologyError::NotFound { names: unknown.into_keys().map(Into::into).collect() })
     }
 
-    /// The caps of [`Topology::with_at_most`], which has an example. They ascend by level, then by
-    /// location.
+    /// The caps of [`Topology::with_at_most`]. They ascend by level, then by location.
     pub fn at_most(&self) -> impl Iterator<Item = (&str, NonZeroU16)> + Clone {
         Level::ALL.into_iter().flat_map(move |level| {
             let domains = self.domains(level).iter().zip(&self.caps.by_domain[level.index()]);

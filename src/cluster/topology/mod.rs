@@ -108,7 +108,7 @@ impl Serialize for Topology {
 impl Topology {
     /// Creates a topology from services in any order. There can be none.
     ///
-    /// [`Topology`] has an example. Takes `O(services * log(services))`.
+    /// Takes `O(services * log(services))`.
     ///
     /// # Errors
     ///
@@ -303,8 +303,6 @@ impl Topology {
     ///
     /// [`Plan::drained`]: crate::Plan::drained
     /// [`Plan::held`]: crate::Plan::held
-    ///
-    /// [`Topology`] has an example.
     #[must_use]
     pub fn select(&self, name: &str) -> Vec<ServiceIndex> {
         self.find(name).map_or_else(|| self.in_location(name), |service| vec![service])
@@ -312,7 +310,7 @@ impl Topology {
 
     /// The services that some names stand for, ascending by address, each once.
     ///
-    /// [`Topology::select`] describes the names. [`Topology`] has an example.
+    /// [`Topology::select`] describes the names.
     ///
     /// # Errors
     ///
@@ -336,8 +334,6 @@ impl Topology {
     }
 
     /// The [put-locked](Service::is_put_locked) services, ascending by address.
-    ///
-    /// [`Topology::with`] has an example.
     pub fn put_locked(&self) -> impl Iterator<Item = ServiceIndex> + '_ {
         let services = self.services.iter().enumerate();
         let locked = services.filter(|(_, service)| service.is_put_locked());
@@ -385,7 +381,7 @@ fn check_names(services: &[Service]) -> Result<(), TopologyError> {
 /// A site, a rack, a host or a volume: all services with the same location down to a level.
 ///
 /// Prints as the tokens that its services share, without the missing ones, or as `-` if all are
-/// missing. [`Topology`](crate::Topology) has an example.
+/// missing.
 #[doc(alias = "failure domain")]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Domain {

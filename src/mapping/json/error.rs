@@ -155,7 +155,7 @@ impl JsonError {
     /// The position of the error, in bytes from the start of the text.
     ///
     /// `None` if there is no single position: the input fails, prefixes disagree, or an array is
-    /// too long. [`PrefixMapping::from_json`](crate::PrefixMapping::from_json) has an example.
+    /// too long.
     #[must_use]
     pub const fn offset(&self) -> Option<usize> {
         match self {

@@ -144,8 +144,6 @@ impl PrefixMapping {
     /// Like [`PrefixMapping::read_json`], and names every service that a topology knows by its
     /// address.
     ///
-    /// [`PrefixMapping::from_json_resolved`] has an example.
-    ///
     /// # Errors
     ///
     /// The errors of `read_json`.
@@ -189,7 +187,6 @@ impl PrefixMapping {
     ///
     /// meta0 merges such a partial object into its table. Bases that are missing or have another
     /// number of digits are left out, and repeated bases are written once.
-    /// [`PrefixMapping::to_json`] has an example.
     #[must_use]
     pub fn to_json_of(&self, bases: impl IntoIterator<Item = Base>) -> String {
         self.text(self.valid_bases(bases).into_iter())
@@ -199,7 +196,6 @@ impl PrefixMapping {
     ///
     /// This allocates one piece, which grows to the length of the entries of one base if these are
     /// longer. It also allocates at most 100 bytes and twice the name for each name of the mapping.
-    /// [`PrefixMapping::read_json`] has an example.
     ///
     /// # Errors
     ///
@@ -209,8 +205,6 @@ impl PrefixMapping {
     }
 
     /// Writes the text of [`PrefixMapping::to_json_of`], in pieces of about 64 KiB.
-    ///
-    /// `to_json` has an example.
     ///
     /// # Errors
     ///

@@ -44,7 +44,7 @@ impl RulesFile {
     }
 
     /// Removes names from `drained`, `held`, `weight`, `at_most` and `max_load`. They have to be
-    /// spelled as in the file. [`RulesFile::gone`] has an example.
+    /// spelled as in the file.
     pub fn remove_names(&mut self, names: &[String]) {
         self.drained.retain(|name| !names.contains(name));
         self.held.retain(|name| !names.contains(name));

@@ -313,7 +313,7 @@ impl RulesFile {
 /// How many domains of a level can fail while every base keeps its quorum, as a [`RulesFile`] says
 /// it.
 ///
-/// Reads and prints as a number or `auto`. [`RulesFile`] has an example.
+/// Reads and prints as a number or `auto`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Degradation {
     /// The maximum that the number of replicas allows.
@@ -400,7 +400,7 @@ pub enum RulesFileError {
     Limit(#[source] TopologyError),
 }
 
-/// All that a rebalance needs. [`RulesFile::apply`] has an example.
+/// All that a rebalance needs.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Setup {
@@ -419,7 +419,7 @@ pub struct Setup {
 
 impl Setup {
     /// Rebalances the mapping. The plan has the name of the namespace, so a [`Run`](crate::Run)
-    /// refuses it for any other. [`RulesFile::apply`] has an example.
+    /// refuses it for any other.
     ///
     /// # Errors
     ///

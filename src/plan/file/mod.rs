@@ -81,7 +81,7 @@ impl Plan {
         to_text(self)
     }
 
-    /// Writes the text of [`Plan::to_json`], which has an example, in pieces of 64 KiB.
+    /// Writes the text of [`Plan::to_json`] in pieces of 64 KiB.
     ///
     /// # Errors
     ///
@@ -91,7 +91,7 @@ impl Plan {
     }
 
     /// Writes the text of [`Plan::to_json`] with steps, such as those of [`Plan::steps`]. Each is
-    /// made when it is written. [`Plan::verify_steps`] has an example.
+    /// made when it is written.
     ///
     /// # Errors
     ///
@@ -124,8 +124,7 @@ impl Plan {
     }
 
     /// The object of [`Plan::to_json`] without certificate, steps and changes, for programs that
-    /// show a plan. `waves` has the number of changes of each wave. [`Plan::to_json`] has an
-    /// example.
+    /// show a plan. `waves` has the number of changes of each wave.
     #[must_use]
     pub fn summary(&self) -> impl Serialize {
         #[derive(Serialize)]
@@ -137,7 +136,7 @@ impl Plan {
         Summary { keys: Keys::new(self), waves: self.waves().map(|wave| wave.len()).collect() }
     }
 
-    /// Reads a plan from the text of [`Plan::to_json`], which has an example.
+    /// Reads a plan from the text of [`Plan::to_json`].
     ///
     /// White space and a byte order mark are accepted. Values that contradict each other are
     /// rejected. [`PrefixMapping::apply`](crate::PrefixMapping::apply) finds out whether the plan
@@ -160,8 +159,6 @@ impl Plan {
     }
 
     /// Like [`Plan::from_json`], but reads a file or a pipe until its end.
-    ///
-    /// [`Plan::to_json`] has an example.
     ///
     /// # Errors
     ///

@@ -21,7 +21,7 @@ use crate::mapping::{Alias, PrefixMapping};
 use crate::proof::{Budget, CertificateError, WrongResult};
 use crate::util::Shown;
 
-/// The verified facts about a plan. [`Plan::verify`] returns them, and has an example.
+/// The verified facts about a plan. [`Plan::verify`] returns them.
 ///
 /// Prints as three lines: the plan, its result, and what is proven. Serializes as an object with
 /// the keys `moves`, `lower_bound`, `report` and `budget`.

@@ -72,8 +72,6 @@ use crate::util::{grouped, plural};
 ///
 /// The other plans are those that make no base worse, and take no load further from its band than it
 /// is before or after this plan. Each minimum is a proven lower bound. It is not always reached.
-///
-/// [`Shortfall::budget`](crate::Shortfall::budget) has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 pub struct Budget {
     moves: usize,

@@ -112,8 +112,6 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of a rebalance.
-    ///
-    /// [`ExplainedBase`] has an example.
     pub fn explain_base(
         &self,
         topology: &Topology,
@@ -167,7 +165,7 @@ impl Serialize for ExplainedBase {
 /// A service of a base.
 ///
 /// Prints as `10.0.0.1:6001 (rack1.host1.disk1), available`. Serializes as an object with `addr`,
-/// `location`, `state` and `held`. [`ExplainedBase`] has an example.
+/// `location`, `state` and `held`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Replica {
     #[serde(rename = "addr")]
@@ -235,8 +233,7 @@ impl fmt::Display for Replica {
 /// A service that a base is not on, with the reason, and the number of moves that it would take.
 ///
 /// Prints as `10.0.0.2:6001: at most 1 in host host1; 1 move, from 10.0.0.1:6001`. Serializes as an
-/// object with `addr`, `location`, `obstacle` and `cost`. [`ExplainedBase`]
-/// has an example.
+/// object with `addr`, `location`, `obstacle` and `cost`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Alternative {
     #[serde(skip)]
@@ -252,7 +249,6 @@ pub struct Alternative {
 ///
 /// Serializes as `{"closed": STATE}`, `"base_held"`, `"replicas_held"`,
 /// `{"full": {"level", "name", "cap"}}`, `"excess"`, `"at_band_end"` or `"unbalances"`.
-/// [`ExplainedBase`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -279,7 +275,6 @@ pub enum Obstacle {
 /// The number of moves that it takes to have a base on a service.
 ///
 /// Serializes as `"never"`, `{"one_move": {"instead_of": ADDRESS}}` or `"two_moves_or_more"`.
-/// [`ExplainedBase`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

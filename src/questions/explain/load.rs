@@ -65,7 +65,6 @@ pub struct ExplainedLoad {
 /// Another service that holds some of the same bases.
 ///
 /// Prints as `10.0.0.2:6001 (12)`. Serializes as an object with `addr` and `bases`.
-/// [`ExplainedLoad`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Partner {
     #[serde(rename = "addr")]
@@ -170,8 +169,6 @@ impl PrefixMapping {
     ///
     /// The errors of a rebalance. It is also [`RebalanceError::UnknownService`] if nothing has the
     /// name, and [`RebalanceError::AmbiguousService`] if the name has two meanings.
-    ///
-    /// [`ExplainedLoad`] has an example.
     pub fn explain_load(
         &self,
         topology: &Topology,

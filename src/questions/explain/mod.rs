@@ -58,8 +58,6 @@ use crate::util::{WordError, read_word};
 ///
 /// Prints as words, such as `put-locked`. With serde, it is written with `_`, such as `put_locked`,
 /// and `Open` is `open`, although it prints as `available`. [`str::parse`] reads both forms.
-///
-/// [`ExplainedBase`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

@@ -26,7 +26,7 @@ use crate::placement::{FullDomain, Room};
 ///
 /// Serializes as an object with `replicas`, `level` (null if they are divided among services),
 /// `among`, `water`, `share` and `full`. It also has `weight` and `weights` if the services differ
-/// in weight, and `"at_max_load": true` if maximum loads limit the part. [`ExplainedLoad`](crate::ExplainedLoad) has an example.
+/// in weight, and `"at_max_load": true` if maximum loads limit the part.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Portion {
     replicas: Ratio,

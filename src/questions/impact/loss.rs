@@ -15,7 +15,7 @@ use crate::proof::RebalanceOptions;
 use crate::questions::comparison::Outlook;
 use crate::util::{padded, plural, serialize_object};
 
-/// The options of [`PrefixMapping::lose`]. [`Loss`] has an example.
+/// The options of [`PrefixMapping::lose`].
 ///
 /// With serde, they are an object with the keys `rules`, `tolerance`, `hold_bases` and `temporary`.
 /// An absent key has its default, and an unknown key is an error.
@@ -64,7 +64,7 @@ impl LossOptions {
 /// A base that a loss takes replicas from.
 ///
 /// Prints as `base 0A00 has 1 of 3 replicas left`. Serializes as an object with `base` (its 4-digit
-/// prefix), `replicas`, `before` and `left`. [`Loss`] has an example.
+/// prefix), `replicas`, `before` and `left`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct WeakenedBase {
     base: Base,
@@ -268,8 +268,6 @@ impl PrefixMapping {
     /// [`RebalanceError`] if the rules can be satisfied and there is still no plan, for example
     /// because they want more replicas than a mapping has room for. Rules that the other services
     /// can't satisfy are not an error: [`Loss::meanwhile`] has the proof.
-    ///
-    /// [`Loss`] has an example.
     #[doc(alias = "simulate")]
     pub fn lose(
         &self,

@@ -49,7 +49,6 @@ use crate::util::{WordError, read_word};
 /// A kind of harm to a base: it loses its quorum, or its last replica that is up.
 ///
 /// Prints, and reads and writes with serde, as the check names it: `without_quorum` or `dead`.
-/// [`WorstLosses`] has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Harm {

@@ -38,8 +38,8 @@ use crate::util::{Lists, Shown, Unit};
 
 /// The rounds in which services can restart while every base keeps its quorum.
 ///
-/// Made by [`PrefixMapping::rolling_restart`], which has an example. Prints a line for each round.
-/// Serializes as an object with `level`, `rounds` (names of domains), `at_least` and `never`.
+/// Made by [`PrefixMapping::rolling_restart`]. Prints a line for each round. Serializes as an
+/// object with `level`, `rounds` (names of domains), `at_least` and `never`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RollingRestart {
     level: Level,

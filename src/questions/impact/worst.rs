@@ -15,9 +15,8 @@ use crate::util::{Listed, Unit, padded};
 
 /// The options of [`PrefixMapping::worst_losses`]: which losses to compare, and which harm counts.
 ///
-/// [`WorstLosses`] has an example. With serde, they are an object with the keys `level`, `count`,
-/// `harm`, `examples` and `max_steps`. An absent key has its default, and an unknown key is an
-/// error.
+/// With serde, they are an object with the keys `level`, `count`, `harm`, `examples` and
+/// `max_steps`. An absent key has its default, and an unknown key is an error.
 #[must_use]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -97,7 +96,6 @@ impl Default for WorstOptions {
 /// Domains that are lost at once, and the number of bases that this hurts.
 ///
 /// Prints as `gra1.r03 and par1.r01: 12`, and serializes as an object with `domains` and `hurt`.
-/// [`WorstLosses`] has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DomainsLost {
     domains: Vec<Arc<str>>,
@@ -256,8 +254,6 @@ impl PrefixMapping {
     /// `O(bases * replicas^2 + domains^2)`. Besides the result, this allocates at most
     /// 16 bytes for each replica and 200 for each service. For three or more domains, it allocates
     /// at most 56 bytes for each replica.
-    ///
-    /// [`WorstLosses`] has an example.
     #[must_use]
     pub fn worst_losses(&self, topology: &Topology, options: &WorstOptions) -> WorstLosses {
         let WorstOptions { level, count, harm, examples, max_steps } = *options;

@@ -138,7 +138,7 @@ impl<'de> Deserialize<'de> for FilePart {
     }
 }
 
-/// A round of a [`ScenarioFile`], which has an example.
+/// A round of a [`ScenarioFile`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, expecting = "a round, which is an object")]
 #[non_exhaustive]
@@ -206,7 +206,7 @@ impl RoundFile {
     }
 }
 
-/// How many moves a rebalance in a [`RoundFile`] can have. [`ScenarioFile`] has an example.
+/// How many moves a rebalance in a [`RoundFile`] can have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged, expecting = "expected true, or an object with a whole number under max_moves")]
 pub enum RoundRebalance {
@@ -232,7 +232,7 @@ fn max_moves<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Err
     whole(deserializer, "max_moves", "")?.ok_or_else(|| D::Error::missing_field("max_moves"))
 }
 
-/// The expected result of a [`RoundFile`]. [`ScenarioFile`] has an example.
+/// The expected result of a [`RoundFile`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, expecting = "an object")]
 #[non_exhaustive]
@@ -254,8 +254,8 @@ pub struct ExpectedOutcome {
     pub clean: Option<bool>,
 }
 
-/// The smallest and the largest value of a number in [`ExpectedOutcome`]. [`ScenarioFile`] has an
-/// example. A file can also have a single number, which is both.
+/// The smallest and the largest value of a number in [`ExpectedOutcome`]. A file can also have a
+/// single number, which is both.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[serde(expecting = "a number, or an object of at_least and at_most")]

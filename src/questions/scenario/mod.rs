@@ -304,7 +304,7 @@ impl Scenario {
     }
 }
 
-/// The events and plans of a round of a [`Scenario`], which has an example.
+/// The events and plans of a round of a [`Scenario`].
 ///
 /// The order of the calls doesn't matter for events: rules change first, then services join,
 /// return, fail and are drained. The plans come last, in the order of their calls. Services are
@@ -429,7 +429,7 @@ fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> impl Iterator<Item = Str
     names.into_iter().map(|name| name.as_ref().to_owned())
 }
 
-/// The outcome of a round of a [`Scenario`], which has an example.
+/// The outcome of a round of a [`Scenario`].
 ///
 /// Serializes as an object with the keys `moves`, `lower_bound` (null if there is none),
 /// `minimal` and `report`.

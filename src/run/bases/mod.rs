@@ -74,7 +74,7 @@ pub struct Run {
     plan: Option<Plan>,
 }
 
-/// What the caller of a [`Run`], which has an example, has to do next.
+/// What the caller of a [`Run`] has to do next.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[must_use]
 #[expect(clippy::large_enum_variant, reason = "the variants are released")]

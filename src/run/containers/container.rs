@@ -33,7 +33,7 @@ pub struct Container {
     pub(super) url: Option<String>,
 }
 
-/// A text that names no [`Container`], which has an example.
+/// A text that names no [`Container`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("expected ACCOUNT/NAME, an ID of 64 hex digits, or ID.SEQ")]
 #[non_exhaustive]

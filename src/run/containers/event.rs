@@ -13,8 +13,7 @@ use crate::util::{Shown, first_few, plural};
 /// The maximum length of a row in meta1, with commas between its services.
 pub(super) const LINK_BYTES: usize = 255;
 
-/// What the caller of a [`Maintenance`](crate::meta2::Maintenance), which has an example, has to do
-/// next.
+/// What the caller of a [`Maintenance`](crate::meta2::Maintenance) has to do next.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[must_use]
 pub enum Event {
@@ -33,7 +32,7 @@ pub enum Event {
     Done(Result<RunReport, RunError>),
 }
 
-/// What a [`Maintenance`](crate::meta2::Maintenance), which has an example, is about to do.
+/// What a [`Maintenance`](crate::meta2::Maintenance) is about to do.
 ///
 /// Prints as the number of containers, and a line for each [warning](Workload::warnings).
 /// Serializes as an object with its fields.
@@ -109,7 +108,6 @@ impl fmt::Display for Workload {
 }
 
 /// The result for one container. Serializes as an object with its fields, and those of its outcome.
-/// [`Maintenance`](crate::meta2::Maintenance) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Handled {
@@ -144,7 +142,6 @@ impl Handled {
 }
 
 /// What has become of a container. Prints as a phrase about it.
-/// [`Maintenance`](crate::meta2::Maintenance) has an example.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "outcome", rename_all = "snake_case")]
 #[non_exhaustive]

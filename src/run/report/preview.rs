@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::cluster::Base;
 use crate::run::mark::RunMark;
 
-/// What a [`Run`](crate::Run), which has an example, is about to do. Bases are ascending.
+/// What a [`Run`](crate::Run) is about to do. Bases are ascending.
 ///
 /// Prints as the number of changes, and a line for each [risk](Preview::has_risks). Serializes as an
 /// object with its fields.
@@ -57,7 +57,7 @@ pub struct Preview {
 
 /// How the files on the services differ from the mapping. Bases are ascending.
 ///
-/// Prints as one line. [`Run::audit`](crate::Run::audit) has an example.
+/// Prints as one line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Audit {

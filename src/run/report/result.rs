@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::hindrance::Hindrance;
 use crate::cluster::Base;
 
-/// How far a [`Run`](crate::Run), which has an example, has come.
+/// How far a [`Run`](crate::Run) has come.
 ///
 /// Prints as one line. Serializes as an object with its fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
@@ -34,7 +34,7 @@ pub struct RunProgress {
     pub wait_seconds: u64,
 }
 
-/// The result of a [`Run`](crate::Run), which has an example.
+/// The result of a [`Run`](crate::Run).
 ///
 /// Prints as the number of changes, and a line for each problem and for old copies. Serializes as
 /// an object with its fields.
@@ -85,7 +85,7 @@ impl RunReport {
     }
 }
 
-/// A base that a [`Run`](crate::Run), which has an example, could not bring to its planned state.
+/// A base that a [`Run`](crate::Run) could not bring to its planned state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct StuckBase {
@@ -101,7 +101,7 @@ pub struct StuckBase {
     pub restart: Vec<String>,
 }
 
-/// Old copies that a [`Run`](crate::Run), which has an example, left on one service for one reason.
+/// Old copies that a [`Run`](crate::Run) left on one service for one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct OldCopies {
@@ -113,7 +113,7 @@ pub struct OldCopies {
     pub bases: Vec<Base>,
 }
 
-/// The reason why an old copy was not removed. [`Run`](crate::Run) has an example.
+/// The reason why an old copy was not removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

@@ -17,8 +17,6 @@ const REASONS: usize = 10;
 impl Preview {
     /// Whether a person should read the preview before the run goes on: bases can lose writes or are
     /// left out, services or meta0 are not in order, or the namespace has the mark of a run.
-    ///
-    /// [`Run`](crate::Run) has an example.
     #[must_use]
     pub fn has_risks(&self) -> bool {
         !self.risks().is_empty()
