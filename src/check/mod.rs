@@ -120,8 +120,6 @@ impl PrefixMapping {
     /// a site is gone, the report has a proof ([`CheckReport::unsatisfiable`]) and no bands. It is
     /// complete otherwise.
     ///
-    /// The mapping can name a service by its address or by its ID.
-    ///
     /// Each rule is checked with its own cap: the minimum distance, the degradation
     /// ([`Rules::degradation_cap`]), and the caps that were set directly ([`Rules::get_at_most`],
     /// [`Topology::at_most`]). With [`Rules::spread`], the even caps take the place of the last.

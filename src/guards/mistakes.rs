@@ -69,28 +69,10 @@ impl PrefixMapping {
     /// Lists what looks like a mistake in the input of a plan. Call this first, and ask a person
     /// unless it is empty: the operations plan for any valid input.
     ///
-    /// Unknown services that the options drain or hold count as meant, and so do dead bases that
-    /// they hold. Takes a few passes over the table.
+    /// Unknown services that the options drain or hold are no mistake, nor are held dead bases.
+    /// Takes a few passes over the table.
     ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
-    ///
-    /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    /// let (topology, rules) = (Topology::new((0..8).map(service))?, Rules::new(3)?);
-    /// let mapping = PrefixMapping::bootstrap(&topology, Digits::try_from(2)?, &BootstrapOptions::new(rules))?;
-    /// let options = RebalanceOptions::new(rules);
-    /// assert_eq!(mapping.mistakes(&topology, &options), []);
-    ///
-    /// let truncated = Topology::new((0..6).map(service))?;
-    /// assert_eq!(
-    ///     mapping.mistakes(&truncated, &options)[0].to_string(),
-    ///     "192 of 768 replicas are on 2 services missing from the list (s6, s7): is it truncated, or for another namespace?"
-    /// );
-    /// assert_eq!(mapping.mistakes(&truncated, &options.drain(["s6", "s7"])), []);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// See also the [guide](crate::guide::guards).
     #[must_use]
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {
         let missing: Vec<_> = self.missing_bases().collect();

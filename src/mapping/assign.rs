@@ -29,26 +29,6 @@ impl PrefixMapping {
     /// [`AssignError`] if the base has another number of digits than the mapping, if a name is
     /// empty or repeated, or if there are too many names or replicas. The mapping is then
     /// unchanged.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::parts::AssignError;
-    /// use meta0::{Base, Digits, PrefixMapping};
-    ///
-    /// let digits = Digits::try_from(2)?;
-    /// let mut mapping = PrefixMapping::new(digits);
-    /// let base = Base::parse("BE", digits)?;
-    /// mapping.assign_services(base, (1..=3).map(|host| format!("10.0.0.{host}:6001")))?;
-    /// mapping.assign_services(base, ["10.0.0.9:6001", "10.0.0.1:6001"])?;
-    /// assert!(mapping.services_of(base).eq(["10.0.0.1:6001", "10.0.0.9:6001"]));
-    ///
-    /// mapping.add_service(base, "10.0.0.5:6001")?;
-    /// assert!(mapping.add_service(base, "10.0.0.5:6001").is_err());
-    /// let refused = mapping.assign_missing(base, ["10.0.0.7:6001"]);
-    /// assert_eq!(refused, Err(AssignError::AlreadySet { base, replicas: 3 }));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn assign_services(
         &mut self,
         base: Base,

@@ -15,41 +15,16 @@ impl PrefixMapping {
     ///
     /// The bases can be in any order. Those that are absent or have no names are missing.
     ///
-    /// There is no `FromIterator`, which can't take the digits, and no `Extend`, which can't fail.
-    /// See [`PrefixMapping::try_extend`].
+    /// Takes `O(b + r + n log n)` for `b` bases, `r` replicas and `n` names. Besides the mapping,
+    /// it allocates at most 4 bytes for each replica, 9 for each base and about 100 for each name.
     ///
-    /// Takes `O(b + r + n log n)` for `b` bases, `r` replicas and `n` names, which is less than
-    /// reading the same mapping as JSON. Besides the mapping, it allocates at most 4 bytes for each
-    /// replica, 9 for each base and about 100 for each name.
+    /// See also the [guide](crate::guide::in_memory).
     ///
     /// # Errors
     ///
     /// [`AssignError`] for the first invalid row: its base has another number of digits or is
     /// repeated, a name is empty or repeated within the row, or there are too many names or
     /// replicas.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use std::collections::BTreeMap;
-    ///
-    /// use meta0::{Base, Digits, PrefixMapping};
-    ///
-    /// let digits = Digits::try_from(1)?;
-    /// let rows = BTreeMap::from([("B", vec!["s2", "s1"]), ("0", vec!["s1", "s3"])]);
-    /// let bases = rows.iter().map(|(base, names)| Ok((Base::parse(base, digits)?, names)));
-    /// let bases: Vec<_> = bases.collect::<Result<_, meta0::parts::PrefixError>>()?;
-    /// let mapping = PrefixMapping::from_rows(digits, bases)?;
-    /// assert!(mapping.names().eq(["s1", "s2", "s3"]));
-    /// assert_eq!(mapping.missing_bases().count(), 14);
-    /// assert_eq!(PrefixMapping::from_rows(digits, &mapping)?, mapping);
-    ///
-    /// let mut changed = mapping.clone();
-    /// changed.try_extend(digits.bases().zip([["s4", "s5"]]))?;
-    /// assert!(changed.managed_bases("s2").eq(mapping.managed_bases("s2")));
-    /// assert_eq!(changed.managed_bases("s3").count(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn from_rows<N>(
         digits: Digits,
         rows: impl IntoIterator<Item = (Base, N)>,
@@ -64,9 +39,8 @@ impl PrefixMapping {
 
     /// Replaces the services of some bases. The other bases keep theirs.
     ///
-    /// This is an `Extend` that can fail. It takes `O(b + r + n log n)` for all bases, replicas and
-    /// names of the result, even if few bases change. For a few bases,
-    /// [`PrefixMapping::assign_services`] is faster.
+    /// Takes `O(b + r + n log n)` for all bases, replicas and names of the result, even if few
+    /// bases change. For a few bases, [`PrefixMapping::assign_services`] is faster.
     ///
     /// # Errors
     ///

@@ -205,9 +205,8 @@ impl PrefixMapping {
 
     /// The bases that a service holds, ascending.
     ///
-    /// `name` is the name of the service in the mapping. The mapping has no index by service, so
-    /// visiting all bases takes `O(b + r)` for `b` bases and `r` replicas. For many services, use
-    /// [`PrefixMapping::iter`], which visits each base once.
+    /// `name` is the name of the service in the mapping. Takes `O(b + r)` for `b` bases and `r`
+    /// replicas. For many services, use [`PrefixMapping::iter`], which visits each base once.
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let wanted = self.name_of(name);
@@ -228,7 +227,7 @@ impl PrefixMapping {
 
     /// The bases without any service, ascending.
     ///
-    /// Visiting all of them takes `O(b)` for `b` bases in the mapping.
+    /// Takes `O(bases)`.
     pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let first_cell = |base: &Base| self.table.get(base.index() * self.width);
         self.digits.bases().filter(move |base| first_cell(base).is_none_or(|cell| cell.is_none()))
@@ -294,8 +293,7 @@ impl PrefixMapping {
     /// split the bases of the namespace. Only the operator can tell: if all bases have the same
     /// services, every number of digits fits.
     ///
-    /// Reading can't detect this mistake: with too many digits, each base is read as 16 or more
-    /// bases with the same services.
+    /// Reading a mapping can't detect this mistake.
     ///
     /// Takes `O(bases * replicas)`, and less if neighbouring bases differ early.
     ///

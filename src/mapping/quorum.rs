@@ -71,9 +71,9 @@ impl PrefixMapping {
 
     /// The bases without a quorum that still have a replica up, ascending.
     ///
-    /// The others can be copied from it, so restore these bases first. If this replica was down
-    /// itself, it may lack the latest writes: if the others can return soon, hold the base. For
-    /// bases with no replica up, see [`PrefixMapping::dead_bases`].
+    /// The other replicas can be copied from this replica, so restore these bases first. If this
+    /// replica was down itself, it may lack the latest writes: if the others can return soon, hold
+    /// the base. For bases with no replica up, see [`PrefixMapping::dead_bases`].
     ///
     /// Takes as long as [`PrefixMapping::dead_bases`].
     #[must_use]

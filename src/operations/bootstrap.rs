@@ -132,29 +132,6 @@ impl PrefixMapping {
     ///
     /// [`BootstrapError`] if the topology can't satisfy the rules, or if a mapping has no room for
     /// this many replicas.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{BootstrapError, BootstrapOptions, Digits, PrefixMapping, Rules, Service, Topology};
-    ///
-    /// let service = |n: u8| Service::new(format!("s{n}"), format!("rack{}.host{n}.d0", n % 3).parse().unwrap());
-    /// let topology = Topology::new((1..=6).map(service))?;
-    /// let options = BootstrapOptions::new(Rules::new(3)?.min_dist("3".parse()?));
-    /// let mapping = PrefixMapping::bootstrap(&topology, Digits::MAX, &options)?;
-    /// assert!(mapping.count_bases_by_service().all(|(_, bases)| bases == 32_768));
-    ///
-    /// // Another seed changes only which services have bases in common.
-    /// let other = PrefixMapping::bootstrap(&topology, Digits::MAX, &options.clone().seed(1))?;
-    /// assert_ne!(mapping, other);
-    /// assert!(mapping.count_bases_by_service().eq(other.count_bases_by_service()));
-    ///
-    /// let rest = topology.without_named(["rack0"])?;
-    /// let refused = PrefixMapping::bootstrap(&rest, Digits::MAX, &options).unwrap_err();
-    /// let BootstrapError::Unsatisfiable(proof) = refused else { return Err(refused.into()) };
-    /// assert_eq!((proof.capacity, proof.wanted), (2, 3));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     #[doc(alias = "placement")]
     pub fn bootstrap(
         topology: &Topology,

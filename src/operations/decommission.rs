@@ -36,9 +36,8 @@ impl PrefixMapping {
     /// With [`Strategy::Optimal`], the total distance of all loads from their bands is minimal, and
     /// [`Plan::certificate`] proves it. The other strategies place one replica after another, in
     /// ascending order of bases, and have no proof. If all freed replicas have a place at the
-    /// start, no choice can leave a later one without a place: the sets of services that a base can
-    /// have are the independent sets of a matroid. Only
-    /// [maximum loads](crate::Service::with_max_load) can, which no strategy exceeds.
+    /// start, no choice can leave a later one without a place. Only [maximum
+    /// loads](crate::Service::with_max_load) can, which no strategy exceeds.
     ///
     /// This takes one pass over the table. The optimal strategy then searches like a
     /// [rebalance](PrefixMapping::rebalance). The others take `O(replicas * log(services))` for
@@ -50,30 +49,6 @@ impl PrefixMapping {
     /// [`DecommissionError`] if no service can take a freed replica. This is found before anything
     /// is planned, and the error has the bases and the reasons. It is also returned if the
     /// remaining services can't satisfy the rules, or if a name is unknown or ambiguous.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{
-    ///     BootstrapOptions, DecommissionOptions, Digits, MinDist, PrefixMapping, Rules, Service,
-    ///     Topology,
-    /// };
-    ///
-    /// let service = |n: u8| Ok(Service::new(format!("10.0.0.{n}:6001"), format!("h{n}.d0").parse()?));
-    /// let services: Result<Vec<_>, meta0::parts::LocationError> = (1..=4).map(service).collect();
-    /// let topology = Topology::new(services?)?;
-    /// let rules = Rules::new(3)?.min_dist(MinDist::HOST);
-    /// let digits = Digits::try_from(2)?;
-    /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
-    ///
-    /// let options = DecommissionOptions::new(rules);
-    /// let plan = mapping.decommission(&topology, ["10.0.0.4:6001"], &options)?;
-    /// assert_eq!(plan.moves(), 192);
-    /// // Without two of the hosts, there is no place for three replicas.
-    /// let refused = mapping.decommission(&topology, ["h3", "h4"], &options).unwrap_err();
-    /// assert!(refused.to_string().starts_with("a base can have at most 2 replicas, not 3"));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     #[doc(alias = "evacuate")]
     pub fn decommission(
         &self,
@@ -108,36 +83,12 @@ impl PrefixMapping {
     /// The [`Strategy`] of the options has no effect. This takes `O(services * replicas)` for each
     /// freed replica, and the time of the closure.
     ///
+    /// See also the [guide](crate::guide::strategy).
+    ///
     /// # Errors
     ///
     /// Those of `decommission`, and [`DecommissionError::Declined`] if `choose` returns `None` or
     /// an index beyond the candidates.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::plans::Freed;
-    /// use meta0::{DecommissionOptions, Rules};
-    /// # use meta0::{Digits, PrefixMapping, Service, Topology};
-    /// # let service = |n: u8| Service::new(format!("s{n}"), format!("h{n}.d0").parse().unwrap());
-    /// # let topology = Topology::new((1..=5).map(service))?;
-    /// # let rules = Rules::new(3)?;
-    /// # let mut mapping = PrefixMapping::new(Digits::try_from(0)?);
-    /// # mapping.assign_services(mapping.digits().base(0).unwrap(), ["s1", "s2", "s3"])?;
-    ///
-    /// // The last service by address, whatever its load.
-    /// let last = |freed: Freed<'_>| freed.candidates().len().checked_sub(1);
-    /// let options = DecommissionOptions::new(rules);
-    /// let plan = mapping.decommission_with(&topology, ["s1"], &options, last)?;
-    /// assert_eq!(plan.changes().next().and_then(|change| change.to), Some("s5"));
-    ///
-    /// let refused = mapping.decommission_with(&topology, ["s1"], &options, |_| None).unwrap_err();
-    /// assert_eq!(
-    ///     refused.to_string(),
-    ///     "the strategy chose none of 2 services for base 0000"
-    /// );
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn decommission_with(
         &self,
         topology: &Topology,

@@ -10,16 +10,15 @@ use crate::proof::{Goal, RebalanceOptions};
 impl PrefixMapping {
     /// Plans the fewest moves to a valid and balanced mapping.
     ///
-    /// The plan repairs every [kind of breach](crate::BreachKind): missing bases, and bases with
-    /// too few, too many, duplicate, unknown, unavailable or too close replicas, or with a domain
-    /// over its cap. Among all possible results it chooses, in this order, the one with:
+    /// The plan repairs every [kind of breach](crate::BreachKind). Among all possible results it
+    /// chooses, in this order, the one with:
     ///
     /// 1. the fewest broken rules;
     /// 2. the loads of services nearest to their bands;
     /// 3. the loads of domains nearest to their bands;
     /// 4. the fewest moves.
     ///
-    /// Each of these is exact. Without restrictions, no rule is broken and all loads are in their
+    /// Each criterion is exact. Without restrictions, no rule is broken and all loads are in their
     /// bands. [`Plan::certificate`] proves that the number of moves is minimal, and
     /// [`Plan::verify`] checks the proof.
     ///
@@ -54,31 +53,6 @@ impl PrefixMapping {
     ///
     /// [`RebalanceError`] if the topology can't satisfy the rules or its maximum loads, if an option
     /// names an unknown service or has an ambiguous name, or if a service is both held and drained.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{
-    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-    /// };
-    ///
-    /// let cluster = |hosts: u8| {
-    ///     let service = |n| Ok(Service::new(format!("10.0.0.{n}:6001"), format!("host{n}.d0").parse()?));
-    ///     let services: Result<Vec<_>, meta0::parts::LocationError> = (1..=hosts).map(service).collect();
-    ///     Topology::new(services.unwrap())
-    /// };
-    /// let rules = Rules::new(3)?.min_dist("2".parse()?);
-    /// let options = BootstrapOptions::new(rules);
-    /// let mapping = PrefixMapping::bootstrap(&cluster(9)?, Digits::MAX, &options)?;
-    ///
-    /// // Three hosts join: they get a quarter of the replicas, and nothing else moves.
-    /// let plan = mapping.rebalance(&cluster(12)?, &RebalanceOptions::new(rules))?;
-    /// assert_eq!(plan.moves(), 3 * 65_536 / 4);
-    /// assert!(plan.is_minimal());
-    /// let after = mapping.apply(&plan)?;
-    /// assert!(after.count_bases_by_service().all(|(_, bases)| bases == 16_384));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn rebalance(
         &self,
         topology: &Topology,

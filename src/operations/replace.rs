@@ -80,30 +80,12 @@ impl PrefixMapping {
     /// This takes as long as two rebalances. [`PrefixMapping::replace_pairs`] takes several pairs,
     /// and can leave the rest of the mapping as it is.
     ///
+    /// See also the [guide](crate::guide::questions).
+    ///
     /// # Errors
     ///
     /// [`ReplaceError`] if the numbers of old and new services differ, if a new service can't get
     /// replicas, if the options limit moves, or if the rebalance fails.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{
-    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-    /// };
-    ///
-    /// let host = |n: u8| Service::new(format!("10.0.0.{n}:6001"), format!("host{n}.d0").parse().unwrap());
-    /// let rules = Rules::new(3)?.min_dist("2".parse()?);
-    /// let old = Topology::new((1..=6).map(host))?;
-    /// let mapping = PrefixMapping::bootstrap(&old, Digits::MAX, &BootstrapOptions::new(rules))?;
-    ///
-    /// let both = old.with(host(7))?;
-    /// let options = RebalanceOptions::new(rules);
-    /// let plan = mapping.replace(&both, "host3", "host7", &options)?;
-    /// assert_eq!((plan.moves(), plan.is_minimal()), (65_536 * 3 / 6, true));
-    /// assert!(plan.changes().all(|change| change.to == Some("10.0.0.7:6001")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn replace(
         &self,
         topology: &Topology,

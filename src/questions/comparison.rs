@@ -63,34 +63,12 @@ impl PrefixMapping {
     /// This takes two rebalances, a [bootstrap](PrefixMapping::bootstrap), a
     /// [diff](PrefixMapping::diff) and four checks.
     ///
+    /// See also the [guide](crate::guide::questions).
+    ///
     /// # Errors
     ///
     /// The errors of a rebalance. It is no error if the cluster can't satisfy the old rules: a lost
     /// site may be the reason to change them.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{
-    ///     BootstrapOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-    /// };
-    ///
-    /// let service = |n: u8| Service::new(format!("s{n}"), format!("rack{}.host{n}.d0", n % 5).parse().unwrap());
-    /// let topology = Topology::new((0..10).map(service))?;
-    /// let (three, five) = (Rules::new(3)?, Rules::new(5)?.min_dist("3".parse()?));
-    /// let digits = Digits::try_from(1)?;
-    /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(three))?;
-    ///
-    /// let [from, to] = [three, five].map(RebalanceOptions::new);
-    /// let comparison = mapping.compare_rules(&topology, &from, &to)?;
-    /// // The mapping keeps the old rules, so only the change of rules needs moves.
-    /// assert_eq!(comparison.from().map(|from| from.plan().moves()), Some(0));
-    /// assert_eq!(comparison.to().plan(), &mapping.rebalance(&topology, &to)?);
-    /// // With the new rules, two racks can fail.
-    /// assert_eq!([three, five].map(|rules| rules.tolerated(Level::Rack)), [0, 2]);
-    /// assert_eq!(comparison.to().report().tolerated(Level::Rack), Some(2));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn compare_rules(
         &self,
         topology: &Topology,

@@ -67,48 +67,18 @@ impl PrefixMapping {
     /// Computes the best result of a [rebalance](PrefixMapping::rebalance) for each number of
     /// moves. Limits on moves in the options are ignored.
     ///
-    /// The last point is the complete plan. A plan with [`RebalanceOptions::max_moves`] is found by
-    /// heuristics, and is not the complete plan stopped early. It usually reaches the curve, but
-    /// this is not guaranteed: for example, the best moves may take a load further from its band
-    /// until later moves correct it.
+    /// The last point is the complete plan. A plan with [`RebalanceOptions::max_moves`] usually
+    /// reaches the curve, but this is not guaranteed: for example, the best moves may take a load
+    /// further from its band until later moves correct it.
     ///
     /// This takes about as long as a rebalance, and one more search for each number of replicas
     /// that bases lack. If services or bases are held, it takes twice as long.
     ///
+    /// See also the [guide](crate::guide::questions).
+    ///
     /// # Errors
     ///
     /// The errors of a rebalance.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::proof::Goal;
-    /// use meta0::{
-    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-    /// };
-    ///
-    /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    /// let cluster = |hosts: u8| Topology::new((1..=hosts).map(service));
-    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
-    /// let mapping = PrefixMapping::bootstrap(&cluster(7)?, digits, &BootstrapOptions::new(rules))?;
-    ///
-    /// // One host with 109 or 110 bases is drained, and an eighth host joins.
-    /// let options = RebalanceOptions::new(rules).drain(["s1"]);
-    /// let curve = mapping.rebalance_curve(&cluster(8)?, &options)?;
-    /// let plan = mapping.rebalance(&cluster(8)?, &options)?;
-    /// assert_eq!(curve.moves(), plan.moves());
-    ///
-    /// let [now, .., end] = curve.points() else { return Err("nothing is to be done".into()) };
-    /// assert_eq!((now.moves(), now.to_mend(), now.misplaced()), (0, plan.moves(), plan.moves()));
-    /// assert_eq!((end.moves(), end.to_mend(), end.misplaced()), (plan.moves(), 0, 0));
-    /// assert_eq!(curve.after(50).to_mend(), now.to_mend() - 50);
-    ///
-    /// // The proof, computed only from the input.
-    /// let certificate = end.certificate().ok_or("all bases are mended")?;
-    /// let bound = certificate.lower_bound(&mapping, &cluster(8)?, &Goal::Rebalance(options))?;
-    /// assert_eq!(usize::try_from(bound)?, end.moves() + end.price() * end.misplaced());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn rebalance_curve(
         &self,
         topology: &Topology,

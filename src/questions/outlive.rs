@@ -89,32 +89,11 @@ impl PrefixMapping {
     ///
     /// This takes one rebalance for each way. There are at most eleven.
     ///
+    /// See also the [guide](crate::guide::questions).
+    ///
     /// # Errors
     ///
     /// The errors of a rebalance, except unsatisfiable rules.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{
-    ///     BootstrapOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-    /// };
-    ///
-    /// let service = |n: u8| Service::new(format!("s{n}"), format!("site{}.rack.host{n}.d0", n % 2).parse().unwrap());
-    /// let topology = Topology::new((0..8).map(service))?;
-    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
-    /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
-    ///
-    /// let options = RebalanceOptions::new(rules);
-    /// let ways = mapping.ways_to_outlive(&topology, Level::Site, 1, &options)?;
-    /// // Two sites can't survive the loss of one: one of them has two replicas of each base. So a
-    /// // third site is needed.
-    /// let [way] = &ways[..] else { return Err("one way".into()) };
-    /// assert_eq!(way.additions()[0].to_string(), "1 more site");
-    /// assert_eq!(way.outlook().rules(), rules.at_most(Level::Site, 1)?);
-    /// assert_eq!(way.outlook().report().tolerated(Level::Site), Some(1));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn ways_to_outlive(
         &self,
         topology: &Topology,

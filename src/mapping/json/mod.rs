@@ -77,12 +77,10 @@ impl PrefixMapping {
         read(text.as_ref())?.into_mapping(digits, None)
     }
 
-    /// Like [`PrefixMapping::from_json`], and names every service that a topology knows by its
-    /// address.
+    /// Like [`PrefixMapping::from_json`], with [resolved](Self::resolve) names.
     ///
-    /// The names are replaced as by [`PrefixMapping::resolve`], but before the prefixes of a base
-    /// are compared. So the prefixes agree even if one names a service by its address and another
-    /// by its ID.
+    /// Names are resolved first, so prefixes agree even if one has the address of a service and
+    /// another has its ID.
     ///
     /// # Errors
     ///
@@ -141,8 +139,7 @@ impl PrefixMapping {
         stream::read(input, PIECE)?.into_mapping(digits, None)
     }
 
-    /// Like [`PrefixMapping::read_json`], and names every service that a topology knows by its
-    /// address.
+    /// Like [`PrefixMapping::read_json`], with [resolved](Self::resolve) names.
     ///
     /// # Errors
     ///
@@ -162,22 +159,6 @@ impl PrefixMapping {
     ///
     /// Takes `O(t)` for a text of `t` bytes. It allocates the text once, and at most 100 bytes and
     /// twice the name for each name of the mapping.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping};
-    ///
-    /// let mut mapping = PrefixMapping::new(Digits::MAX);
-    /// assert_eq!(mapping.to_json(), "{}");
-    /// let [first, second] = [0xAF, 0xB0].map(|index| mapping.digits().base(index).unwrap());
-    /// mapping.assign_services(first, ["10.0.0.2:6001", "10.0.0.1:6001"])?;
-    /// mapping.assign_services(second, ["10.0.0.2:6001"])?;
-    /// let text = r#"{"00AF":["10.0.0.1:6001","10.0.0.2:6001"],"00B0":["10.0.0.2:6001"]}"#;
-    /// assert_eq!(mapping.to_json(), text);
-    /// assert_eq!(mapping.to_json_of([second]), r#"{"00B0":["10.0.0.2:6001"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
         self.text(self.digits().bases())
@@ -194,8 +175,8 @@ impl PrefixMapping {
 
     /// Writes the text of [`PrefixMapping::to_json`], in pieces of about 64 KiB.
     ///
-    /// This allocates one piece, which grows to the length of the entries of one base if these are
-    /// longer. It also allocates at most 100 bytes and twice the name for each name of the mapping.
+    /// Allocates as `to_json` does, with one piece in place of the text. The piece grows if the
+    /// entries of one base are longer.
     ///
     /// # Errors
     ///

@@ -107,21 +107,7 @@ impl PrefixMapping {
     /// 16 bytes for each replica, 200 for each service, and 4 for each pair of domains that share a
     /// base.
     ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, Level, PrefixMapping, Service, Topology};
-    ///
-    /// let service = |name: &str| Service::new(name, format!("{name}.disk").parse().unwrap());
-    /// let topology = Topology::new(["a", "b", "c", "d", "e"].map(service))?;
-    /// let digits = Digits::try_from(1)?;
-    /// let rows = [["a", "b", "c"], ["a", "b", "d"]];
-    /// let mapping = PrefixMapping::from_rows(digits, digits.bases().zip(rows))?;
-    ///
-    /// let restart = mapping.rolling_restart(&topology, topology.by_location(), Level::Host);
-    /// assert_eq!(restart.to_string(), "3 rounds, minimum 3\n1: a e\n2: b\n3: c d");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// See also the [guide](crate::guide::questions).
     #[must_use]
     pub fn rolling_restart(
         &self,

@@ -109,8 +109,7 @@ impl ScenarioFile {
     }
 }
 
-/// A part of a [`ScenarioFile`]: the path of a file, or its content. The scenario file has an
-/// example.
+/// A part of a [`ScenarioFile`]: the path of a file, or its content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FilePart {
     /// A path. It is relative to the folder of the scenario file.
