@@ -51,8 +51,8 @@ impl RunOptions {
         }
     }
 
-    /// The number of proxies, from 1 to 65,535. Count all of the namespace: each has a cache to
-    /// flush.
+    /// The number of proxies, from 1 to 65,535. Count all proxies of the namespace: each has a
+    /// cache to flush.
     #[must_use]
     pub fn proxies(self, proxies: usize) -> Self {
         Self { proxies: proxies.clamp(1, u16::MAX.into()), ..self }
@@ -138,8 +138,8 @@ impl RunOptions {
     }
 
     /// Leaves this mark in the namespace while a plan runs, and refuses to begin beside the mark of
-    /// another run. An equal plan and machine count as an interrupted run, so lock the plan on its
-    /// machine.
+    /// another run. A mark with the same plan and machine counts as an interrupted run, so lock the
+    /// plan on its machine.
     #[must_use]
     pub fn mark(self, mark: RunMark) -> Self {
         Self { mark: Some(mark), ..self }

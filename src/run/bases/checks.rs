@@ -44,7 +44,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         (plan.changed_bases().next(), services.difference(&down).next())
     {
         check_namespace(handle).await?;
-        // Only a proxy that reads the name of the service rejects two of them.
+        // Only a proxy that reads the name of the service rejects a request with two names.
         let load = Request::Load { base, service: format!("{service},{service}") };
         let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
         handle.with(|state| state.own.has_direct_loads = is_direct);
@@ -115,7 +115,8 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
     }
 }
 
-/// Checks an empty list at one base. If meta0 is only damaged, a link would cut all data off.
+/// Confirms an empty mapping by looking up one base. If meta0 is only damaged, a link would cut all
+/// data off.
 pub(super) async fn check_missing(handle: &Handle, plan: &Plan) -> Result<(), RunError> {
     let is_empty = handle.with(|state| meta0::is_empty(&state.own.mapping));
     let Some(base) = plan.changed_bases().next().filter(|_| is_empty) else { return Ok(()) };

@@ -111,7 +111,8 @@ async fn confirm(
 ) -> Result<Files, Hindrance> {
     let is_new = |row: &&Peers| !row.is_empty() && memory.confirmed.as_ref() != Some(row);
     let Some(row) = row.known().filter(is_new) else { return Ok(Files::default()) };
-    // The proxy asks each service of the row, so only a link can stand in while one hangs.
+    // The proxy asks each service of the row, so while a service hangs, only a link can confirm the
+    // row.
     let is_renewed = replicas.handle.with(|state| {
         let is_renewed = state.own.meta0.is_renewed && !state.own.meta0.is_doubted;
         (state.own.may_link && !state.services.hanging.is_disjoint(row)).then_some(is_renewed)

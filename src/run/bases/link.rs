@@ -19,8 +19,9 @@ use crate::run::report::Hindrance;
 /// updates, which the run then has to make again.
 pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
 
-/// The number of loads for each service of a base, where a load reaches any of them. All of them
-/// miss a given service about once in a thousand times. It then loads its bases at the first read.
+/// The number of load requests for each service of a base, if the proxy chooses which service gets
+/// a request. All requests miss a given service about once in a thousand times. That service then
+/// loads its bases at the first read.
 const BLIND_LOADS: usize = 6;
 
 /// A row that has changed, for the services and proxies that have to learn it.
@@ -190,8 +191,8 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
     }
 }
 
-/// Sends each load its number of times. A base without a master makes each of its loads wait, so a
-/// load that has waited in vain is not repeated.
+/// Repeats each load request the given number of times. A base without a master delays each
+/// request, so a request that was slow and failed is not repeated.
 async fn load(handle: &Handle, mut loads: Vec<(Request, usize)>) {
     while !loads.is_empty() {
         let start = handle.now();

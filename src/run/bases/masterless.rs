@@ -1,8 +1,9 @@
 //! What meta0 records for bases without a master, in its own properties.
 //!
-//! A base names its kept copies and the receiver of a copy itself, but that needs a master. One that
-//! is restored or starts empty gets its master only after the link. If the run were killed before,
-//! a later run or an audit would take the old copies for stray ones, and miss a copy on its way.
+//! A base names its kept copies and the receiver of a copy itself, but that needs a master. A base
+//! that is restored or starts empty gets its master only after the link. If the run were killed
+//! before that election, a later run or an audit would take the old copies for stray ones, and miss
+//! a copy on its way.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +15,7 @@ use crate::proxy::{KEPT_KEY, RECEIVER_KEY, names_in};
 pub(super) struct Masterless {
     /// The services that receive copies of restored bases.
     receivers: Peers,
-    /// Those of them that this run has added.
+    /// The receivers that this run has added.
     own_receivers: Peers,
     kept: BTreeMap<Base, Peers>,
     /// The bases that have since been seen to name their kept copies.
@@ -74,8 +75,8 @@ impl Masterless {
         }
     }
 
-    /// The properties that are no use any more, with the empty value that deletes them. `is_quiet`
-    /// says whether no copy can be on its way to a service.
+    /// The obsolete properties, with the empty value that deletes them. `is_quiet` says whether no
+    /// copy can be on its way to a service.
     pub(super) fn obsolete(&self, is_quiet: impl Fn(&String) -> bool) -> BTreeMap<String, String> {
         let are_done = !self.receivers.is_empty() && self.receivers.iter().all(is_quiet);
         let keys = self.settled.iter().map(|&base| key(base));

@@ -1,8 +1,9 @@
 //! Reads the mapping from meta0 services that are up to date.
 //!
-//! The master of meta0 commits a link by itself, and then sends its file to the others. One that
-//! misses this keeps serving the old mapping, and any of them may answer a request for it. So a
-//! mapping counts only if all meta0 services that answer have the same version, and are a majority.
+//! The master of meta0 commits a link by itself, and then sends its file to the others. A service
+//! that misses the file keeps serving the old mapping, and any service may answer a request for the
+//! mapping. So a mapping counts only if all meta0 services that answer have the same version, and
+//! are a majority.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,7 +39,7 @@ pub(super) fn is_empty(mapping: &PrefixMapping) -> bool {
 /// The meta0 services, by what they have answered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Comparison {
-    /// Those that answer, and were not seen with the newest version.
+    /// The services that answer, and were not seen with the newest version.
     pub(super) stale: Peers,
     silent: Peers,
 }
@@ -50,7 +51,8 @@ fn database(services: impl IntoIterator<Item: Into<String>>) -> Database {
 /// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
 async fn services(handle: &Handle) -> Result<Peers, Hindrance> {
     match handle.send(Request::Meta0Services).await {
-        // After a restart, the conscience can lack some. The others name them as their peers.
+        // After a restart, the conscience can lack some meta0 services. The listed services name
+        // them as peers.
         Answer::Addresses(services) => {
             Ok(handle.with(|state| &state.own.meta0.peers | &Peers::from_iter(services)))
         }
@@ -101,10 +103,10 @@ pub(super) async fn store(
     }
 }
 
-/// Compares the versions of all meta0 services. Fails unless a majority of them shows one.
+/// Compares the versions of all meta0 services. Fails unless a majority reports a version.
 pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let services = services(handle).await?;
-    // A service that hangs holds this request for 5 s, and that for its version for 30 s.
+    // A service that hangs holds this request for 5 s, and the request for its version for 30 s.
     let info = |service: &String| (None, Request::Info { service: service.clone() });
     let answers = handle.send_all(services.iter().map(info).collect()).await;
     let silent = services.iter().zip(answers).filter(|(_, it)| it.error().is_some_and(is_silence));
@@ -143,7 +145,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let newest = versions.values().max();
     let stale = up.iter().filter(|service| versions.get(service) != newest).cloned().collect();
     handle.with(|state| {
-        // One that returns has missed the link, and may still have its cached list.
+        // A meta0 service that returns has missed the link, and may still have its cached list.
         state.own.meta0.is_renewed &=
             state.own.meta0.silent.as_ref().is_none_or(|it| silent.contains(it));
         state.own.meta0.silent = silent.first().cloned();
@@ -204,7 +206,8 @@ async fn read(
 }
 
 impl Comparison {
-    /// Whether no silent service has returned, which may have answered with an old mapping.
+    /// Whether the silent services are still silent. A service that has returned may have answered
+    /// with an old mapping.
     pub(super) async fn is_still_true(&self, handle: &Handle) -> bool {
         self.silent.is_empty() || compare(handle).await.is_ok_and(|now| now == *self)
     }

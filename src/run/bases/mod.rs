@@ -197,7 +197,7 @@ impl Run {
         self.machine.answer(call, answer);
     }
 
-    /// Begins no further change. Those that have begun are finished or taken back, so go on with
+    /// Begins no further change. Changes that have begun are finished or taken back, so go on with
     /// [`Run::next`] until the run ends.
     pub fn stop(&mut self) {
         self.machine.stop();

@@ -49,7 +49,7 @@ pub(super) async fn renew(handle: &Handle) {
     }
 }
 
-/// Removes the mark, or leaves it as that of an interrupted run.
+/// Removes the mark, or changes it to say that the run was interrupted.
 pub(super) async fn end(handle: &Handle, report: &mut RunReport, was_interrupted: bool) {
     let Some(own) = own(handle) else { return };
     let has_seen_all = !report.stopped && handle.with(|state| state.options.wave.is_none());

@@ -40,19 +40,20 @@ pub(super) struct Bases {
 /// What a run knows of the meta0 services.
 #[derive(Default)]
 pub(super) struct Meta0 {
-    /// The time at which they were asked for the mapping.
+    /// The time at which the meta0 services were asked for the mapping.
     pub(super) listed: Duration,
     /// Whether they were up to date then, and have not failed since.
     pub(super) is_known: bool,
-    /// Those that have named each other as peers.
+    /// The meta0 services that have named each other as peers.
     pub(super) peers: Peers,
-    /// One that did not answer the latest comparison.
+    /// A meta0 service that did not answer the latest comparison.
     pub(super) silent: Option<String>,
     /// Whether a proxy has contradicted the mapping.
     pub(super) is_doubted: bool,
-    /// Whether each has dropped its cached list for a link, and has not been stale since.
+    /// Whether each meta0 service has dropped its cached list for a link, and has not been stale
+    /// since.
     pub(super) is_renewed: bool,
-    /// The mark of a run that they have shown last, and the time to renew that of this run.
+    /// The mark that meta0 has shown last, and the time to renew the mark of this run.
     pub(super) mark: Option<RunMark>,
     pub(super) renew_mark_at: Duration,
 }
@@ -104,7 +105,7 @@ impl State {
         self.own.mapping.services_of(base).map(str::to_owned).collect()
     }
 
-    /// The same, if meta0 is known to be up to date.
+    /// The row of a base, if meta0 is known to be up to date.
     pub(super) fn known_row(&self, base: Base) -> Fact<Peers> {
         if self.own.meta0.is_known { Fact::Known(self.row(base)) } else { Fact::Unknown }
     }

@@ -17,10 +17,11 @@ use crate::run::report::{Hindrance, RunReport};
 /// The least time between two flushes. A flush costs a proxy the services of all containers.
 const FLUSH_PAUSE: Duration = Duration::from_secs(2);
 
-/// The delay that a run with a rate makes up for.
+/// The maximum delay that a rate-limited run catches up on.
 const BURST: Duration = Duration::from_millis(100);
 
-/// The number of nameless containers from which their entries are removed before the end.
+/// When this many nameless containers have accumulated, their index entries are removed without
+/// waiting for the end of the run.
 const NAMELESS: usize = 100_000;
 
 pub(super) async fn crawl(handle: &Handle, mut operation: Operation) -> Ending {
@@ -58,8 +59,8 @@ async fn flush(handle: &Handle) {
     handle.with(|state| state.own.flushed = Some(start));
 }
 
-/// Only the job of a single replica waits for a flush. The others need none, since a dropped service
-/// has no majority for the clients that reach it.
+/// Only the job of a single replica waits for a flush. Other jobs need no flush, since a dropped
+/// service has no majority for the clients that reach it.
 async fn keep_flushing(handle: Handle) {
     loop {
         handle.sleep(FLUSH_PAUSE).await;

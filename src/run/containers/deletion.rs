@@ -1,8 +1,9 @@
 //! Notices that a client has deleted a container during its move, and takes back a link that followed.
 //!
-//! OpenIO freezes the container, removes its row, and then removes its files. If the last step fails,
-//! it restores the row. The claim of the move goes with the row, and no link brings it back. So a
-//! missing claim shows that a deletion has begun, and the files show how the deletion has ended.
+//! OpenIO freezes the container, removes its row, and then removes its files. If the last step
+//! fails, it restores the row. The claim of the move is deleted with the row, and no link brings it
+//! back. So a missing claim shows that a deletion has begun, and the files show how the deletion
+//! has ended.
 
 use std::time::Duration;
 

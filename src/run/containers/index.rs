@@ -11,7 +11,8 @@ use crate::proxy::{Answer, Index, IndexEntry, Meta2Request, Reference, Request};
 use crate::run::engine::{Retry, persist};
 use crate::run::report::Hindrance;
 
-/// The time for which an rdir service that has failed isn't asked. Each container would wait for it.
+/// The time for which an rdir service that has failed isn't asked. Otherwise each container would
+/// wait for that service.
 const REST: Duration = Duration::from_secs(10);
 
 /// The age from which the rdir services of an index are read again, as OpenIO does.

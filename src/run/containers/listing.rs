@@ -25,11 +25,12 @@ impl Cursor {
         Self { index, entries: VecDeque::new(), reserve: Some(0) }
     }
 
-    /// Reads pages while only the reserve is at hand.
+    /// Reads more pages while the buffer holds only the reserved entries.
     ///
-    /// An rdir service skips the first entry from the marker on, even if the marker itself is deleted.
-    /// And up to OpenIO 7, it crashes if there is no such entry. So the marker is the first entry of the
-    /// reserve: the run has not touched these entries, and clients hardly delete them all.
+    /// An rdir service skips the first entry from the marker on, even if the marker itself is
+    /// deleted. And up to OpenIO 7, it crashes if there is no such entry. So the marker is the
+    /// first entry of the reserve: the run has not touched these entries, and clients are unlikely
+    /// to delete them all.
     async fn fill(&mut self, handle: &Handle) -> Result<(), Hindrance> {
         while self.reserve.is_some_and(|reserve| self.entries.len() <= reserve) {
             let request = self.index.fetch(self.entries.front().map(|(url, _)| url.as_str()));

@@ -27,8 +27,8 @@ pub(super) const KEPT: &str = "kept";
 /// The age from which a row is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(5);
 
-/// The age until which the comparison of a base also serves its other containers. Their rows count as
-/// read at its start.
+/// How long the comparison of a base stays valid for its other containers. Their rows count as read
+/// at the start of the comparison.
 const SHARED_AGE: Duration = Duration::from_secs(2);
 
 /// Sends a request about a reference. Returns `None` if the reference doesn't exist.

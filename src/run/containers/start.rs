@@ -135,8 +135,8 @@ async fn name_services(handle: &Handle, operation: &mut Operation) -> Result<Wor
     Ok(workload)
 }
 
-/// The replicas of the index of the service. A run that doesn't need them takes any service, since the
-/// directory can name a dead service that the rest of the namespace has forgotten.
+/// The replicas of the index of the service. A run that needs no index accepts any service name,
+/// since the directory can name a dead service that the rest of the namespace has forgotten.
 async fn find_index(
     handle: &Handle,
     workload: &mut Workload,

@@ -20,8 +20,8 @@ pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
     step.unwrap_or_else(|hindrance| Step::against(hindrance, Vec::new()))
 }
 
-/// Lets the only service of a row leave its election last. It then takes writes by itself, and a
-/// master that is left would overwrite them.
+/// Lets the only service of a row leave its election last. That service then takes writes by
+/// itself, and a remaining master would overwrite them.
 fn guard_single(view: &View<'_>, step: Step) -> Decision {
     let View { facts, row, .. } = *view;
     let Some(single) = row.first().filter(|_| row.len() == 1) else { return Ok(step) };
@@ -111,7 +111,7 @@ fn find_master(view: &View<'_>) -> Decision {
     Ok(link_pair(view)?.unwrap_or_else(step))
 }
 
-/// The step for a single replica that is in the election with a second peer which isn't. Before
+/// The step for a single replica whose election names a second peer that has not joined. Before
 /// OpenIO 5.2.2, that peer votes only if the row names it.
 fn link_pair(view: &View<'_>) -> Check<Option<Step>> {
     let View { facts, goal, row } = *view;
@@ -274,7 +274,7 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
         return Ok(Step::of(vec![Action::StorePeers(StorePeers::again(facts, false)?)]));
     }
     let mut others = &(&goal.former | &kept) - row;
-    // The spare of a check, which may have been that of an earlier run.
+    // The spare service of an integrity check, possibly from an earlier run.
     let is_spare = |it: &String| {
         goal.kind == Kind::Move
             && facts.has_file(it)
@@ -310,10 +310,11 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     Ok(if is_last { Step::end(actions, old_copies) } else { Step::of(actions) })
 }
 
-/// The action that deletes the name of the receiver, for whose copy each later run would wait.
+/// The action that deletes the stored name of the receiver. Otherwise each later run would wait for
+/// a copy to that receiver.
 fn forget_receiver(view: &View<'_>, lead: &Lead<'_>) -> Check<Option<Action>> {
     let View { facts, goal, row } = *view;
-    // A repair can run beside a move, whose name it has to leave.
+    // A repair can run beside a move, and must not delete the name of that move's receiver.
     let is_own = goal.kind != Kind::Repair || !facts.memory.checked.is_empty();
     let Some(receiver) = lead.content.receiver.as_ref().filter(|_| is_own) else { return Ok(None) };
     // A silent receiver may hold its copy in a socket, or have a file that a later run has to find.

@@ -46,7 +46,7 @@ pub(in crate::run) struct Facts {
 pub(in crate::run) enum Depth {
     /// Which services have a file.
     Files,
-    /// Also which are in the election. This starts none.
+    /// Also which services are in the election. This starts no election.
     Elections,
     /// Also the master and the copies. This starts the election, which creates missing files.
     Master,
@@ -110,7 +110,7 @@ pub(in crate::run) enum Effect {
     Peers(Peers),
     /// It overwrites or removes the file of this service.
     File(String),
-    /// It is of an earlier run, and can do anything.
+    /// The request comes from an earlier run, and can have any effect.
     Unknown,
 }
 
@@ -241,8 +241,8 @@ impl Facts {
         self.content(service).is_some_and(|content| content.version == Fact::Known(version))
     }
 
-    /// The stored peers with which a service joins the election. One that isn't among its stored
-    /// peers takes the row.
+    /// The stored peers with which a service joins the election. A service that isn't among its
+    /// stored peers uses the row.
     pub(super) fn stored(&self, service: &str) -> Option<&Peers> {
         self.content(service)?.peers.as_ref().filter(|peers| peers.contains(service))
     }
@@ -261,10 +261,10 @@ impl Facts {
         let cached = self.replicas.get(master)?.election.known()?.clone();
         let cached = cached.unwrap_or_else(|| only(master));
         let stored = content.peers.clone().unwrap_or_else(|| cached.clone());
-        // A master with peers that is in no election has just left it.
+        // If a master has peers and is in no election, it has just left the election.
         let has_left = cached.len() == 1
             && (stored.len() > 1 && stored.contains(master) || self.row.known()?.len() > 2);
-        // A master stays one when it loses its majority.
+        // A master keeps its role when it loses its majority.
         let can_write = !has_left && has_quorum(&cached, |service| self.is_up(service));
         can_write.then_some(Lead { master, content, stored, cached })
     }
@@ -281,7 +281,7 @@ impl Facts {
     /// The services whose files may have writes that the master lacks, by what `content` names.
     pub(super) fn kept(&self, content: &Content) -> Peers {
         let mut kept = &content.kept | &self.memory.kept;
-        // A peer that has the file of the master has no other one.
+        // A peer that has the file of the master has no old copy to keep.
         let peers = self.master.known().and_then(|master| self.content(master)?.peers.as_ref());
         let is_peer = |service: &str| peers.is_some_and(|peers| peers.contains(service));
         kept.retain(|it| !(self.lacks_file(it) || is_peer(it) && self.is_current(it)));

@@ -22,7 +22,8 @@ pub(in crate::run) struct Goal<'a> {
     pub(in crate::run) is_advancing: bool,
     /// Whether the operator was told that the database continues without its dead services.
     pub(in crate::run) may_abandon: bool,
-    /// Whether the database gets its files only with its first use. If not, one without a file is lost.
+    /// Whether the database gets its files only with its first use. If not, a database without a
+    /// file is lost.
     pub(in crate::run) is_lazy: bool,
     pub(in crate::run) remove_kept: bool,
     pub(in crate::run) clients_stopped: bool,
@@ -59,8 +60,8 @@ impl Goal<'_> {
         self.kind == Kind::Move && self.course.point(peers).is_some()
     }
 
-    /// Whether the plan passes this row without its receiver too. If that is all of a change, no old
-    /// copy shows whether it has ended.
+    /// Whether the plan passes this row without its receiver too. If a change only adds the
+    /// receiver, no old copy shows whether the change has ended.
     pub(super) fn adds(&self, row: &Peers, receiver: &str) -> bool {
         row.contains(receiver) && self.course.rows.contains(&(row - &only(receiver)))
     }

@@ -29,7 +29,7 @@ pub(super) fn resign(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Option<S
 /// `None` if there is no such service among the slaves.
 ///
 /// The oldest member becomes the master, and a client can make any service join at any time. So a
-/// service that stays joins again before the other one leaves.
+/// service that stays joins again before the departing service leaves the election.
 pub(super) fn elect_heir(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Option<Vec<Action>> {
     let View { facts, goal, .. } = *view;
     let receiver = next.difference(&lead.cached).next()?;

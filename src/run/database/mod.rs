@@ -1,9 +1,11 @@
-//! Decides the next step for one replicated database. All of this is pure, and knows nothing of
-//! meta0 or of prefixes: a *directory* names the services of the database in its *row*.
+//! Decides the next step for one replicated database. Nothing here sends a request, but a permit
+//! builds the request that it allows. The decisions are pure, and the same for bases and
+//! containers: a *directory* names the services of the database in its *row*.
 //!
 //! [`decide`] takes the [`Facts`] of one look and a [`Goal`]. It names their situation, and returns
 //! the step for it. A step that can destroy data or cut it off has a [permit], which only the check
-//! of its condition can make. So a mistake in a decision makes a database stuck, and loses nothing.
+//! of its condition can make. So a wrong decision can't send such a request unless the facts meet
+//! its condition.
 //!
 //! # Why no write is lost
 //!
@@ -16,9 +18,9 @@
 //! So the peers change by one service at a time. A request without an answer may still take effect,
 //! so its list counts as in use too.
 //!
-//! A copy overwrites its receiver whenever it arrives. So it comes first, while no list names the
-//! receiver, and no permit names the receiver until the copy has ended. The receiver fetches what it
-//! lacks when it joins the election.
+//! A copy overwrites its receiver whenever it arrives. So the copy comes first, while no list names
+//! the receiver, and no permit names the receiver until the copy has ended. The receiver fetches
+//! what it lacks when it joins the election.
 //!
 //! A service that is down can't be seen, and returns with the peers that it had. So the peers never
 //! get further than one service from the list of a silent peer that stays. And an old copy stays
@@ -27,7 +29,7 @@
 //!
 //! # Situations
 //!
-//! The first one that fits counts. A move passes through `Ready`, `Ready` and `Arrived`.
+//! The first matching situation applies. A move passes through `Ready`, `Ready` and `Arrived`.
 //!
 //! | situation | what is known | step |
 //! |---|---|---|

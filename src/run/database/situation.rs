@@ -5,7 +5,7 @@ use super::goal::{Goal, Kind};
 use crate::plan::{Method, Peers, has_quorum};
 use crate::run::report::Hindrance;
 
-/// Those with peers have the list to reach next, unless their comment says otherwise.
+/// The peers in a variant are the list to reach next, unless its comment says otherwise.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Situation {
     Blocked(Hindrance),
@@ -122,7 +122,7 @@ fn by_election(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation>
     if goal.has_two_histories() && !outsiders.is_empty() {
         return Some(Situation::Mixed(outsiders));
     }
-    // Services without a file must not elect each other. Those with one invite their peers.
+    // Services without a file must not elect each other. Services with a file invite their peers.
     let holders = row & &facts.holders();
     let is_outnumbered = !holders.is_empty() && has_quorum(row, |it| facts.lacks_file(it));
     let asked = if is_outnumbered { holders } else { row.clone() };
@@ -136,7 +136,7 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
     if goal.kind == Kind::Repair && !is_settled {
         return Situation::Blocked(Hindrance::OtherPeers);
     }
-    // The next write would overwrite it.
+    // The next write would overwrite the newer copy.
     if let Some(service) = row.iter().find(|it| facts.has_version(it, Version::Ahead)) {
         return Situation::Overtaken(service.clone());
     }
@@ -206,8 +206,8 @@ fn by_distant_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>
     }
 }
 
-/// The peers with one service more of the target, or else with one service less. `None` if they
-/// are the target.
+/// The next peers: adds one service of the target, or else drops one other service. `None` if the
+/// peers are the target.
 fn one_nearer(peers: &Peers, target: &Peers) -> Option<Peers> {
     let service = target.difference(peers).chain(peers.difference(target)).next()?;
     Some(peers ^ &only(service))

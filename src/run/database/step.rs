@@ -21,7 +21,7 @@ pub(in crate::run) enum Action {
     Copy(CopyFile),
     Remove(RemoveFile),
     /// Names the receiver of a copy in the database, since a later run can't see a copy on its way.
-    /// An empty name ends this.
+    /// An empty name deletes the entry.
     Announce(String),
     /// Raises the version of the master, so that every other copy is behind.
     Raise(String),

@@ -57,7 +57,7 @@ impl View<'_> {
     pub(super) fn copy(&self, permit: CopyFile) -> Check<Action> {
         let receiver = permit.receiver();
         match self.facts.memory.copies.get(receiver) {
-            // A second one would take as long.
+            // A second copy would take as long.
             Some(Copied::Slow { .. }) => Err(Hindrance::SlowCopy { service: receiver.clone() }),
             _ => Ok(Action::Copy(permit)),
         }
@@ -91,8 +91,8 @@ impl View<'_> {
     pub(super) fn favour_receiver(&self, row: &Peers) -> Vec<Action> {
         let up = self.facts.services(Replica::is_up);
         let receivers = &(row & &up) - &self.goal.course.rows[0];
-        // A candidate gives way to a newer copy, so each attempt takes another one. At last all
-        // leave, since a slave can keep following a former master.
+        // A candidate gives way to a newer copy, so each attempt takes another candidate. Finally
+        // all services leave the election, since a slave can keep following a former master.
         let turn = self.facts.memory.attempts % (2 * receivers.len() + 1);
         match receivers.iter().chain(&receivers).nth(turn) {
             Some(receiver) => self.favour(receiver),

@@ -28,7 +28,7 @@ pub(in crate::run) async fn ask<O: Send>(
 }
 
 /// Checks the replication and the version of each service that answers. Records and returns the
-/// others, and those of them for which the proxy has waited.
+/// silent services, and among them the services that hang.
 pub(in crate::run) async fn check_services<O: Send>(
     handle: &Handle<O>,
     services: &Peers,

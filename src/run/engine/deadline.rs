@@ -12,12 +12,13 @@ use std::time::Duration;
 use super::state::{Handle, State, WaitFor};
 use crate::run::report::Hindrance;
 
-/// The time for the next progress, besides the patience. It is enough for a request that times out,
-/// and for the wait until that request can't take effect.
+/// The time that a database has to make progress, in addition to the patience. It is enough for a
+/// request that times out, and for the wait until that request can't take effect.
 const ALLOWANCE: Duration = Duration::from_secs(150);
 
 /// The further time for taking a change back. The 4 minutes of
-/// [`RunOptions::patience`](crate::RunOptions::patience) are both, and 20 s for the end of the run.
+/// [`RunOptions::patience`](crate::RunOptions::patience) are the sum of this time, the time for
+/// progress, and 20 s for the end of the run.
 const RESERVE: Duration = Duration::from_secs(70);
 
 /// The minimum patience. An election needs some attempts even if nothing fails.
@@ -32,7 +33,7 @@ const PAUSES: [Duration; 2] = [Duration::from_millis(125), Duration::from_secs(2
 /// The pause between two looks at the state of the run.
 pub(in crate::run) const POLL: Duration = Duration::from_millis(500);
 
-/// The attempts at one thing.
+/// Repeated attempts at one operation.
 pub(in crate::run) struct Retry {
     patience: Duration,
     /// The time of the first failure, by the clock of the task.
@@ -110,7 +111,7 @@ pub(in crate::run) async fn persist<O: Send, T, F: Future<Output = Result<T, Hin
 }
 
 impl<O: Send> Handle<O> {
-    /// Starts the time of this task anew. Call it when its database begins, or makes progress.
+    /// Renews the deadline of this task. Call it when its database begins, or makes progress.
     pub(in crate::run) fn renew_deadline(&self) {
         let patience = self.with(|state| state.options.patience);
         self.set_time_left(patience.saturating_add(ALLOWANCE));

@@ -37,7 +37,8 @@ impl<O> State<O> {
         let suspects = match &hindrance {
             Hindrance::Down { service } => Peers::from([service.clone()]),
             Hindrance::NoQuorum | Hindrance::NoFile => silent,
-            // A service deletes its orphan node when it joins the election, which a dropped one can't.
+            // A service deletes its orphan node when it joins the election, but a dropped service
+            // can't join.
             Hindrance::NoMaster => [members & hanging, dropped - &silent, members - &silent]
                 .into_iter()
                 .find(|it| !it.is_empty())
@@ -47,8 +48,8 @@ impl<O> State<O> {
         (hindrance, suspects)
     }
 
-    /// The silent service that explains a failure. A run works around those that are down from its
-    /// start, as long as the others are a majority.
+    /// The silent service that explains a failure. A run works around services that are down from
+    /// its start, as long as the others are a majority.
     fn culprit(&self, hindrance: &Hindrance, members: &Peers) -> Option<String> {
         let is_blocked = !has_quorum(members, |service| !self.is_silent(service));
         (members & &self.silent()).into_iter().find(|service| {

@@ -24,8 +24,8 @@ const TIME_IS_UP: &str = "not sent, since earlier requests and waits have used u
 
 /// A request that a [`Run`](crate::Run) wants to have sent.
 ///
-/// Keep it until you have its answer. If you drop it and all its clones before, the run takes the
-/// request for one without an answer, which may still take effect.
+/// Keep it until you have its answer. If you drop it and all its clones before, the run treats the
+/// request as unanswered, so it may still take effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call {
     id: u64,
@@ -34,7 +34,8 @@ pub struct Call {
     proxy: usize,
     namespace: Arc<str>,
     request: Request,
-    /// Its address tells the call from those of other runs, and its count whether the call exists.
+    /// The address of this token identifies the call among all runs. Its reference count shows
+    /// whether the call still exists.
     token: Arc<()>,
 }
 
@@ -113,7 +114,7 @@ pub(super) struct Clock {
     /// The total of these waits, and the end of the latest.
     queued: Duration,
     dequeued: Duration,
-    /// By this clock. Only the task of a database has one.
+    /// Measured by this clock. Only the task of a database has a deadline.
     deadline: Option<Duration>,
     /// The time that the task may use after `deadline`.
     pub(super) reserve: Duration,

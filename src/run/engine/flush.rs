@@ -8,7 +8,7 @@ use crate::proxy::{Answer, Request};
 pub(in crate::run) async fn flush<O: Send>(handle: &Handle<O>, request: Request) {
     handle.with(|state| state.needs_flush = false);
     let mut proxies: Vec<_> = (0..handle.with(|state| state.options.proxies)).collect();
-    // Each link would wait for a proxy that hangs, so one that failed before gets one attempt.
+    // Each link would wait for a proxy that hangs, so a proxy that failed before gets one attempt.
     let failed = handle.with(|state| state.report.unflushed.clone());
     let mut retry = Retry::brief();
     loop {

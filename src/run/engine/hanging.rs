@@ -1,7 +1,7 @@
 //! Services that hang, whose disk hangs, or whose host is off.
 //!
 //! A proxy waits up to a minute for such a service, and asks no other meanwhile. So the requests of
-//! jobs leave it out, and it counts as silent. Tasks of its own keep asking it.
+//! jobs skip the service, and it counts as silent. Separate tasks keep polling the service.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use crate::plan::Peers;
 use crate::proxy::status::{AVOIDED, OK, READ_TIMEOUT, is_silence};
 use crate::proxy::{Answer, DatabaseId, Request};
 
-/// The time in which a service that works answers for one file. A proxy gives `Info` 5 s.
+/// The time in which a service that works answers for one file. `Info` times out after 5 s.
 const SHORT: Duration = Duration::from_secs(6);
 
-/// The time for which a service that hangs has to answer only `Info`, before its disk is blamed.
+/// If a service answers only `Info` for this long, its disk counts as the cause.
 const CERTAIN: Duration = Duration::from_secs(2);
 
 /// The time after which a request that failed has probably waited for a service.
@@ -139,7 +139,7 @@ pub(in crate::run) async fn find<O: Send + 'static>(
     });
 }
 
-/// Those of some services that hang because of their disks. Gives a new watch the time to tell.
+/// The given services that hang because of their disks. Waits until a new watch can show this.
 pub(super) async fn hung_disks<O: Send + 'static>(
     handle: &Handle<O>,
     id: DatabaseId,

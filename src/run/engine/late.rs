@@ -92,7 +92,8 @@ impl LateRequests {
         self.links.iter().any(|wait| wait.end().is_none_or(|end| now < end))
     }
 
-    /// A proxy that hangs keeps requests in its socket, so their time begins when it answers.
+    /// A proxy that hangs keeps requests in its socket, so the wait for these requests begins when
+    /// the proxy answers.
     pub(in crate::run) fn heard_proxy(&mut self, proxy: usize, now: Duration) {
         if self.silent_proxies.remove(&proxy) {
             let waits = self.by_database.values_mut().flatten().map(|(_, wait)| wait);
@@ -103,7 +104,7 @@ impl LateRequests {
         }
     }
 
-    /// The same holds for a service, and the requests about its file.
+    /// A service that hangs keeps the requests about its file in its socket too.
     pub(in crate::run) fn heard_service(
         &mut self,
         service: &str,
@@ -140,7 +141,7 @@ impl LateRequests {
         self.by_database.extend((!entries.is_empty()).then_some((id, entries)));
     }
 
-    /// The run is done with a container. Its open requests stay, since a list can name it again.
+    /// Forgets a finished container. Its open requests stay, since a list can name it again.
     pub(in crate::run) fn forget_row(&mut self, id: DatabaseId) {
         self.read.remove(&id);
     }
@@ -174,8 +175,9 @@ impl LateRequests {
         self.entries(id).map(|(late, _)| late.clone()).collect()
     }
 
-    /// The time at which the last of these requests ends, of those that end by themselves. A base also
-    /// waits for the main task to read the mapping, whereas the job of a container reads its row itself.
+    /// The time at which the last late request expires, among the requests that can expire. A base
+    /// also waits for the main task to read the mapping, whereas the job of a container reads its
+    /// row itself.
     pub(in crate::run) fn last_end(&self, id: DatabaseId, now: Duration) -> Option<Duration> {
         let end = self.entries(id).filter_map(|entry| self.end(entry)).max();
         end.filter(|&end| matches!(id, DatabaseId::Base(_)) || now < end)

@@ -11,13 +11,14 @@ use crate::run::report::{Hindrance, RunProgress, RunReport};
 
 pub(in crate::run) type Handle<O> = super::exchange::Handle<State<O>>;
 
-/// The maximum time for which a run that stops waits for a service, and one that gives up for anything.
+/// The maximum wait for a service after a stop, and the maximum of any wait after the run gives up.
 pub(in crate::run) const GRACE: Duration = Duration::from_secs(10);
 
-/// The number of databases in a row whose requests fail, after which a run gives up.
+/// The number of consecutive databases whose requests fail, after which a run gives up.
 const MAX_FAILURES: usize = 200;
 
-/// The reason why a task waits. The progress shows the last one that a task has.
+/// The reason why a task waits. The progress shows the last of these reasons that applies to a
+/// task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::run) enum WaitFor {
     Success,
@@ -39,25 +40,25 @@ pub(in crate::run) struct State<O> {
     /// The tasks that wait, each with the reason and the expected end.
     pub(in crate::run) waits: BTreeMap<usize, (WaitFor, Duration)>,
     pub(in crate::run) report: RunReport,
-    /// What only a run on bases has, or only one on containers.
+    /// The state that is specific to bases or to containers.
     pub(in crate::run) own: O,
 }
 
 /// What the answers have shown of the services.
 #[derive(Default)]
 pub(in crate::run) struct Services {
-    /// Those that did not answer their latest request, each with the time until which it is awaited.
+    /// The services that did not answer their latest request, each with the end of the wait for it.
     silent: BTreeMap<String, Duration>,
-    /// Those that have not answered since the start.
+    /// The services that have not answered since the start.
     pub(in crate::run) dead: Peers,
-    /// The silent ones for which a proxy would wait.
+    /// The silent services for which a proxy would wait.
     pub(in crate::run) hanging: Peers,
-    /// Those that tasks of their own keep asking, each with the time at which these began.
+    /// The services that separate tasks keep polling, each with the start of the polling.
     pub(super) watched: BTreeMap<String, Duration>,
-    /// The watched ones that have answered their latest `Info`, which needs no disk, each with the
-    /// time of the first such answer.
+    /// The watched services that have answered their latest `Info`, which needs no disk, each with
+    /// the time of the first such answer.
     pub(super) diskless: BTreeMap<String, Duration>,
-    /// Whether one runs OpenIO 4, which can't compact a database.
+    /// Whether any service runs OpenIO 4, which can't compact a database.
     pub(in crate::run) lack_vacuum: bool,
 }
 
@@ -130,8 +131,8 @@ impl<O> State<O> {
         self.services.silent.get(service).copied().filter(|&end| now < end && self.is_in_grace(now))
     }
 
-    /// Whether the run has given up, and its time of grace is over. A stop on request ends no attempts:
-    /// an election on a busy machine takes as long as without a stop.
+    /// Whether the run has given up, and its grace period is over. A stop on request ends no
+    /// attempts: an election on a busy machine takes as long as without a stop.
     pub(super) fn has_given_up(&self, now: Duration) -> bool {
         self.report.failure.is_some() && !self.is_in_grace(now)
     }

@@ -140,7 +140,7 @@ async fn copy(
             memory.checked.insert(sender);
             if is_check { Ok(()) } else { Err(refused) }
         }
-        // The next attempt has another sender, or one that has fetched a good file.
+        // The next attempt has another sender, or this sender has fetched a good file by then.
         _ if !is_only_file && memory.refused.insert(sender.clone()) => Err(failed),
         Answer::Error { status: status::CORRUPT, .. } => {
             Err(Hindrance::Damaged { service: sender })

@@ -26,8 +26,8 @@ pub(in crate::run) trait Directory: Send + Sync {
     /// The row that the run has seen or linked last.
     fn row(&self) -> Peers;
 
-    /// The files of the row, at the first look. A proxy repeats its request to all named services if one
-    /// lacks the file, so the receiver is asked apart.
+    /// The files of the row, at the first look. A proxy repeats its request to all named services
+    /// if one lacks the file, so the receiver is asked separately.
     fn first_files(&self, _: &mut Memory) -> impl Future<Output = Result<Files, Hindrance>> + Send {
         async { self.replicas().files(&self.row()).await }
     }

@@ -88,7 +88,8 @@ pub(super) async fn inspect(
                 return Ok(());
             }
             // Slaves also name a candidate that has no majority. Only its answer would show that.
-            // And a master stays one when its file is deleted. Both need another election.
+            // And a master keeps its role when its file is deleted. Both cases need another
+            // election.
             let is_readable = services.contains(&master) && facts.has_file(&master);
             add_copies(replicas, facts, master)
                 .await
@@ -108,7 +109,7 @@ async fn add_elections(
             (Some(election), true) => {
                 Replica { election: Fact::Known(election), ..replica.clone() }
             }
-            // It has just returned, so its file is unknown. The next look shows it.
+            // The service has just returned, so its file is unknown. The next look shows it.
             (Some(_), false) => Replica::new(Presence::Silent { is_awaited: true, is_dead: false }),
             (None, _) => Replica::new(silence(replicas, service)),
         };

@@ -70,7 +70,7 @@ pub(super) struct Job<D> {
 pub(super) struct Outcome {
     pub(super) hindrance: Option<Hindrance>,
     pub(super) is_half_changed: bool,
-    /// Whether the job saw at last that all lists of the master were the row.
+    /// Whether all lists of the master matched the row at the last look.
     pub(super) is_settled: bool,
     /// The number of changes of its course that the database has.
     pub(super) done: usize,
@@ -225,7 +225,7 @@ impl<D: Directory> Job<D> {
                     continue;
                 }
                 Ok(end) => return Ok(end),
-                // The deadline has cut this step short, so the one before shows the cause.
+                // The deadline has cut this step short, so the previous step shows the cause.
                 Err(hindrance) if !self.handle().has_time() => {
                     let is_cut = matches!(
                         hindrance,

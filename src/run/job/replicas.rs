@@ -115,7 +115,7 @@ impl<O: Send + 'static> Replicas<O> {
         Ok(peers)
     }
 
-    /// The same, for a request to which only some statuses make sense.
+    /// The answers to a request for which only some statuses are valid.
     async fn ask_for(
         &self,
         request: Request,

@@ -6,8 +6,8 @@ use crate::plan::Peers;
 use crate::run::engine::{POLL, State, WaitFor};
 use crate::run::report::Hindrance;
 
-/// Waits for the end of a hindrance, if one is in sight. Returns whether it has waited. `awaited` are
-/// the silent services that the job may wait for.
+/// Waits for the end of a hindrance, if an end is expected. Returns whether it has waited.
+/// `awaited` are the silent services that the job may wait for.
 pub(super) async fn outwait<D: Directory>(
     directory: &D,
     hindrance: &Hindrance,

@@ -50,7 +50,7 @@ pub enum RunError {
     /// The proxy lists the prefix `ABCD` as `CDAB`, as versions before 4.8.0 and 5.2.3 do.
     #[error("meta0_list has swapped keys, so the plan names the wrong bases: {SUPPORTED}")]
     SwappedKeys,
-    /// The mapping is not that of the plan at any point.
+    /// The mapping matches no stage of the plan.
     #[error("the plan does not fit the mapping: {}", misfit(.foreign))]
     OtherMapping {
         /// The bases of the plan that are in none of its states, ascending. If there are none,

@@ -20,8 +20,8 @@ pub struct Preview {
     pub done_before: usize,
     /// The services of the plan that don't answer.
     pub down: Vec<String>,
-    /// Those of them that hang, although the conscience doesn't list them as down. OpenIO then makes
-    /// each write to their bases wait, also those of the run.
+    /// The silent services that hang, although the conscience doesn't list them as down. OpenIO
+    /// then makes each write to their bases wait, also those of the run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hanging: Vec<String>,
     /// The bases without a quorum. Each is restored from a replica that may lack the latest writes.
@@ -67,17 +67,17 @@ pub struct Audit {
     pub missing: BTreeMap<String, Vec<Base>>,
     /// For each service, the bases of which it has a file although the mapping doesn't name it.
     pub stray: BTreeMap<String, Vec<Base>>,
-    /// The bases with missing files, of which no majority of the services was seen with one.
+    /// The bases with missing files, whose file was not seen on a majority of their services.
     pub endangered: Vec<Base>,
     /// The bases that have only stray files. A repair leaves them alone.
     pub stranded: Vec<Base>,
     /// The bases without any file. A base gets its files with its first container.
     pub unused: Vec<Base>,
-    /// The bases of which some service did not answer. Also those without a file, if the others could
-    /// not be read to tell whether these are destroyed.
+    /// The bases of which some service did not answer. Also the bases without a file, if it is
+    /// unknown whether they are destroyed, because the other bases could not be read.
     pub unseen: Vec<Base>,
-    /// The bases without any file, if the others have so many containers that these can't all be
-    /// unused. [`Audit::unused`] is empty then.
+    /// The bases without any file, if the other bases have so many containers that the empty bases
+    /// can't all be unused. [`Audit::unused`] is empty then.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub destroyed: Vec<Base>,
 }

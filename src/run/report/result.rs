@@ -15,22 +15,22 @@ use crate::cluster::Base;
 pub struct RunProgress {
     /// The number of changes to make.
     pub changes: usize,
-    /// The number of those that have begun.
+    /// The number of changes that have begun.
     pub begun: usize,
-    /// The number of those that are done.
+    /// The number of changes that are done.
     pub done: usize,
     /// All work, in parts that take about the same time.
     pub parts: usize,
     /// The number of parts that are done or left out.
     pub parts_done: usize,
     /// The number of bases that wait, for about a minute, until a request without an answer can't
-    /// take effect. It can be one of an earlier run.
+    /// take effect. The request can come from an earlier run.
     pub waiting: usize,
-    /// The number of those that wait for a service which doesn't answer.
+    /// The number of bases that wait for a service which doesn't answer.
     pub waiting_for_services: usize,
-    /// The number of those that repeat a failing request or election.
+    /// The number of bases that repeat a failing request or election.
     pub retrying: usize,
-    /// The seconds that are left of the first of these three waits that is not 0.
+    /// The remaining seconds of a wait: the first of the three kinds above that has any bases.
     pub wait_seconds: u64,
 }
 

@@ -159,7 +159,7 @@ fn bases(bases: &[Base], fact: &str) -> Option<String> {
     (!bases.is_empty()).then(|| format!("{} ({first}): {fact}", count(bases.len(), "base")))
 }
 
-/// The same for services.
+/// A line about some services, if there are any.
 fn services(names: &[String], fact: &str) -> Option<String> {
     let first = first_few(names.iter().map(|name| Shown(name)), SHOWN);
     (!names.is_empty()).then(|| format!("{} ({first}): {fact}", count(names.len(), "service")))

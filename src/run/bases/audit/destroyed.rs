@@ -15,16 +15,17 @@ const VERSION_KEY: &str = "version:main.users";
 const SAMPLE: usize = 32;
 const LEAST: usize = 5;
 
-/// Bases count as destroyed if chance leaves that many empty in less than one of this number of
-/// namespaces.
+/// Empty bases count as destroyed if the probability that they are all unused is below 1 in this
+/// number.
 const ODDS: u64 = 1000;
 
-/// The number of containers that makes it certain, if most bases are empty. A few containers that are
-/// created and deleted again raise the versions of their bases too.
+/// If most bases are empty, they count as destroyed only if the sampled bases have had this many
+/// containers each. A few containers that are created and deleted again raise the versions of their
+/// bases too.
 const MANY: u64 = 100;
 
-/// Whether chance can't explain that `empty` bases have no file. `whole` are the bases with all
-/// their files. Unknown if too many requests fail.
+/// Whether `empty` bases without a file are too many to be merely unused. `whole` are the bases
+/// with all their files. Unknown if too many requests fail.
 pub(super) async fn are_destroyed(handle: &Handle, empty: usize, whole: &[Base]) -> Fact<bool> {
     if empty == 0 || whole.len() < LEAST {
         return Fact::Known(false);

@@ -16,7 +16,7 @@ use crate::run::report::{Preview, RunError};
 #[derive(Debug, Clone, Copy)]
 pub(super) struct PendingJob {
     pub(super) base: Base,
-    /// The number of changes after which the base is to be.
+    /// The number of changes that are complete when this job ends.
     pub(super) goal: usize,
     /// The wave of the change. `None` if the mapping has the change, and the job only checks that
     /// the replicas have it too.
@@ -77,7 +77,7 @@ impl Agenda {
         Ok(agenda)
     }
 
-    /// All of a plan that has not begun.
+    /// The agenda for a whole plan that has not begun.
     pub(super) fn whole(courses: Courses) -> Self {
         Self {
             starting_empty: courses.plan().starting_empty().collect(),
@@ -188,8 +188,8 @@ impl Agenda {
         restored.flat_map(|it| &it.course.services() - &it.row).collect()
     }
 
-    /// The links to announce again, since an earlier run may have stopped before that. For each
-    /// service, they have the last base that it received.
+    /// The links to announce again, since an earlier run may have stopped before announcing them.
+    /// They include the last base that each service received.
     pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<NewRow> {
         let (mut links, mut last) = (Vec::new(), BTreeMap::new());
         for Standing { base, row, course, point } in self.standings(mapping) {

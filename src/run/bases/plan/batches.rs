@@ -23,7 +23,7 @@ const OPEN_BATCHES: usize = 3;
 /// The time without progress after which a link is sent without the bases that are late.
 const LULL: Duration = Duration::from_secs(2);
 
-/// The maximum time that a base waits for the others of its link.
+/// The maximum time that a base waits for the other bases of its link.
 const MAX_WAIT: Duration = Duration::from_secs(30);
 
 /// The number of times that a run returns to unfinished bases. A return renews no deadline.
@@ -51,13 +51,14 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
         own.masterless.obsolete(|service| late.is_quiet(service, earlier.contains(service)))
     });
     if !handle.with(|state| state.report.failure.is_some()) {
-        // If they stay, the report has the failure, and the next run deletes them.
+        // If the properties can't be deleted, the report has the failure, and the next run deletes
+        // them.
         _ = meta0::record(handle, obsolete).await;
     }
     report(handle, agenda, &changes)
 }
 
-/// Ends what an earlier run may have left of a link, and links the missing bases.
+/// Completes a link that an earlier run may have left unfinished, and links the missing bases.
 async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     if agenda.is_resumed || handle.with(|state| state.stop.is_none()) {
         // Each job asks a proxy to confirm its row.
@@ -96,7 +97,8 @@ async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
         items.retain(|item| only.is_none_or(|bases| bases.contains(&item.base)));
         state.progress.parts += items.iter().map(parts).sum::<usize>();
         if only.is_none() {
-            // The link of the missing bases, or one of an earlier run, has made the others.
+            // The link of the missing bases, or a link of an earlier run, has made the other
+            // changes.
             let open = items.iter().filter(|item| item.wave.is_some()).count();
             let made = state.progress.changes.saturating_sub(open);
             (state.progress.begun, state.progress.done) = (made, made);
@@ -173,14 +175,15 @@ struct Queue {
 }
 
 impl Queue {
-    /// The size of the next batch. A small rest of a wave joins it, which saves a link.
+    /// The size of the next batch. A small remainder of the wave joins the batch, which saves a
+    /// link.
     fn size(&self, batch: usize) -> usize {
         let most = batch.saturating_add(batch / 2);
         let wave_at = |at| self.items.get(at).map(|item| item.wave);
         if wave_at(most) == wave_at(0) { batch } else { most }
     }
 
-    /// Starts the next jobs of one wave. Those of bases that are still changing wait.
+    /// Starts the next jobs of one wave. A job waits while its base is still changing.
     fn start_batch(&mut self, handle: &Handle, agenda: &Agenda) {
         let mut room = handle.lock(|exchange, state| {
             let batch = state.options.batch;
@@ -267,8 +270,8 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
     (!bases.is_empty()).then_some(bases)
 }
 
-/// `changes` are those that the run was to make. One counts as made when the replicas were seen with
-/// it. A row that only somebody else has linked counts neither way.
+/// `changes` are the planned changes of this run. A change counts as made when the replicas were
+/// seen with it. A row that only somebody else has linked counts as neither made nor left.
 fn report(handle: &Handle, agenda: &Agenda, changes: &[PendingJob]) -> RunReport {
     handle.with(|state| {
         for base in agenda.foreign(state) {

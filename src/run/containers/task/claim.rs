@@ -17,7 +17,7 @@ use crate::run::database::{Effect, only};
 use crate::run::engine::{WaitFor, persist};
 use crate::run::report::Hindrance;
 
-/// The start of the mark of a claim. The service that the container leaves follows.
+/// The prefix of the key of a claim. The rest of the key is the source service.
 const MOVE: &str = "move.";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,7 +94,7 @@ impl<'a> Claims<'a> {
         self.own.is_none() && self.others.is_empty()
     }
 
-    /// The own claim, if its move can continue from this row.
+    /// The claim of this move, if the move can continue from this row.
     pub(super) fn begun(&self, row: &Peers) -> Option<Claim> {
         self.own.clone().filter(|claim| claim.continues(self.from, row))
     }
@@ -118,8 +118,9 @@ impl<'a> Claims<'a> {
     /// Fails if a move from another service may be under way.
     pub(super) async fn refuse_others(&self, subject: &Subject<'_>) -> Attempt<()> {
         for from in self.others.iter().filter(|(_, it)| !it.has_ended).map(|(from, _)| from) {
-            // A move whose old file is gone has ended. If it was killed then, its claim stays: OpenIO
-            // deletes the entry in the index with the file, so no repeat finds the container.
+            // A move whose old file is gone has ended. If its run was killed at that point, the
+            // claim stays: OpenIO deletes the index entry with the file, so a later run doesn't
+            // find the container.
             let files = subject.files(&only(from)).await?;
             if subject.known().row().contains(from) || files.up.is_empty() || !files.held.is_empty()
             {
@@ -171,7 +172,7 @@ impl<'a> Claims<'a> {
         free
     }
 
-    /// Leaves the own claim to a later run, and lets others take it over.
+    /// Leaves the claim of this move to a later run, and lets other moves take it over.
     pub(super) async fn end(&mut self, subject: &Subject<'_>) -> Attempt<()> {
         match self.own.clone().filter(|claim| !claim.has_ended) {
             Some(claim) => self.store(subject, Claim { has_ended: true, ..claim }).await,
@@ -179,7 +180,8 @@ impl<'a> Claims<'a> {
         }
     }
 
-    /// Deletes the own claim, unless it has to tell other runs of a request that may still arrive.
+    /// Deletes the claim of this move, unless it has to tell other runs of a request that may still
+    /// arrive.
     pub(super) async fn release(&mut self, subject: &Subject<'_>) -> Attempt<()> {
         let (handle, id) = (subject.handle, DatabaseId::Container(subject.id));
         let Some(Claim { to, .. }) = self.own.clone().filter(|_| !subject.is_dry()) else {
@@ -236,7 +238,7 @@ pub(super) async fn unfinished(subject: &Subject<'_>) -> Attempt<Option<String>>
     Ok(marks.keys().find_map(|key| Some(mark_in(key)?.strip_prefix(MOVE)?.to_owned())))
 }
 
-/// Deletes the marks that have outlived a deleted container. They would keep its reference from being
+/// Deletes the remaining marks of a deleted container. They would keep its reference from being
 /// deleted.
 pub(super) async fn sweep(subject: &Subject<'_>) -> Attempt<()> {
     if subject.is_dry() {

@@ -67,7 +67,7 @@ pub(super) async fn visit(
     })
 }
 
-/// Gives a stuck container the cause behind its hindrance. Returns the services to restart.
+/// Replaces the hindrance of a stuck container by its root cause. Returns the services to restart.
 async fn explain(
     subject: &Subject<'_>,
     operation: &Operation,

@@ -61,7 +61,7 @@ pub(super) async fn move_away(
 }
 
 impl Move<'_, '_> {
-    /// Whether the service to leave has not answered since the start.
+    /// Whether the source has not answered since the start.
     fn is_dead(&self) -> bool {
         self.subject.handle.with(|state| state.services.dead.contains(self.from))
     }
@@ -69,8 +69,8 @@ impl Move<'_, '_> {
     /// Checks that a move can begin, and chooses its receiver. This changes nothing.
     async fn prepare(&mut self, row: &Peers) -> Attempt<Claim> {
         self.claims.refuse_others(self.subject).await?;
-        // A move is stuck with both its services in the row if another peer dies. That peer is
-        // then replaced already.
+        // A move is stuck with both its services in the row if another peer dies. The receiver of
+        // that move then already replaces the dead peer.
         let has_surplus = self.claims.has_surplus(row);
         let to = self.to.filter(|_| !has_surplus);
         let (handle, from) = (self.subject.handle, self.from);
@@ -237,8 +237,8 @@ impl Move<'_, '_> {
         }
     }
 
-    /// The next run finds the container by the source's entry. So keep this entry while another index
-    /// lacks the container, or a living source has a copy.
+    /// The next run finds the container by the source's entry. So keep this entry while another
+    /// index lacks the container, or a source that isn't dead has a copy.
     async fn leave_index(&mut self) {
         let has_copy = self.subject.old_copies.contains_key(self.from) && !self.is_dead();
         if self.subject.index_failure.is_none() && !has_copy {

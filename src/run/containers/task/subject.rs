@@ -16,7 +16,7 @@ use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Hindrance, Retention};
 
-/// The outcome of an operation that ends early is its error.
+/// An operation that ends early returns its outcome as `Err`.
 pub(super) type Attempt<T> = Result<T, Outcome>;
 
 pub(super) struct Subject<'a> {

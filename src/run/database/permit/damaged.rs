@@ -26,7 +26,7 @@ impl Link {
         check_late(facts, next)?;
         check_silent_directory(facts, goal, next)?;
         require(is_adjacent(row, next), Hindrance::OtherPeers)?;
-        // An acknowledged write is on a majority, so there is none.
+        // An acknowledged write is on a majority, so this database has no acknowledged write.
         require(has_quorum(row, |it| facts.lacks_file(it)), Hindrance::NoQuorum)?;
         // A file on a new service would become the database.
         let is_empty = |it: &String| facts.lacks_file(it) || row.contains(it) && !facts.is_up(it);
@@ -34,7 +34,8 @@ impl Link {
         Self::new(facts, next)
     }
 
-    /// Gives a database without a quorum a row with one. Writes that the survivors lack are cut off.
+    /// Links a database that has lost its quorum to a row that has a quorum. Writes that the
+    /// survivors lack are cut off.
     pub(in crate::run::database) fn restore(
         facts: &Facts,
         goal: &Goal<'_>,
@@ -63,8 +64,8 @@ impl Link {
         check_dead(facts, goal)?;
         require(goal.kind == Kind::StartEmpty, Hindrance::Dead)?;
         let next = goal.course.last();
-        // A file on a new service would become the database. It is that already if this link was made
-        // before, and a late one has undone it.
+        // A file on a new service would become the database. That file is the database already if
+        // this link was made before, and a late link has undone it.
         let is_repeated = row(facts)?.is_subset(&facts.memory.kept);
         require(is_repeated || !next.iter().any(|it| facts.has_file(it)), Hindrance::Stranded)?;
         check_leap(facts, next)?;
@@ -83,7 +84,8 @@ impl Link {
         Self::new(facts, next)
     }
 
-    /// Gives a database that started empty its old services. The writes to the new one are cut off.
+    /// Gives a database that started empty its old services. The writes to the new database are cut
+    /// off.
     pub(in crate::run::database) fn back_to_data(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
         check_old_data(facts, goal)?;
         let old_master = facts.master.known().or(row(facts)?.last()).cloned();
@@ -121,8 +123,8 @@ impl StorePeers {
     }
 }
 
-/// Fails unless the silent services of the row may be given up. The operator knows only of those
-/// that were down at the start. A service that stopped later may only be restarting.
+/// Fails unless the silent services of the row may be given up. The operator knows only of the
+/// services that were down at the start. A service that stopped later may only be restarting.
 pub(in crate::run::database) fn check_dead(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
     let row = row(facts)?;
     let is_dead = |it: &String| facts.is_dead(it) && !facts.is_awaited(it);

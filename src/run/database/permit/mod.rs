@@ -1,4 +1,5 @@
-//! The four requests that can destroy data or cut it off: store peers, link, copy and remove.
+//! The five requests that can destroy data or cut it off: store peers, link, unlink, copy and
+//! remove.
 //!
 //! A permit has private fields, so only a check in this module can make one. And a run sends these
 //! requests only as [`Permitted`], which only a permit can make.

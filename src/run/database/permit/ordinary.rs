@@ -1,4 +1,4 @@
-//! The condition of each of the four requests.
+//! The conditions for storing peers, linking, copying and removing.
 
 use super::request::{CopyFile, Link, RemoveFile, StorePeers};
 use crate::plan::{Peers, has_quorum};
@@ -23,8 +23,8 @@ impl StorePeers {
         Ok(Self::new(&lead, next, facts.kept(lead.content)))
     }
 
-    /// Stores the peers that the master has stored already. In another order, they are still a
-    /// write that reaches the slaves.
+    /// Stores the peers that the master has stored already. Storing them in another order is still
+    /// a write that reaches the slaves.
     pub(in crate::run::database) fn again(facts: &Facts, is_reversed: bool) -> Check<Self> {
         let lead = lead(facts)?;
         let mut permit = Self::new(&lead, &lead.stored, facts.kept(lead.content));
@@ -179,7 +179,7 @@ impl CopyFile {
         let is_named =
             row.contains(receiver) || facts.lists().iter().any(|it| it.contains(receiver));
         require(!is_named && facts.is_idle(receiver), Hindrance::OtherPeers)?;
-        // With a master, the sender has its version. Without one, any survivor has to do.
+        // The sender must have the version of the master. Without a master, any survivor may send.
         let lead = facts.lead();
         let can_send =
             |it: &&String| if lead.is_some() { facts.is_current(it) } else { facts.has_file(it) };
@@ -262,8 +262,8 @@ pub(in crate::run::database) fn is_kept(
     let Lead { content, cached, .. } = lead;
     // A single replica that has lost its file creates an empty one, without the traces of a move.
     let is_new = cached.len() == 1 && content.peers.is_none() && content.receiver.is_none();
-    // An acknowledged write is on a majority. So only that many stray files can be the whole database
-    // of a row that somebody has replaced without a copy.
+    // An acknowledged write is on a majority. So stray files can be a whole database, whose row was
+    // replaced without a copy, only if they are as many as a majority.
     let strays = &(&facts.holders() & &goal.former) - cached;
     let is_replaced = goal.kind == Kind::Repair && 2 * strays.len() > cached.len();
     (facts.kept(content).contains(service) || facts.has_file(service) && (is_new || is_replaced))
@@ -283,7 +283,7 @@ pub(super) fn lead(facts: &Facts) -> Check<Lead<'_>> {
     facts.lead().ok_or(Hindrance::NoMaster)
 }
 
-/// Fails if a request that may still arrive has an effect that is in the way.
+/// Fails if a request that may still arrive has a conflicting effect.
 pub(in crate::run::database) fn refuse_late(
     facts: &Facts,
     is_in_the_way: impl Fn(&Effect) -> bool,

@@ -45,7 +45,7 @@ pub(in crate::run) struct RemoveFile {
     pub(super) service: String,
 }
 
-/// One of the four requests, made from its permit.
+/// One of the five guarded requests, made from its permit.
 #[derive(Debug)]
 pub(in crate::run) struct Permitted(pub(super) Request);
 

@@ -1,4 +1,4 @@
-//! The conditions of the four requests. They share no code with the permits.
+//! The conditions of the guarded requests. They share no code with the permits.
 
 use super::world::{Pending, SERVICES, Seen, Set, World};
 use crate::run::database::Kind;
