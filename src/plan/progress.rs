@@ -12,7 +12,7 @@ use crate::util::{first_few, grouped, plural};
 
 /// How much of a plan is done. [`Plan::progress`] returns it.
 ///
-/// Prints as one line: `10 of 40 changes done: 2 of 5 waves, and 1 of 9 changes of the next wave`.
+/// Prints as one line: `10 of 40 changes done: wave 3 of 5 has made 1 of 9 changes`.
 /// Serializes as an object of its numbers. Foreign bases are named by their first prefix.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Progress {
@@ -69,7 +69,7 @@ impl Plan {
     /// assert_eq!((progress.waves_done(), progress.done(), progress.open()), (1, 2, 1));
     /// assert_eq!(
     ///     progress.to_string(),
-    ///     "2 of 3 changes done: 1 of 2 waves, and 0 of 1 change of the next wave"
+    ///     "2 of 3 changes done: wave 2 of 2 has made 0 of 1 change"
     /// );
     ///
     /// now.assign_services(digits.base(0).ok_or("no such base")?, ["d"])?;
@@ -201,9 +201,9 @@ impl fmt::Display for Progress {
         write!(f, "{} done", of(self.done, self.changes, "change"))?;
         // With foreign bases, the number of completed waves would be misleading.
         if !self.is_done() && self.foreign.is_empty() {
-            write!(f, ": {}", of(self.waves_done, self.waves, "wave"))?;
+            let (wave, waves) = (grouped(self.waves_done as u64 + 1), grouped(self.waves as u64));
             let next = of(self.next_done, self.next_done + self.next_open, "change");
-            write!(f, ", and {next} of the next wave")?;
+            write!(f, ": wave {wave} of {waves} has made {next}")?;
         }
         if let Some(misfit) = self.misfit {
             write!(f, "; {misfit}")?;

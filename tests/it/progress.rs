@@ -300,7 +300,7 @@ fn progress_prints_and_serializes() {
     assert_eq!(line(&show(&after)), "4 of 4 changes done");
     assert_eq!(
         line("0: b c | 1: a c | 2: a b"),
-        "2 of 4 changes done: 0 of 2 waves, and 2 of 3 changes of the next wave"
+        "2 of 4 changes done: wave 1 of 2 has made 2 of 3 changes"
     );
     assert_eq!(
         line("0: x y | 1: z b | 2: a c"),

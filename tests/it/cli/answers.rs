@@ -44,7 +44,10 @@ fn a_comparison_says_what_the_mapping_survives_only_now() {
         let report = answer(meta0(&format!("{compare} {options}")).current_dir(&folder), 0);
         report.lines().find(|line| line.starts_with("survives")).unwrap().to_owned()
     };
-    assert_eq!(survives("--replicas 5"), "survives  the loss of one site can stop bases (now: 1)");
+    assert_eq!(
+        survives("--replicas 5"),
+        "survives  the loss of one site can stop bases (survives 1 now)"
+    );
     assert_eq!(survives("--level site"), "survives  the same losses as with the old rules");
 }
 

@@ -246,12 +246,12 @@ impl Inspector<'_> {
     fn dead_hint(&self, dead: &[Base]) -> &'static str {
         let mut services = dead.iter().flat_map(|&base| self.mapping.services_of(base));
         if services.any(|name| self.cluster.find(name).is_none()) {
-            "list the services again, since the list lacks some that hold these bases. If they are \
-             gone, use --dead leave to keep the bases as they are, or --dead recreate to start them \
-             empty on other services. Their data is then lost"
+            "list the services again, since the list lacks services that hold these bases. If \
+             they are gone, use --dead leave to keep the bases as they are, or --dead recreate to \
+             start them empty on other services. Their data is then lost"
         } else {
             "use --dead leave to keep their services until one is up again, or --dead recreate to \
-             start them empty on others. Their data is then lost"
+             start the bases empty on other services. Their data is then lost"
         }
     }
 }

@@ -25,8 +25,8 @@ pub(crate) fn ignored_note(command: &str, options: &[(&str, bool)]) -> Option<No
 
 /// A note if `--location-from-address` has changed no location.
 pub(crate) fn host_option_note(cluster: &Cluster) -> Option<Note> {
-    let text = "--location-from-address has no effect: every service has a location, and these are \
-                not just one name for each machine";
+    let text = "--location-from-address has no effect: every service has a location, and the \
+        locations are not bare host names";
     cluster.is_host_option_unused.then(|| Note::new(NO_EFFECT, text))
 }
 

@@ -35,11 +35,11 @@ pub(crate) struct FormatArgs {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Output")]
 pub(crate) struct PageArgs {
-    /// Write the report as a web page with pictures. It needs no network
+    /// Write the report as a web page with pictures. The page works offline
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) html: Option<Output>,
 
-    /// Title of the page, instead of one for the command
+    /// Title of the page, instead of the default title
     #[arg(long, value_name = "TEXT", requires = "html")]
     pub(crate) page_title: Option<String>,
 
@@ -78,8 +78,8 @@ pub(crate) struct PlanArgs {
     #[arg(long, requires = "output", help_heading = "Output")]
     pub(crate) partial: bool,
 
-    /// Add rules with which the cluster survives the same losses as before, and keeps a replica of
-    /// every base in the same losses
+    /// Add rules that keep harmless losses harmless. A loss that stops no base today stops none
+    /// after the plan. The same holds for destroying a base
     #[arg(long, help_heading = "Rules")]
     pub(crate) keep_tolerance: bool,
 
@@ -111,7 +111,7 @@ impl PlanArgs {
         }
         let (rules, capped) = keeping_tolerance(rules, (mapping, cluster)).map_err(|obstacle| {
             Failure::new(format!("--keep-tolerance: {obstacle}"))
-                .hint("leave it out: the report then says which losses --at-most can prevent")
+                .hint("omit this option: the report then says which losses --at-most can prevent")
         })?;
         *cluster = capped;
         Ok(rules)

@@ -84,7 +84,7 @@ pub(crate) struct RuleArgs {
     pub(crate) max_load: Vec<(String, NonZeroU32)>,
 
     /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and
-    /// hosts as a bootstrap does. Without it, plans do this only where it costs no move
+    /// hosts as a bootstrap does. By default, plans spread bases only where this costs no move
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true", hide_possible_values = true)]
     #[arg(value_parser = BoolishValueParser::new())]
@@ -107,9 +107,8 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "BASE", value_delimiter = ',', value_parser = name())]
     pub(crate) hold_base: Vec<String>,
 
-    /// Weight of a service, such as 2 or 3.64. One of weight 2 gets twice the bases of one of
-    /// weight 1 in the same domain of --level. Address, ID or location; can be repeated [default:
-    /// 1]
+    /// Weight of a service, such as 2 or 3.64. Within a domain of --level, twice the weight gives
+    /// twice the bases. Address, ID or location; can be repeated [default: 1]
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
     pub(crate) weight: Vec<(String, DecimalWeight)>,
 

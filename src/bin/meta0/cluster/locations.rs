@@ -66,7 +66,7 @@ pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Opti
 pub(crate) const ALL_LOCKED: &str = "every service is up, but locked: none can get replicas";
 
 pub(crate) const UNLOCK: &str =
-    "`openio cluster unlockall` unlocks all services, `openio cluster unlock meta1 ADDR` one";
+    "`openio cluster unlockall` unlocks all services, `openio cluster unlock meta1 ADDR` only one";
 
 /// The hint if services lack room, and put-locked ones have some.
 pub(crate) fn unlock_hint() -> String {
@@ -157,7 +157,7 @@ fn missing_level(cluster: &Topology) -> Option<Note> {
     let shortest = lacking.iter().copied().min_by_key(tokens)?;
     let text = format!(
         "{} of {} have locations without a {level}, like {shortest}; others have one, like \
-         {longest}. Those without count as one {level}",
+         {longest}. The short locations count as one {level}",
         lacking.len(),
         plural(cluster.services().len(), "service"),
     );

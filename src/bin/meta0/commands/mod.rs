@@ -49,8 +49,8 @@ Names of services:
   10.0.1.1:6111  an address or a service ID
   10.0.1.1       all services on this IP address
   par1.r01       all services at this location
-  r01            the same, if only one location ends so
-  *.d2           all locations that end so
+  r01            the same, if only one location has this suffix
+  *.d2           all locations with this suffix
   meta1-ssd      all services in this slot
 
 Input files are JSON in UTF-8 or UTF-16. Maximum sizes:

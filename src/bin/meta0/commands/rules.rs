@@ -18,7 +18,7 @@ Example: keep the rules of a namespace with a drained rack, then use them:
 Example: add a drained host to that file:
   meta0 rules --rules rules.json --drain par1.r02.h01 -o rules.json
 
-Example: take it out, after it has left the namespace:
+Example: remove the host from the file, after it has left the namespace:
   meta0 rules --rules rules.json --remove par1.r02.h01 -o rules.json";
 
 /// Print a rules file, which other commands read with --rules.
@@ -38,7 +38,7 @@ pub(crate) struct RulesArgs {
     #[arg(long, value_name = "NAME", value_parser = name())]
     remove: Vec<String>,
 
-    /// Write the file instead of printing it. It can be that of --rules
+    /// Write the file instead of printing it. It can be the same file as --rules
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, default_value = "-")]
     #[arg(hide_default_value = true)]
     output: Output,

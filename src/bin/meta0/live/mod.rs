@@ -36,13 +36,13 @@ const LINK_TIME: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct NamespaceArgs {
-    /// Namespace. It gives the input for which no file is named, and its digits. A plan file gets
-    /// its name
+    /// Namespace to read, with its digits. A file replaces the same input. Plan files record the
+    /// namespace
     #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
     #[arg(help_heading = "Input")]
     pub(crate) namespace: Option<String>,
 
-    /// Proxy of the namespace, as HOST:PORT or its URL. Can be repeated [default: that of sds.conf]
+    /// Proxy of the namespace, as HOST:PORT or its URL. Can be repeated [default: from sds.conf]
     #[arg(long, value_name = "URL", value_delimiter = ',', help_heading = "Input")]
     pub(crate) proxy: Vec<Proxy>,
 
@@ -201,7 +201,7 @@ impl Namespace {
             }
             if self.mapping()?.is_some() {
                 return Err(Failure::new("after the upload, meta0 lists another mapping")
-                    .hint("somebody else may have uploaded one: `meta0 check` shows it"));
+                    .hint("somebody else may have uploaded a mapping: `meta0 check` shows it"));
             }
         }
         Err(Failure::new(format!("the mapping was not uploaded: {reason}"))

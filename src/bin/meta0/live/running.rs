@@ -22,7 +22,7 @@ pub(crate) fn mark_note(mark: &RunMark) -> Note {
         Note::with_hint("running", format!("a run is under way: {mark}"), hint)
     } else {
         let hint = format!(
-            "some bases may be half changed: {settle}. The next run of any plan ends this note"
+            "some bases may be half changed: {settle}. The next run of any plan clears this note"
         );
         Note::with_hint("interrupted", format!("a run was interrupted: {mark}"), hint)
     }
@@ -57,8 +57,8 @@ pub(crate) fn proxy_notes(namespace: &Namespace) -> Vec<Note> {
 
 /// A note before a run that flushes proxies, if only `sds.conf` has named them.
 pub(crate) fn conf_note(namespace: &Namespace) -> Option<Note> {
-    let text =
-        "a run flushes only the proxies that sds.conf names: clients of others can get errors";
+    let text = "a run flushes only the proxies that sds.conf names: clients of other proxies \
+        can get errors";
     namespace
         .is_from_conf
         .then(|| Note::with_hint("proxies", text, "name every proxy with --proxy"))

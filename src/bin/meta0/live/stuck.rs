@@ -151,12 +151,12 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
             ),
             Retention::PeerDown => (
                 "A service that keeps the base is down",
-                "repeat the command as soon as it is up: it then gets the new peers, and the \
-                 old copies are removed",
+                "repeat the command as soon as the service is up: it then gets the new peers, and \
+                 the old copies are removed",
             ),
             _ => (
                 "Nothing can be removed from a service that is down",
-                "if it returns, the same command removes its old copies",
+                "if the service returns, the same command removes its old copies",
             ),
         };
         let copies = agree(count, "old copy stays", "old copies stay");

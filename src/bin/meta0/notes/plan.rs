@@ -121,7 +121,8 @@ pub(crate) fn missing_note(plan: &Plan, after: &PrefixMapping) -> Option<Note> {
         "bases are missing after this plan",
     )?;
     let text = text + ". OpenIO rejects all changes until every base has services";
-    let hint = "`meta0 rebalance --missing place` without limits and --hold-base gives them some";
+    let hint = "`meta0 rebalance --missing place` without limits and --hold-base places these \
+        bases";
     (!plan.is_empty()).then(|| Note::with_hint("missing", text, hint))
 }
 
@@ -244,7 +245,8 @@ fn load_rise_note(transition: &Transition<'_>, [was, is]: [&CheckReport; 2]) -> 
     let available = transition.after.1.available() as u64;
     // Fewer services explain only a load near the new mean.
     let is_usual = u128::from(2 * most.load()) * u128::from(available) < u128::from(3 * new);
-    let fewer = || format!("{holders} services had bases before, {available} can after");
+    let fewer =
+        || format!("{holders} services had bases before, and only {available} are available");
     let (why, hint) = match high_load_cause(transition, most) {
         Some((why, hint)) => (Some(why), hint),
         None => ((is_usual && available < holders).then(fewer), None),

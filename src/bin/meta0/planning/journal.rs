@@ -199,7 +199,7 @@ fn note_of(journal: &Path, path: &Path, first: &str) -> Option<Note> {
     let plan = path.display();
     let text = format!("{plan}: this plan {state}, and some bases may be half changed");
     let hint = format!(
-        "{first}finish them with `meta0 plan run {} --settle`, or take them back with --back too. \
+        "{first}finish them with `meta0 plan run {} --settle`, or add --back to take them back. \
          If the bases are all right, remove {}",
         quoted_path(path),
         quoted_path(journal)

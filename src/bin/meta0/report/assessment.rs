@@ -386,7 +386,7 @@ impl<'a> Assessment<'a> {
         let before = spreads.before.as_ref().filter(|_| has_caps).map(|it| it.crowded().len());
         text.extend(before.filter(|&it| it != now).map(|it| format!(", {} before", grouped(it))));
         if now > 0 && !self.rules.is_spread() {
-            text += "; a rebalance with the rule spread repairs this";
+            text += "; a rebalance with --spread repairs this";
         }
         Some(text)
     }

@@ -125,22 +125,19 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
 pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> String {
     let (safe, fatal): (Vec<_>, Vec<_>) =
         named_levels(topology).partition(|&it| spread.confined(it) == 0);
-    let all_up = if state.loads().iter().all(|it| it.is_up() || it.load() == 0) {
-        ""
-    } else {
-        " that are up"
-    };
+    let running =
+        if state.loads().iter().all(|it| it.is_up() || it.load() == 0) { "" } else { " running" };
     let fatal =
         fatal.iter().enumerate().map(|(place, &level)| match (place, spread.confined(level)) {
             (0, bases) => format!(
-                "{} all replicas{all_up} in one {level}",
+                "{} all{running} replicas in one {level}",
                 agree(bases, "base has", "bases have")
             ),
             (_, bases) => format!("{} in one {level}", grouped(bases)),
         });
     let which = match state.dead() + state.count(BreachKind::Missing) {
         0 => "every base keeps a replica",
-        _ => "every base with a replica up keeps one",
+        _ => "every base that isn't dead keeps a replica",
     };
     let safe: Vec<_> = safe.iter().map(Level::to_string).collect();
     let safe = (!safe.is_empty()).then(|| format!("{which} after the loss of a {}", either(&safe)));

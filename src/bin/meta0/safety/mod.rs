@@ -315,7 +315,7 @@ impl Crowding {
                 format!("{option} prevents this, with {moves}{loads}")
             }
             Some(Err(obstacle)) => format!("{option} can't prevent this: {obstacle}"),
-            None => "a base needs 2 replicas to outlast the loss of one".to_owned(),
+            None => "a base needs 2 replicas to keep its data if a replica is lost".to_owned(),
         };
         // The first line is that of the losses, if there are any.
         let lines = safety.to_string();

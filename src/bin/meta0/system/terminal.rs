@@ -58,7 +58,7 @@ pub(crate) fn end_progress() {
     }
 }
 
-/// The last column at which the text of a fact can begin, as in `survives  no loss of a site`.
+/// The last column at which the text of a fact can begin, as in `survives  loss of any 1 site`.
 const TEXT_COLUMN: usize = 11;
 
 /// A space at which no line is wrapped. Names can't contain it, since reports escape it.

@@ -45,11 +45,11 @@ pub(crate) struct BootstrapArgs {
     #[command(flatten)]
     rules: RuleArgs,
 
-    /// Choose another mix of services that have bases in common
+    /// Random seed, which decides which services have bases in common
     #[arg(long, value_name = "N", default_value_t = 0, help_heading = "Other options")]
     seed: u64,
 
-    /// Give the mapping to the namespace, unless it has one, and read it back
+    /// Upload the mapping and read it back, unless the namespace has a mapping already
     #[arg(long, help_heading = "Output")]
     upload: bool,
 

@@ -106,7 +106,7 @@ fn report_curve(
     let claim = if is_held {
         "not counted: problems that stay because services or bases keep their replicas"
     } else {
-        "proven: no plan with as many moves leaves less"
+        "proven: no plan with as many moves leaves less to repair"
     };
     let full_head = format!("{STRONG}{head}{STRONG:#}\n{claim}\n");
     let head = if moves == 0 { head + "\n" } else { full_head.clone() };

@@ -94,7 +94,7 @@ impl ReplaceArgs {
     fn pairs(&self) -> Result<Vec<[String; 2]>, Failure> {
         let (more, []) = self.more.as_chunks() else {
             return Err(Failure::new(format!("{} names are not pairs", self.more.len() + 2))
-                .hint("name an old and a new one for each server: OLD NEW OLD NEW"));
+                .hint("name an old and a new address for each server: OLD NEW OLD NEW"));
         };
         Ok([&[[self.old.clone(), self.new.clone()]], more].concat())
     }

@@ -56,8 +56,8 @@ pub(crate) struct AuditArgs {
     #[arg(short, long, requires = "repair", help_heading = "Repair")]
     yes: bool,
 
-    /// Also remove the stray files that may have writes of their own: those of bases that were
-    /// restored, started empty, or given other services without a copy
+    /// Also remove the stray files that may have the only copy of some writes: the files of bases
+    /// that were restored, started empty, or given other services without a copy
     #[arg(long, requires = "repair", help_heading = "Repair")]
     remove_kept: bool,
 
@@ -281,7 +281,7 @@ fn summary(audit: &Audit, namespace: &str) -> String {
 fn destroyed_note(audit: &Audit) -> Option<Note> {
     let bases = some_bases(&audit.destroyed, "base has no file", "bases have no file")?;
     let text =
-        format!("{bases}, although the others have too many containers for this to be chance");
+        format!("{bases}, although the other bases have too many containers for any to be unused");
     let hint = "restore the files from a backup, before a client creates such a base anew";
     Some(Note::with_hint("destroyed", text, hint))
 }

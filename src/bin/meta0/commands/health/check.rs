@@ -65,7 +65,7 @@ pub(crate) struct CheckArgs {
     #[arg(help_heading = "Output")]
     list: Vec<ListedKind>,
 
-    /// Exit with status 1 only for these problems, separated by commas. Without this option, all
+    /// Exit with status 1 only for these problems, separated by commas. By default, all problems
     /// count
     #[arg(long, value_name = "FINDING", value_enum, value_delimiter = ',')]
     #[arg(help_heading = "Output")]

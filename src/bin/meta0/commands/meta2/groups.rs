@@ -181,7 +181,7 @@ impl Groups {
             Outcome::Sharded => "repeat the command later, when the sharding has ended",
             Outcome::OtherSequence => "use the tools of OpenIO for these",
             Outcome::Uninitialized => {
-                "repeat the command. If this stays, the container has no data"
+                "repeat the command. If the result is the same, the container has no data"
             }
             Outcome::OnReceiver | Outcome::SharedHost { .. } => {
                 "repeat the command with a --to on another host, or without --to"

@@ -25,8 +25,9 @@ const TICK: Duration = Duration::from_millis(100);
 
 /// Add the containers on meta2 volumes to their indexes.
 ///
-/// The attributes of each volume name its namespace and its service. The report names the files that
-/// the directory doesn't give to that service. Symbolic links are followed. No file is changed.
+/// The attributes of each volume name its namespace and its service. The report names the files
+/// that the directory doesn't assign to that service. Symbolic links are followed. No file is
+/// changed.
 #[derive(Debug, Args)]
 #[command(mut_arg("rate", |it| it.default_value("3000")))]
 pub(super) struct IndexArgs {

@@ -27,7 +27,7 @@ use crate::text::words::{agree, escaped};
 
 const HELP: &str = "\
 A container is ACCOUNT/NAME, its ID of 64 hex digits, or ID.SEQ. NS/ACCOUNT/NAME and NS|ID, which
-OpenIO prints, count too. The commands contact the proxies that you name, and the rdir services of
+OpenIO prints, work too. The commands contact the proxies that you name, and the rdir services of
 the namespace.
 
 Exit status:
@@ -38,7 +38,7 @@ Exit status:
 
 const SERVICES: &str = "`openio cluster list meta2` has the addresses and the IDs";
 
-const NAMESPACE: &str = "Namespace. Without --proxy, its proxy is that of sds.conf";
+const NAMESPACE: &str = "Namespace. Without --proxy, the proxy comes from sds.conf";
 
 /// Move, rebuild or index containers.
 #[derive(Debug, Args)]
@@ -122,7 +122,8 @@ struct CommonArgs {
     #[arg(value_parser = |text: &str| whole::<NonZeroU32>(text).map_err(|_| "expected a whole number above 0"))]
     rate: Option<NonZeroU32>,
 
-    /// How long to wait for a service that stops answering
+    /// How long to wait for a service that stops answering. A database without progress is stuck
+    /// after at most this time + 4 min + --timeout
     #[arg(long, value_name = "TIME", default_value = "60s", help_heading = "Pace")]
     #[arg(value_parser = duration)]
     patience: Duration,

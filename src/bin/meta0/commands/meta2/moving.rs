@@ -35,7 +35,7 @@ pub(super) struct MoveArgs {
     #[command(flatten)]
     common: CommonArgs,
 
-    /// Also remove or overwrite old copies that may have writes of their own
+    /// Also remove or overwrite old copies that may have data that exists nowhere else
     #[arg(long, help_heading = "Safety", hide_short_help = true)]
     remove_kept: bool,
 

@@ -52,8 +52,8 @@ enum PlanCommand {
     Rest(rest_undo::RestUndoArgs),
     /// Plan the way back to the mapping before a plan.
     ///
-    /// Replicas return to the services that had them. With --services, the report names those that
-    /// are down.
+    /// Replicas return to the services that had them. With --services, the report names the
+    /// services that are down.
     #[command(after_long_help = rest_undo::UNDO_HELP)]
     Undo(rest_undo::RestUndoArgs),
     Waves(waves::WavesArgs),

@@ -45,7 +45,7 @@ pub(crate) struct RestUndoArgs {
 
     /// Current services; - is standard input
     ///
-    /// They are needed for --steps.
+    /// --steps needs this file.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
     services: Option<Input>,
 

@@ -28,7 +28,7 @@ use crate::text::note::{LAST_COPIES, Note, to_text};
 use crate::text::words::{agree, escaped, first_bases, grouped, if_any, plural, some_bases};
 
 const HELP: &str = "\
-Example: look at what it would do, then do it:
+Example: preview the run, then start it:
   meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006 --dry-run
   meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006
 
@@ -41,18 +41,18 @@ Exit status:
   130  interrupted; 129 and 143 for the other signals";
 
 const NAMESPACE: &str =
-    "Namespace, if the plan file doesn't name it. Without --proxy, its proxy is that of sds.conf";
+    "Namespace, if the plan file doesn't name it. Without --proxy, the proxy comes from sds.conf";
 
 /// Carry out a plan on a running namespace.
 ///
-/// Each base gets its new service before it loses an old one, and no copy is given up before the
-/// others were seen to be up to date. Only the proxies that you name are contacted.
+/// Each base gets its new service before it loses an old service. A copy is removed only when the
+/// other copies are known to be up to date. Only the proxies that you name are contacted.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_arg("namespace", |it| it.help(NAMESPACE).help_heading(None)))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct RunArgs {
-    /// Plan file. It needs no steps
+    /// Plan file, written with or without --steps
     #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
     plan: PathBuf,
 
@@ -79,7 +79,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "N", value_parser = at_least(1), help_heading = "Parts")]
     wave: Option<usize>,
 
-    /// Take back what is done of the plan
+    /// Take back the changes that the plan has made
     #[arg(long, help_heading = "Parts")]
     back: bool,
 
@@ -95,8 +95,8 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Safety")]
     allow_changed: bool,
 
-    /// Confirm that all clients are stopped. The way back of a base that started empty needs this,
-    /// and so does a single replica on OpenIO 4
+    /// Confirm that all clients are stopped. Required to take back a base that started empty, and
+    /// to move a single replica on OpenIO 4
     #[arg(long, help_heading = "Safety")]
     clients_stopped: bool,
 
@@ -110,7 +110,8 @@ pub(crate) struct RunArgs {
     #[arg(value_parser = at_least(1))]
     batch: usize,
 
-    /// How long to wait for a service that stops answering
+    /// How long to wait for a service that stops answering. A database without progress is stuck
+    /// after at most this time + 4 min + --timeout
     #[arg(long, value_name = "TIME", default_value = "60s", help_heading = "Pace")]
     #[arg(value_parser = duration)]
     patience: Duration,
@@ -305,8 +306,8 @@ impl Reporter<'_> {
         match error {
             RunError::Proxy { proxy, message } => {
                 let without = if_any(proxies.len() - 1, |_| {
-                    ". To go on without it, name only the others with --proxy. It then has to be \
-                     restarted before clients use it again"
+                    ". To go on without it, name only the others with --proxy. Restart the \
+                     omitted proxy before clients use it again"
                         .to_owned()
                 });
                 failure(&format!("{}: {message}", proxies[*proxy]))
@@ -475,7 +476,7 @@ impl Reporter<'_> {
         let half: Vec<_> =
             report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
         let half = some_bases(&half, "base is half changed", "bases are half changed");
-        let hint = "keep the plan file: only a run of it finishes them";
+        let hint = "keep the plan file: only a run of this plan finishes these bases";
         notes.extend(half.map(|text| Note::with_hint("half_changed", text, hint)));
         notes.extend(unflushed_notes(self.namespace, report));
         notes

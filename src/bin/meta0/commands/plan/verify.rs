@@ -88,8 +88,8 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let steps = match plan.verify_steps(text, &mapping, cluster) {
         Err(error) if error.has_outdated_steps() => None,
         steps => Some(steps.map_err(|error| {
-            let hint = "somebody edited them, or other services are up now. `meta0 plan rest` \
-                        writes new ones";
+            let hint = "somebody edited the steps, or other services are up now. `meta0 plan \
+                rest` writes new steps";
             Failure::impossible("steps not verified", &error).hint(hint)
         })?),
     };

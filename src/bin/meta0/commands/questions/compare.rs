@@ -322,7 +322,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
         let now = comparison.now().tolerated(level).unwrap_or(0);
         let (survived, subject, source, other) = match comparison.from() {
             // With held services, a plan may not reach what the rules guarantee.
-            Some(_) if old != new => (new.min(then), by_rules, "old rules", old),
+            Some(_) if old != new => (new.min(then), by_rules, "with the old rules", old),
             None if then != now => (then, by_mapping, "now", now),
             _ if then < now => (then, by_mapping, "now", now),
             _ => continue,
@@ -331,7 +331,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
             0 => format!("the loss of one {level} can stop bases"),
             _ => format!("loss of any {}", plural(survived, level)),
         };
-        let text = format!("{text} ({source}: {other})");
+        let text = format!("{text} (survives {other} {source})");
         losses.push(Survival { text, subject, is_worse: survived < other });
     }
     losses

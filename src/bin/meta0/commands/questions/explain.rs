@@ -30,7 +30,7 @@ Give the rules of the namespace: the answers depend on them.";
 /// Explain the place of a base, or the load of a service.
 ///
 /// For a base, the report shows its services, its quorum, and why it is on no other service. The
-/// last columns show how many moves would bring it there.
+/// last columns show how many moves would bring the base to each other service.
 ///
 /// For a service or location, the report shows the load, the fair share, and the services with most
 /// bases in common.

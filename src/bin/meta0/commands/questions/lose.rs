@@ -455,12 +455,12 @@ fn restart_section(restart: &RollingRestart, all: bool) -> Section {
         let (shown, rest) = never.split_at(in_none.min(never.len()));
         let rest = if_any(rest.len(), |more| format!("and {more} more (--all shows them)\n"));
         text.push(format!(
-            "{BAD}in no round{BAD:#}: each of these stops bases whenever it restarts\n{}{rest}",
+            "{BAD}in no round{BAD:#}: each domain below stops bases whenever it restarts\n{}{rest}",
             losses_table(&level, shown)
         ));
     }
-    let words = "Those of one round can restart together, and every base keeps its quorum. Each of the \
-                 others stops bases whenever it restarts.";
+    let words = "Domains of one round can restart together, and every base keeps its quorum. Each \
+        other domain stops bases whenever it restarts.";
     Section::new("Restart", words)
         .table("Rounds", rounds(usize::MAX))
         .table("In no round", losses_table(&level, never))

@@ -19,10 +19,9 @@ Example: how can the cluster survive the loss of any site? Of any 2 racks?
 
 /// Find the smallest changes with which the cluster survives a loss.
 ///
-/// The report lists changes of rules, replicas or services, those without new services first, then
-/// those with the fewest moves.
-/// After each of them, no base loses its quorum, whichever domains fail. The report also says what
-/// each does to the loads. No plan is written.
+/// The report lists changes of rules, replicas or services, and their effect on the loads. Changes
+/// without new services come first, then changes with the fewest moves. After any listed change, no
+/// base loses its quorum, whichever domains fail. No plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "INPUT html format")))]
@@ -31,7 +30,7 @@ pub(crate) struct OutliveArgs {
     #[arg(value_name = "N", value_parser = up_to(u16::MAX))]
     losses: u16,
 
-    /// Their level
+    /// Level of these domains
     #[arg(value_name = "LEVEL", value_parser = level())]
     lost: Level,
 
@@ -103,7 +102,7 @@ impl Outlived<'_> {
         let lost = plural(losses, level);
         let risk = match at_risk {
             0 if self.ways.is_empty() => format!(
-                "no loss of {lost} can stop a base now, but no rules were found that keep it so"
+                "no loss of {lost} can stop a base now, but no rules were found to guarantee this"
             ),
             0 => format!("no loss of {lost} can stop a base now"),
             bases => {

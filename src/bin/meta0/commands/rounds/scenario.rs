@@ -40,7 +40,7 @@ The file is a JSON object:
 /// Show the moves and risks of a series of events.
 ///
 /// A file describes the cluster and the events of each round: services that join, fail, return or
-/// are drained, and what is planned. If a round ends otherwise than expected, the exit status is 1.
+/// are drained, and what is planned. If a round has an unexpected result, the exit status is 1.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "plans html format")))]

@@ -210,7 +210,7 @@ fn loss(hurt: LossEffect) -> String {
     match (hurt.without_quorum, hurt.dead) {
         (0, _) => "If it fails, no base loses its quorum".to_owned(),
         (_, 0) => format!("If it fails, {stopped}"),
-        (_, dead) => format!("If it fails, {stopped}, and {dead} of them all replicas"),
+        (_, dead) => format!("If it fails, {stopped}, and no replica is left for {dead} of them"),
     }
 }
 
