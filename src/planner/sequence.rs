@@ -165,27 +165,31 @@ impl<'a> Sequencer<'a> {
                 }
             }
         }
+        // Returns whether a service of the domain leaves. `None` if none of these makes room.
         let mut replace = |own: usize, within: CappedDomain| {
             let to = Place::new(wants[own].index());
-            let makes_room = |&cell: &usize| {
-                to_remove >> cell & 1 == 1
-                    && within.has(row[cell])
-                    && self.even.allows_replacing(row, row[cell], to)
-            };
-            let Some(cell) = (own..has.len()).chain(0..own).find(makes_room) else { return false };
+            let leaves = |&cell: &usize| to_remove >> cell & 1 == 1 && within.has(row[cell]);
+            let mut cells = (own..has.len()).chain(0..own).filter(leaves).peekable();
+            if cells.peek().is_none() {
+                return Some(false);
+            }
+            let cell = cells.find(|&cell| self.even.allows_replacing(row, row[cell], to))?;
             (row[cell], to_remove) = (to, to_remove & !(1 << cell));
             show(has[cell], wants[own]);
-            true
+            Some(true)
         };
         // A bit for each new service that replaces one in another site.
         let mut crossing = 0_u32;
         for (own, &id) in wants.iter().enumerate() {
             if has[own] != id && !has.iter().any(|&other| other == id) {
                 let site = self.caps.sites.around(Place::new(id.index()));
-                crossing |= u32::from(!site.is_some_and(|site| replace(own, site))) << own;
+                let Some(is_local) = site.and_then(|site| replace(own, site)) else { return false };
+                crossing |= u32::from(!is_local) << own;
             }
         }
-        while crossing != 0 && replace(crossing.trailing_zeros() as usize, CappedDomain::ALL) {
+        while crossing != 0
+            && replace(crossing.trailing_zeros() as usize, CappedDomain::ALL) == Some(true)
+        {
             crossing &= crossing - 1;
         }
         crossing == 0 && to_remove == 0
