@@ -39,8 +39,8 @@ pub(super) const CASES: [Case; 8] = [
 fn sites(size: Size) -> Topology {
     let service = |index: usize| {
         let (rack, host) = (10 * index / size.services, index / 5);
-        let site = usize::from(rack >= 5) + usize::from(rack >= 8);
-        let location = format!("site{site}.rack{rack}.host{host}.disk{index}");
+        let part = usize::from(rack >= 5) + usize::from(rack >= 8);
+        let location = format!("site{part}.rack{rack}.host{host}.disk{index}");
         Service::new(format!("host{host}:{index}"), location.parse().unwrap())
     };
     Topology::new((0..size.services).map(service)).unwrap()

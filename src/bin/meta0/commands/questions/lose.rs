@@ -413,14 +413,14 @@ fn effect(loss: &Loss) -> String {
 fn restart_head(restart: &RollingRestart, named: &[String], stopped: usize) -> String {
     let (level, rounds) = (restart.level(), restart.rounds().len());
     let in_rounds = plural(rounds, "round");
-    let (never, names) = (restart.never().len(), first_names(named));
-    let of = if_any(named.len(), |_| format!(" of {names}"));
+    let (never, asked) = (restart.never().len(), first_names(named));
+    let of = if_any(named.len(), |_| format!(" of {asked}"));
     let stops = format!("the restart of {}{of} stops bases", plural(never, level));
     let restarts = format!("can restart in {in_rounds}, and no base stops");
     let head = match (never, rounds) {
         (0, _) if named.is_empty() => format!("all {level}s {restarts}"),
-        (0, _) => format!("{names} {restarts}"),
-        (1, 0) if !named.is_empty() => format!("the restart of {names} stops bases"),
+        (0, _) => format!("{asked} {restarts}"),
+        (1, 0) if !named.is_empty() => format!("the restart of {asked} stops bases"),
         (_, 0) => stops,
         _ => format!("{stops}; the others can restart in {in_rounds}"),
     };
