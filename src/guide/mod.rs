@@ -1,4 +1,4 @@
-//! A guide for programs that use this library. Each chapter has an example that runs as a test.
+//! A guide for programs that use this library. Its examples are tests.
 //!
 //! - [`in_memory`]: build a mapping and a topology from your own tables.
 //! - [`guards`]: reject input that looks like a mistake, and plans that make a cluster less safe.
@@ -11,6 +11,7 @@
 //! - [`containers`]: move all containers off a meta2 service.
 //! - [`dashboard`]: show all results as JSON.
 //! - [`proof`]: check the proof of a plan yourself.
+//! - [`openio_names`]: find the names of the Python package `oio.directory` in this library.
 //!
 //! This module has only text. It is compiled for the documentation and its tests, and not for
 //! programs that use the library.
@@ -44,3 +45,6 @@ pub mod dashboard {}
 
 #[doc = include_str!("proof.md")]
 pub mod proof {}
+
+#[doc = include_str!("openio_names.md")]
+pub mod openio_names {}

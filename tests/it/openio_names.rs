@@ -11,7 +11,7 @@ fn root() -> &'static Path {
 
 /// Each Python name of the page with each of our items for it.
 fn pairs() -> Vec<(String, String)> {
-    let page = fs::read_to_string(root().join("docs/openio-names.md")).unwrap();
+    let page = fs::read_to_string(root().join("src/guide/openio_names.md")).unwrap();
     let names = |cell: &str| cell.split('`').skip(1).step_by(2).map(str::to_owned).collect_vec();
     let rows = page.lines().filter_map(|line| line.strip_prefix('|')?.split('|').next_tuple());
     let pairs =
