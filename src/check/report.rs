@@ -20,8 +20,32 @@ use crate::util::{plural, serialize_object};
 /// Prints as a short text: a line for each kind of breach that occurs, with its examples, then the
 /// loads, then how many domains can fail.
 ///
-/// Serializes as an object, whose keys `docs/formats.md` describes. It grows with the cluster.
-/// [`CheckReport::summary`] does not.
+/// Serializes as an object that grows with the cluster, unlike [`CheckReport::summary`]. Its main
+/// keys are:
+///
+/// - `breaches`, `examples`: for each kind of problem, their number and some of them.
+/// - `outside_band`, `domains_outside_band`: by how many replicas all services, or domains, are
+///   outside their bands; null without bands.
+/// - `tolerated`: for each level, how many domains can fail while every base keeps its quorum; null
+///   if some base has none.
+/// - `services`, `domains`: each with its `load` and its band, `floor` to `ceil`; services also
+///   with `max_load`, and `weight` if these differ. In reports of the program, except in a round,
+///   a drained service has the `score` of the list, and `drained`. The load of a domain excludes
+///   `unavailable` services.
+/// - `unsatisfiable`: why the rules can't be satisfied, or null. If maximum loads are the cause,
+///   its `max_load` is the smallest that works.
+///
+/// The kinds of problems are:
+///
+/// - `dead`: no replica of the base is up.
+/// - `without_quorum`: too few replicas are up; includes dead bases.
+/// - `missing`, `short`, `excess`: the base has no replica, too few or too many.
+/// - `duplicate`: the base names one service by address and by ID.
+/// - `unknown`: the service of a replica is not in the list.
+/// - `unavailable`: the service is down, is drained or has score 0.
+/// - `too_close`: two replicas are closer than `min_dist`.
+/// - `degradation`, `crowded`: a domain has more replicas of the base than `degradation` allows; or
+///   than `at_most` or `spread` allows.
 ///
 /// # Examples
 ///

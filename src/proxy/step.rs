@@ -134,8 +134,17 @@ pub enum Otherwise {
 
 /// One request to the proxy.
 ///
-/// Prints as method, route, query and body. Serializes as in a plan file: `docs/formats.md`
-/// describes the keys.
+/// Prints as method, route, query and body. Serializes as in a plan file, with these keys:
+///
+/// - `kind`: the [`StepKind`].
+/// - `wave`: the latest wave that has begun, from 0. Successive waves overlap.
+/// - `base`, `bases`: the first base, and all if there are several.
+/// - `method`, `route`, `query`, `body`: the request to the proxy.
+/// - `alternatives`: other services to copy from.
+/// - `expect`: the statuses that mean success for each service; by default 200. With 200 and 303,
+///   only the master answers 200.
+/// - `down`: services whose statuses don't count.
+/// - `optional`: `true` for a removal: if it fails, only an old copy stays.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
     pub(crate) wave: usize,

@@ -2,6 +2,9 @@
 //!
 //! A page is one file. It needs no network, and works without scripts. Templates escape all texts
 //! with [`Plain`], and the script of a page contains no data.
+//!
+//! Colours go from blue over grey to orange, which colour-blind people can tell apart. Pictures are
+//! drawn in whole pixels and never scaled, so that they stay readable on phones.
 
 mod charts;
 mod layout;
