@@ -1,4 +1,5 @@
-//! The commands of `docs/daily.md`, run in their order by a shell.
+//! The commands of `docs/daily.md`, run in their order by a shell. Its `bash` blocks are left out,
+//! since they need `openio` and real volumes.
 
 use std::path::Path;
 use std::{env, fs};
@@ -68,7 +69,7 @@ fn the_daily_jobs_work_in_their_order() {
                 continue;
             }
             let (status, text) = lab.shell(&format!("{exports}{line}"));
-            let is_problem = (title, line) == ("A host is dead", "meta0 check");
+            let is_problem = (title, line) == ("A host is dead", "meta0 check --down h2");
             assert_eq!(status, Some(is_problem.into()), "{line}\n{text}");
         }
         loads.push(["b:1", "c:1"].map(|service| lab.load_of(service).min(1)));
