@@ -43,7 +43,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
     if let (Some(base), Some(service)) =
         (plan.changed_bases().next(), services.difference(&down).next())
     {
-        check_namespace(handle).await?;
+        check_namespace(handle, base, service).await?;
         // Only a proxy that reads the name of the service rejects a request with two names.
         let load = Request::Load { base, service: format!("{service},{service}") };
         let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
@@ -129,12 +129,12 @@ pub(super) async fn check_missing(handle: &Handle, plan: &Plan) -> Result<(), Ru
 }
 
 /// Checks that the other proxies serve the namespace too.
-async fn check_namespace(handle: &Handle) -> Result<(), RunError> {
-    // A request to a service would blame the proxy for a disk that hangs.
-    let request = Request::Meta0Services;
+async fn check_namespace(handle: &Handle, base: Base, service: &str) -> Result<(), RunError> {
+    // A request for a file would blame the proxy for a disk that hangs.
+    let request = Request::Election { base, services: vec![service.to_owned()] };
     for proxy in 1..handle.with(|state| state.options.proxies) {
         match ask(handle, proxy, &request).await {
-            Answer::Addresses(_) => {}
+            Answer::Peers(_) => {}
             answer => return Err(RunError::proxy(proxy, &request, &answer)),
         }
     }
