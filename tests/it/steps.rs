@@ -202,7 +202,9 @@ fn strange_names_are_encoded() {
     let mut of_base = steps.iter().filter(|step| step.query().is_some());
     assert!(of_base.all(|step| step.route().starts_with("/v3.0/a%2Fb%20%3F/")));
     let gone = of_kind(&steps, StepKind::Remove).filter_map(|it| it.query()?.split('&').nth(2));
-    assert_eq!(gone.collect_vec(), ["service_id=%5B::1%5D:6001", "service_id=%C3%A9%26b%3D%25"]);
+    // The first service also takes the copy that checks the survivor.
+    let (first, second) = ("service_id=%5B::1%5D:6001", "service_id=%C3%A9%26b%3D%25");
+    assert_eq!(gone.collect_vec(), [first, first, second]);
     let link = of_kind(&steps, StepKind::Link).last().unwrap();
     assert_eq!(link.body(), Some(r#"{"00AF":["\"x\\y\""]}"#));
 }

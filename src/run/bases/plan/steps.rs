@@ -376,6 +376,12 @@ impl Iterator for Rehearsal {
             step.wave = self.wave;
             step.down =
                 request.services().iter().filter(|it| self.down.contains(*it)).cloned().collect();
+            if let Request::Has { base, services } = request
+                && services.is_empty()
+            {
+                let down = self.mapping.services_of(*base).filter(|it| self.down.contains(*it));
+                step.down = down.map(str::to_owned).collect();
+            }
             if let Request::Copy { base, from, .. } = request {
                 let others = self
                     .mapping
