@@ -22,7 +22,7 @@ use self::wait::{may_pass, outwait};
 use super::database::{
     Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Step, Then, decide, earlier_effects,
 };
-use super::engine::{GRACE, Handle, Retry, diagnose};
+use super::engine::{GRACE, Handle, Retry, WaitFor, diagnose};
 use super::report::{Hindrance, Retention};
 use crate::plan::{Course, CoursePoint, Peers};
 
@@ -171,6 +171,7 @@ impl<D: Directory> Job<D> {
                     .with(|state| (state.report.failure.is_some(), D::is_readable(state)));
                 let may_settle = hindrance != Hindrance::Foreign && is_known;
                 self.handle().use_reserve();
+                self.handle().show_wait(WaitFor::Success, Duration::MAX);
                 self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
                 // If the row was right already, this last attempt can complete the change.
                 let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
@@ -212,7 +213,7 @@ impl<D: Directory> Job<D> {
         }
         self.milestones = BTreeSet::from([self.milestone()]);
         loop {
-            let before = self.milestones.len();
+            let (before, start) = (self.milestones.len(), self.handle().own_time());
             let result = self.step().await;
             let has_advanced = self.milestones.len() > before;
             if has_advanced {
@@ -244,8 +245,16 @@ impl<D: Directory> Job<D> {
             } else if !(may_pass(&hindrance) && is_readable && retry.again(self.handle()).await) {
                 return Err(hindrance);
             }
-            // A wait for a late request only follows from the failure of that request.
             let is_wait = matches!(hindrance, Hindrance::Unanswered { .. });
+            if self.handle().own_time() >= start.saturating_add(GRACE)
+                && may_pass(&hindrance)
+                && !is_wait
+            {
+                // Each attempt waits for a time-out, so only the deadline tells the end.
+                self.handle().show_wait(WaitFor::Success, Duration::MAX);
+            }
+            // A wait for a late request only follows from the failure of that request.
+
             (cause, is_idling) = (cause.filter(|_| is_wait).or(Some(hindrance)), false);
         }
     }

@@ -43,6 +43,7 @@ pub(crate) fn stuck_notes(report: &RunReport) -> Vec<Note> {
 
 /// How to remove the cause. `restart` are the services that keep the replicas from electing a master.
 pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<String>) -> String {
+    let singly = if restart.len() == 1 { "" } else { ", one at a time" };
     let restart = if restart.is_empty() {
         "their services".to_owned()
     } else {
@@ -72,7 +73,7 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
             format!("start {restart}, and repeat the command")
         }
         Hindrance::NoMaster => format!(
-            "restart {restart}, one at a time, and repeat the command. A service that has hung can \
+            "restart {restart}{singly}, and repeat the command. A service that has hung can \
              block an election"
         ),
         Hindrance::Refused { service, .. } => format!(
