@@ -220,7 +220,21 @@ impl Request {
             Self::Admin(AdminRequest::SetProperties { system, .. }) => {
                 system.keys().any(|it| PEERS_KEY.ends_with(it))
             }
-            Self::Admin(
+            Self::Config
+            | Self::Info { .. }
+            | Self::Version { .. }
+            | Self::List { .. }
+            | Self::Flush
+            | Self::Load { .. }
+            | Self::Has { .. }
+            | Self::Status { .. }
+            | Self::Election { .. }
+            | Self::Leave { .. }
+            | Self::Properties { .. }
+            | Self::Meta0Services
+            | Self::Announce { .. }
+            | Self::Vacuum { .. }
+            | Self::Admin(
                 ElectionLeave(_) | ElectionStatus(_) | GetProperties(_) | ProxyFlushLowCache,
             )
             | Self::Directory(Directory::List { .. } | Directory::GetProperties { .. }) => false,
@@ -238,20 +252,6 @@ impl Request {
             | Self::Admin(_)
             | Self::Directory(_)
             | Self::Meta0(_) => true,
-            Self::Config
-            | Self::Info { .. }
-            | Self::Version { .. }
-            | Self::List { .. }
-            | Self::Flush
-            | Self::Load { .. }
-            | Self::Has { .. }
-            | Self::Status { .. }
-            | Self::Election { .. }
-            | Self::Leave { .. }
-            | Self::Properties { .. }
-            | Self::Meta0Services
-            | Self::Announce { .. }
-            | Self::Vacuum { .. } => false,
         }
     }
 

@@ -34,17 +34,17 @@ pub(in crate::run) fn askable<O: Send + 'static>(
 }
 
 /// Starts the tasks that ask a service for a file until it answers, unless they are running.
-fn watch<O: Send + 'static>(handle: &Handle<O>, id: DatabaseId, service: &String) {
+fn watch<O: Send + 'static>(handle: &Handle<O>, id: DatabaseId, service: &str) {
     let since = handle.now();
     if handle.with(|state| state.is_watched(service)) {
         return;
     }
-    handle.with(|state| state.services.watched.insert(service.clone(), since));
+    handle.with(|state| state.services.watched.insert(service.to_owned(), since));
     // `Info` times out soon, so it notices a return first. But only `Has` reaches a service that the
     // proxy takes for down.
     for asks_info in [true, false] {
         handle.start(0, |handle| {
-            Box::pin(keep_asking(handle, id, service.clone(), since, asks_info))
+            Box::pin(keep_asking(handle, id, service.to_owned(), since, asks_info))
         });
     }
 }
@@ -121,7 +121,7 @@ pub(in crate::run) async fn find<O: Send + 'static>(
     if handle.own_time() < start.saturating_add(LONG) {
         return;
     }
-    let mut open = Peers::from_iter(services.iter().cloned());
+    let mut open: Peers = services.iter().cloned().collect();
     for service in services {
         watch(handle, id, service);
     }

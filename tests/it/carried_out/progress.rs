@@ -116,13 +116,13 @@ fn a_single_replica_survives_a_lost_leave_beside_a_proxy_without_a_flush() {
         for (at, seed) in leaves.tail(2).cartesian_product(0..depth::pick(1, 10)) {
             let (release, drain, lost) = (calm.release, calm.drain, (at, Defect::LostLeaves(0)));
             assert_holds(&Schedule {
+                seed,
                 release,
                 drain,
-                seed,
                 has_unnamed_proxy: true,
                 ..one(&[lost])
             });
-            assert_holds(&Schedule { release, drain, seed, ..one(&[(0, Defect::NoFlush), lost]) });
+            assert_holds(&Schedule { seed, release, drain, ..one(&[(0, Defect::NoFlush), lost]) });
         }
     }
 }

@@ -285,7 +285,7 @@ impl Namespace {
                 // Each service waits for the election, until the proxy gives up.
                 500 => {
                     takes = takes.min(2 * self.settings.election_timeout)
-                        + self.settings.election_timeout
+                        + self.settings.election_timeout;
                 }
                 503 => takes = self.settings.election_timeout,
                 _ => {}

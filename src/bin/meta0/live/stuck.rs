@@ -47,7 +47,7 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
     let restart = if restart.is_empty() {
         "their services".to_owned()
     } else {
-        Vec::from_iter(restart.iter().map(String::as_str)).join(", ")
+        Vec::from_iter(restart.clone()).join(", ")
     };
     let other_receiver = match stuck {
         Stuck::Bases => "plan these bases onto other services",
