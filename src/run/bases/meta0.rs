@@ -69,7 +69,10 @@ pub(super) async fn record(
         return Ok(());
     }
     persist(handle, || store(handle, properties.clone())).await.inspect_err(|failure| {
-        handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
+        // The deadline of one base says nothing about meta0.
+        if handle.has_time() {
+            handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
+        }
     })
 }
 
