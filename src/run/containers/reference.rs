@@ -168,7 +168,7 @@ async fn compare(base: &Replicas<Containers>, services: &Peers) -> Result<Files,
         while !copies.iter().all(|other| own.has_all_of(other)) {
             if is_reread && !retry.again(&base.handle).await {
                 // The service fetches the base when it joins the election again.
-                base.leave(&only(service)).await?;
+                base.leave(&only(service), &Peers::new()).await?;
                 base.masters(&only(service)).await?;
                 return Err(failure(format!("the meta1 service {service} stays out of date")));
             }

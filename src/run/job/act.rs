@@ -2,6 +2,7 @@
 
 use super::directory::Directory;
 use super::replicas::Replicas;
+use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Request};
 use crate::run::database::permit::{CopyFile, Link, Permitted, RemoveFile, StorePeers};
@@ -9,10 +10,12 @@ use crate::run::database::{Action, Copied, Effect, Fact, Late, Memory, only};
 use crate::run::engine::Sent;
 use crate::run::report::Hindrance;
 
+/// `up` are the services that answered in the look behind the action.
 pub(super) async fn act(
     directory: &impl Directory,
     memory: &mut Memory,
     action: Action,
+    up: &Peers,
 ) -> Result<(), Hindrance> {
     let replicas @ Replicas { handle, .. } = directory.replicas();
     match action {
@@ -37,9 +40,9 @@ pub(super) async fn act(
             directory.keep(&services).await?;
             memory.kept.extend(services);
         }
-        Action::Leave(services) => replicas.leave(&services).await?,
+        Action::Leave(services) => replicas.leave(&services, up).await?,
         Action::Resign(master) => {
-            replicas.leave(&only(&master)).await?;
+            replicas.leave(&only(&master), up).await?;
             memory.has_resigned = true;
         }
         Action::Join(service) => _ = replicas.masters(&only(&service)).await?,

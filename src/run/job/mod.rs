@@ -20,7 +20,8 @@ pub(super) use self::replicas::{Files, Properties, Replicas};
 pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
 use super::database::{
-    Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Step, Then, decide, earlier_effects,
+    Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Replica, Step, Then, decide,
+    earlier_effects,
 };
 use super::engine::{GRACE, Handle, Retry, WaitFor, diagnose};
 use super::report::{Hindrance, Retention};
@@ -278,10 +279,11 @@ impl<D: Directory> Job<D> {
         let mut facts = facts?;
         loop {
             let Step { actions, then } = self.decide(&mut facts, is_joined);
+            let up = facts.services(Replica::is_up);
             for action in actions {
                 let is_link = matches!(action, Action::Link(_));
                 self.count(&action);
-                act(&self.directory, &mut self.memory, action).await?;
+                act(&self.directory, &mut self.memory, action, &up).await?;
                 if is_link {
                     self.report_part();
                 }

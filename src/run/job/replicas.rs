@@ -196,9 +196,14 @@ impl<O: Send + 'static> Replicas<O> {
         Ok(peers.collect())
     }
 
-    /// Makes services leave the election. Fails unless each one confirms, or was silent before.
-    pub(in crate::run) async fn leave(&self, services: &Peers) -> Result<(), Hindrance> {
-        let expected = self.handle.with(|state| services - &state.silent());
+    /// Makes services leave the election. Fails unless each one confirms. Excused are the silent
+    /// services that the caller has not seen `up`.
+    pub(in crate::run) async fn leave(
+        &self,
+        services: &Peers,
+        up: &Peers,
+    ) -> Result<(), Hindrance> {
+        let expected = self.handle.with(|state| services - &(&state.silent() - up));
         let request =
             self.request(|base| Request::Leave { base, services: self.askable(services) });
         let peers = self.ask_for(request.clone(), &[status::OK, status::NO_BASE]).await?;
