@@ -50,7 +50,12 @@ pub(super) fn check_survivor(
     let View { facts, goal, row } = *view;
     let is_due =
         !facts.memory.checked.contains(survivor) && lead.stored == *row && lead.cached == *row;
-    let Some(spare) = goal.spare.filter(|spare| is_due && facts.lacks_file(spare)) else {
+    // The file of an interrupted check may be overwritten. Any other file is not of this run.
+    let is_free = |spare: &&String| {
+        facts.lacks_file(spare)
+            || facts.is_up(spare) && lead.content.receiver.as_ref() == Some(spare)
+    };
+    let Some(spare) = goal.spare.filter(|spare| is_due && is_free(spare)) else {
         return Ok(None);
     };
     view.catch_up(lead, Some(row)).map_or_else(|| check(view, survivor, spare), Ok).map(Some)

@@ -277,6 +277,12 @@ impl<D: Directory> Job<D> {
         }
         self.outcome.is_half_changed |= is_joined;
         let mut facts = facts?;
+        if !self.has_acted
+            && let Some(silent) = self.spare.take_if(|it| !facts.is_up(it))
+        {
+            self.spare = self.directory.spare(&services).filter(|it| *it != silent);
+            return Ok(AfterStep::Again);
+        }
         loop {
             let Step { actions, then } = self.decide(&mut facts, is_joined);
             let up = facts.services(Replica::is_up);
