@@ -3,7 +3,7 @@
 use super::damaged::{readdress, restore, return_to_data, start_empty};
 use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent, only};
 use super::goal::{Goal, Kind};
-use super::integrity::{check_before_removal, check_survivor, elect_heir, resign};
+use super::integrity::{check_before_removal, check_survivor, elect_heir, refuse_renamed, resign};
 use super::permit::{self, Check, Link, RemoveFile, StorePeers};
 use super::situation::{Situation, situation};
 use super::step::{Action, Decision, Inspection, Step, Then};
@@ -15,6 +15,7 @@ use crate::run::report::{Hindrance, Retention};
 pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
     let step = permit::row(facts).and_then(|row| {
         let view = View { facts, goal, row };
+        refuse_renamed(&view)?;
         guard_single(&view, respond(&view)?)
     });
     step.unwrap_or_else(|hindrance| Step::against(hindrance, Vec::new()))

@@ -121,6 +121,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) copies: BTreeMap<String, Copied>,
     /// The senders whose files have passed the check that OpenIO makes before a copy.
     pub(in crate::run) checked: Peers,
+    /// The sender and the receiver of the latest copy, if that copy has not succeeded.
+    pub(in crate::run) failed_copy: Option<(String, String)>,
     /// The senders of the copies that were refused.
     pub(in crate::run) refused: Peers,
     /// The receivers that may have fetched the unchecked file of the service that leaves.
@@ -148,6 +150,13 @@ pub(in crate::run) enum Copied {
     Slow {
         overwrites: bool,
     },
+}
+
+impl Content {
+    /// Whether the file has no trace of a move. A single replica that has lost its file creates such a one.
+    pub(super) const fn is_new(&self) -> bool {
+        self.peers.is_none() && self.receiver.is_none()
+    }
 }
 
 /// A master that can write, with its lists of peers.
@@ -289,7 +298,7 @@ impl Facts {
     }
 
     /// Whether a copy of this job has arrived.
-    pub(super) fn is_copied(&self, receiver: &str) -> bool {
+    pub(in crate::run) fn is_copied(&self, receiver: &str) -> bool {
         // No list names a receiver, so nothing else gives it a file.
         let copied = self.memory.copies.get(receiver);
         self.has_file(receiver)

@@ -4,11 +4,22 @@
 //! the file, and fetches a good one in its next election. The first fetch of a new peer has no check.
 //! A failing disk is the usual reason for a drain, so a service that leaves must not be the master then.
 
-use super::facts::{Lead, only};
+use super::facts::{Content, Lead, only};
 use super::permit::{Check, CopyFile};
 use super::step::{Action, Step};
 use super::view::View;
 use crate::plan::Peers;
+use crate::run::report::Hindrance;
+
+/// Fails if a single replica has lost its file since it was asked for a copy. Its answer may never have arrived.
+pub(super) fn refuse_renamed(View { facts, row, .. }: &View<'_>) -> Check<()> {
+    let Some((sender, _)) = &facts.memory.failed_copy else { return Ok(()) };
+    let is_lost = facts.lacks_file(sender) || facts.content(sender).is_some_and(Content::is_new);
+    if is_lost && **row == only(sender) {
+        return Err(Hindrance::Damaged { service: sender.clone() });
+    }
+    Ok(())
+}
 
 /// The slaves that stay, and could be elected.
 fn heirs(view: &View<'_>, lead: &Lead<'_>) -> Peers {

@@ -28,6 +28,7 @@ pub(super) async fn act(
         }
         Action::Remove(permit) => remove(replicas, permit).await?,
         Action::Announce(receiver) => {
+            memory.failed_copy = None;
             let request = replicas.request(|base| Request::Announce { base, receiver });
             expect_done(&request, handle.send(request.clone()).await)?;
         }
@@ -126,6 +127,7 @@ async fn copy(
     let failed = Hindrance::Failed {
         message: format!("admin/copy from {sender} to {receiver} failed: {answer}"),
     };
+    memory.failed_copy = (answer != Answer::Done).then(|| (sender.clone(), receiver.clone()));
     match &answer {
         Answer::Done => {
             memory.copies.insert(receiver, Copied::Done);
@@ -135,6 +137,10 @@ async fn copy(
         Answer::Error { status, message } if is_timeout(*status, message) => {
             replicas.handle.with(|state| state.report.slow_copies += 1);
             memory.copies.insert(receiver, Copied::Slow { overwrites });
+            // No copy of this large file ends in time. If its check fails, the next look misses the file.
+            if is_check && matches!(memory.copies.get(&sender), Some(Copied::Slow { .. })) {
+                memory.checked.insert(sender);
+            }
             Err(Hindrance::Unanswered { request: request.action().to_owned() })
         }
         _ if !is_refusal(&answer) => Err(failed),

@@ -170,7 +170,8 @@ impl<D: Directory> Job<D> {
                 let (has_failed, is_known) = self
                     .handle()
                     .with(|state| (state.report.failure.is_some(), D::is_readable(state)));
-                let may_settle = hindrance != Hindrance::Foreign && is_known;
+                let may_settle = is_known
+                    && !matches!(hindrance, Hindrance::Foreign | Hindrance::Damaged { .. });
                 self.handle().use_reserve();
                 self.handle().show_wait(WaitFor::Success, Duration::MAX);
                 self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
@@ -352,9 +353,15 @@ impl<D: Directory> Job<D> {
         decide(facts, &goal)
     }
 
-    /// Records the files that may have been fetched without a check.
+    /// Records which files were checked by a slow copy, and which may have been fetched without a check.
     fn note_fetches(&mut self, facts: &Facts) {
         let Some(master) = facts.master.known() else { return };
+        if let Some((sender, receiver)) = &self.memory.failed_copy
+            && matches!(self.memory.copies.get(receiver), Some(Copied::Slow { .. }))
+            && facts.is_copied(receiver)
+        {
+            self.memory.checked.insert(sender.clone());
+        }
         self.memory.checked.retain(|service| facts.is_current(service));
         if let Some(CoursePoint { done, is_joined: true }) = self.course.point(&self.row())
             && !self.course.rows[done + 1].contains(master)

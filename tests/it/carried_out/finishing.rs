@@ -9,7 +9,7 @@ use super::examples::{complete, mapping, moving, options, player, run};
 use super::player::Player;
 use super::schedule::Incident;
 use super::stage::Stage;
-use crate::namespace::{Release, Settings};
+use crate::namespace::{Faults, Release, Settings};
 
 const LONG: Duration = Duration::from_hours(1);
 
@@ -110,13 +110,29 @@ fn a_change_is_counted_only_when_the_replicas_have_it() {
 #[test]
 fn a_single_replica_with_a_damaged_file_is_named_and_not_moved_as_empty() {
     let before = mapping(1, "A: a");
-    let mut player =
-        player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
-    let base = player.stage.subjects[0].base;
-    player.stage.namespace.damage_file(base, 0);
-    let report = run(&mut player, &options()).unwrap();
-    assert_eq!(report.stuck[0].reason, Hindrance::Damaged { service: "a:1".into() });
-    assert!(player.stage.namespace.row(base).has(0));
+    let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
+    let mut player = fresh();
+    run(&mut player, &options()).unwrap();
+    let copy = player.routes.iter().position(|route| route == "admin/copy").unwrap();
+    for incidents in [&[][..], &[(copy, Incident::ReplyLost)]] {
+        let mut player = fresh();
+        let base = player.stage.subjects[0].base;
+        player.stage.namespace.damage_file(base, 0);
+        let report = player.play(&options(), incidents).unwrap().unwrap().unwrap();
+        assert_eq!(report.stuck[0].reason, Hindrance::Damaged { service: "a:1".into() });
+        assert!(player.stage.namespace.row(base).has(0));
+    }
+}
+
+#[test]
+fn a_single_replica_moves_although_no_copy_ends_in_time() {
+    for row in ["A: a", "A: a d"] {
+        let before = mapping(1, &format!("0: b c e|{row}"));
+        let plan = before.diff(&mapping(1, "0: b c e|A: d")).unwrap();
+        let faults = Faults { slow_copies: 100, late_copies: 100, ..Faults::default() };
+        let mut player = player(&before, plan, Settings { faults, ..Settings::default() });
+        assert_eq!(complete(&mut player, options(), false).old_copies, [], "{row}");
+    }
 }
 
 #[test]
@@ -132,6 +148,8 @@ fn an_old_copy_outlasts_a_single_replica_that_was_created_anew() {
     let base = report.stuck[0].base;
     player.stage.namespace.read(0, base).unwrap();
     assert_eq!(run(&mut player, &options()).unwrap().old_copies[0].reason, Retention::Kept);
+    let report = run(&mut player, &options().back(true)).unwrap();
+    assert_eq!(report.stuck[0].reason, Hindrance::Kept { service: "a:1".into() });
     assert_eq!(player.stage.namespace.file(base, 0).unwrap().writes.len(), 1);
 }
 

@@ -198,7 +198,13 @@ impl CopyFile {
             let is_free = |it: &&String| {
                 facts.content(it).is_some_and(|it| !facts.kept(it).contains(receiver))
             };
-            require(senders.iter().all(is_free), Hindrance::Kept { service: receiver.clone() })?;
+            // On the way back, the old copy may be all that is left of a single replica.
+            let is_last = goal.original.contains(receiver)
+                && lead.as_ref().is_some_and(|lead| is_kept(facts, goal, lead, receiver));
+            require(
+                !is_last && senders.iter().all(is_free),
+                Hindrance::Kept { service: receiver.clone() },
+            )?;
         }
         let (sender, is_only_file) = ((*sender).clone(), senders.len() == 1);
         Ok(Self { sender, receiver: receiver.clone(), overwrites, is_only_file, is_check: false })
@@ -260,8 +266,7 @@ pub(in crate::run::database) fn is_kept(
     service: &str,
 ) -> bool {
     let Lead { content, cached, .. } = lead;
-    // A single replica that has lost its file creates an empty one, without the traces of a move.
-    let is_new = cached.len() == 1 && content.peers.is_none() && content.receiver.is_none();
+    let is_new = cached.len() == 1 && content.is_new();
     // An acknowledged write is on a majority. So stray files can be a whole database, whose row was
     // replaced without a copy, only if they are as many as a majority.
     let strays = &(&facts.holders() & &goal.former) - cached;
