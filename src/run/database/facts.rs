@@ -305,6 +305,12 @@ impl Facts {
             && matches!(copied, Some(Copied::Done | Copied::Slow { overwrites: false }))
     }
 
+    /// A service of the row that is up, and lacks the version of the master.
+    pub(in crate::run) fn lagging(&self) -> Option<&String> {
+        self.lead()?;
+        self.row.known()?.iter().find(|it| self.is_up(it) && !self.is_current(it))
+    }
+
     /// Whether the lists of the master differ from the row. Unknown without a master.
     pub(in crate::run) fn is_changing(&self) -> Fact<bool> {
         match (self.row.known(), self.lead()) {

@@ -60,7 +60,7 @@ impl<O> State<O> {
                     is_blocked || is_new && (hangs || message.contains(service))
                 }
                 Hindrance::SlowCopy { .. } | Hindrance::Unanswered { .. } => is_new,
-                Hindrance::NoMaster => is_new && !hangs,
+                Hindrance::NoMaster => (is_new || is_blocked) && !hangs,
                 Hindrance::Behind { .. } => is_blocked,
                 _ => false,
             }

@@ -61,6 +61,8 @@ pub(super) struct Job<D> {
     has_looked: bool,
     /// The silent services for which the job may wait, by its latest look.
     awaited: Peers,
+    /// The service that was behind the master at the latest look.
+    lagging: Option<String>,
     outcome: Outcome,
     /// The rows that it has reached for its aim, each with the number of finished copies. A new pair is progress.
     milestones: BTreeSet<(Peers, usize)>,
@@ -122,6 +124,7 @@ impl<D: Directory> Job<D> {
             has_acted: false,
             has_looked: false,
             awaited: Peers::new(),
+            lagging: None,
             outcome: Outcome::default(),
             milestones: BTreeSet::new(),
         }
@@ -222,7 +225,10 @@ impl<D: Directory> Job<D> {
                 (retry, is_idling, cause) = (Retry::lasting(patience), false, None);
             }
             let hindrance = match result {
-                Ok(AfterStep::Again) if is_idling => Hindrance::NoMaster,
+                Ok(AfterStep::Again) if is_idling => self
+                    .lagging
+                    .clone()
+                    .map_or(Hindrance::NoMaster, |service| Hindrance::Behind { service }),
                 Ok(AfterStep::Again) => {
                     is_idling = !has_advanced;
                     continue;
@@ -256,7 +262,6 @@ impl<D: Directory> Job<D> {
                 self.handle().show_wait(WaitFor::Success, Duration::MAX);
             }
             // A wait for a late request only follows from the failure of that request.
-
             (cause, is_idling) = (cause.filter(|_| is_wait).or(Some(hindrance)), false);
         }
     }
@@ -330,6 +335,7 @@ impl<D: Directory> Job<D> {
         if let Fact::Known(is_changing) = facts.is_changing() {
             self.outcome.is_half_changed = is_changing || is_joined;
         }
+        self.lagging = facts.lagging().cloned();
         self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));
         self.awaited.retain(|service| facts.is_awaited(service));
         for service in facts.replicas.keys() {
