@@ -183,14 +183,16 @@ impl LateRequests {
         end.filter(|&end| matches!(id, DatabaseId::Base(_)) || now < end)
     }
 
-    /// Whether no copy can be on its way to a service. `is_earlier` says whether an earlier run may
-    /// have sent one.
-    pub(in crate::run) fn is_quiet(&self, service: &str, is_earlier: bool) -> bool {
+    /// The time from which no copy of an earlier run can reach a service. `None` while it is silent.
+    pub(in crate::run) fn earlier_copy_end(&self, service: &str) -> Option<Duration> {
         let late = Late { request: "", effect: Effect::File(service.to_owned()) };
-        let is_own =
-            self.by_database.values().flatten().any(|(other, _)| other.effect == late.effect);
-        let earlier = (late, Wait::after_failure(None, self.start));
-        !(is_own || is_earlier && self.is_open(&earlier, self.listed))
+        self.end(&(late, Wait::after_failure(None, self.start)))
+    }
+
+    /// Whether a recorded copy can be on its way to a service.
+    pub(in crate::run) fn has_copy(&self, service: &str) -> bool {
+        let effect = Effect::File(service.to_owned());
+        self.by_database.values().flatten().any(|(late, _)| late.effect == effect)
     }
 
     /// A proxy that may still hold a request.

@@ -13,7 +13,7 @@ use crate::run::bases::directory::InMeta0;
 use crate::run::bases::outcomes::{record, with_outcomes};
 use crate::run::bases::state::{Handle, State};
 use crate::run::bases::{link, meta0, running};
-use crate::run::engine::{MAIN, hanging};
+use crate::run::engine::{MAIN, WaitFor, hanging};
 use crate::run::job::{Job, Outcome, PARTS};
 use crate::run::report::{Hindrance, RunReport};
 
@@ -46,9 +46,21 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
     if handle.with(|state| state.needs_flush || !state.report.unflushed.is_empty()) {
         link::flush(handle).await;
     }
-    let obsolete = handle.with(|State { own, late, .. }| {
-        let earlier = own.masterless.earlier_receivers();
-        own.masterless.obsolete(|service| late.is_quiet(service, earlier.contains(service)))
+    // The receivers of a killed run stay in meta0 until its copies can't arrive.
+    let earlier = handle.with(|state| state.own.masterless.earlier_receivers());
+    let end = |state: &State| {
+        earlier
+            .iter()
+            .try_fold(Duration::ZERO, |end, it| Some(end.max(state.late.earlier_copy_end(it)?)))
+    };
+    handle
+        .wait(WaitFor::LateRequest, |state, now| {
+            end(state).filter(|&end| now < end && state.stop.is_none())
+        })
+        .await;
+    let obsolete = handle.lock(|exchange, state| {
+        let has_ended = end(state).is_some_and(|end| end <= exchange.now);
+        state.own.masterless.obsolete(|service| has_ended && !state.late.has_copy(service))
     });
     if !handle.with(|state| state.report.failure.is_some()) {
         // If the properties can't be deleted, the report has the failure, and the next run deletes
