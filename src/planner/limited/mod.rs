@@ -60,7 +60,11 @@ const BULK_SIZE: usize = 256;
 /// time linear in the number of bases. The queue rotates, so the next base tries others.
 const POSTPONED_TRIES: usize = 16;
 
-/// After this many such tries in a row have failed, each base has only one.
+/// With more invalid bases than this, the tactics give up some repairs for speed. So mappings of up
+/// to three digits always get the thorough search.
+const MANY_INVALID: usize = 4096;
+
+/// Among many invalid bases, each has only one such try after this many in a row have failed.
 const FRUITLESS_TRIES: usize = BULK_SIZE * POSTPONED_TRIES;
 
 /// The maximum number of attempts of tactic 5 for one group. Each attempt copies the table and runs a

@@ -9,7 +9,9 @@ use std::ops::RangeInclusive;
 
 use super::draft::{BaseState, Draft, Repair};
 use super::invalid::InvalidBase;
-use super::{BULK_SIZE, FAILURE_COST, FRUITLESS_TRIES, POSTPONED_TRIES, ROOM_ATTEMPTS};
+use super::{
+    BULK_SIZE, FAILURE_COST, FRUITLESS_TRIES, MANY_INVALID, POSTPONED_TRIES, ROOM_ATTEMPTS,
+};
 use crate::planner::flow::CapKind;
 
 /// Repairs bases as far as there are moves and room. Without `allows_partial`, a base is partly
@@ -128,7 +130,7 @@ impl<'d, 'a> Repairer<'d, 'a> {
         let all = group.len();
         let Some(rest) = self.repair_with_room(group) else { return };
         let is_urgent = rest.iter().any(|&it| self.draft.lacks_replicas(it));
-        if is_urgent || all <= BULK_SIZE || 2 * rest.len() > all {
+        if is_urgent || !self.are_many() || all <= BULK_SIZE || 2 * rest.len() > all {
             return self.repair_without_room(rest, true);
         }
         let draft = &mut *self.draft;
@@ -180,9 +182,14 @@ impl<'d, 'a> Repairer<'d, 'a> {
         }
     }
 
+    fn are_many(&self) -> bool {
+        self.draft.invalid.len() > MANY_INVALID
+    }
+
     /// The number of postponed repairs to try with the next base.
     fn tries(&self) -> usize {
-        self.tries_left.clamp(1, POSTPONED_TRIES).min(self.postponed.len())
+        let least = if self.are_many() { 1 } else { POSTPONED_TRIES };
+        self.tries_left.clamp(least, POSTPONED_TRIES).min(self.postponed.len())
     }
 
     /// Makes a postponed repair if all loads are within their bounds afterwards.
@@ -259,7 +266,7 @@ impl<'d, 'a> Repairer<'d, 'a> {
         let before = self.draft.snapshot();
         self.draft.find_candidates();
         let (mut done, mut rest) = (Vec::new(), Vec::new());
-        let are_many = self.draft.invalid.len() > BULK_SIZE;
+        let are_many = self.are_many();
         for &repair in repairs {
             let reserved = if are_many && may_move_others { done.len() } else { 0 };
             if self.draft.price(repair) + reserved <= self.draft.moves_left {
