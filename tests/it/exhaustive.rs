@@ -332,9 +332,11 @@ mod tests {
                 !names.contains(&name) || bases.as_ref().is_some_and(|some| !some.contains(&base))
             };
             let is_open = |index| !left.contains(&index);
-            let Some(choices) = Choices::new(mapping, of_bands, *rules, is_open, keeps) else {
+            let Some(mut choices) = Choices::new(mapping, of_bands, *rules, is_open, keeps) else {
                 return;
             };
+            let absent = crate::bands::absent(mapping, of_bands, |name| !names.contains(&name));
+            choices.caps = Caps::beside(of_bands, mapping.digits(), *rules, [], absent);
             let frees = |base| {
                 mapping.services_of(base).unique().count() - choices.kept.services_of(base).len()
             };
@@ -347,7 +349,7 @@ mod tests {
                 .bases()
                 .zip(&sets)
                 .all(|(base, sets)| sets.iter().all(|(_, moves)| *moves == frees(base) as u64));
-            let bands = Bands::new(of_bands, mapping.digits(), *rules, *tolerance);
+            let bands = Bands::beside(of_bands, mapping.digits(), *rules, *tolerance, absent);
             let all = bands.filter(|_| all_fit).and_then(|bands| {
                 let (overload, distance, ..) = choices.best(&bands, &sets);
                 let moves = mapping.digits().bases().map(frees).sum::<usize>() as u64;

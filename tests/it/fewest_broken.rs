@@ -102,11 +102,14 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
         let whole = topology;
         let indices: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
         let topology = &topology.drained(&indices);
-        if !bands::has_room(topology, *rules, mapping.num_bases()) {
+        let absent = bands::absent(mapping, topology, |name| held.contains(&name));
+        if bands::shares_beside(topology, mapping.digits(), *rules, absent).is_none() {
             return assert!(plan.is_err());
         }
-        let (before, caps) =
-            (mapping.resolve(topology), Caps::new(topology, mapping.digits(), *rules));
+        let (before, caps) = (
+            mapping.resolve(topology),
+            Caps::beside(topology, mapping.digits(), *rules, [], absent),
+        );
         let (names, found) = (held.iter().copied().collect(), BTreeMap::new());
         let mut search = Search { topology, rules: *rules, caps, held: names, found };
         let fewest: Vec<_> =
@@ -127,7 +130,7 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
             broken += breaches(&has);
             without_room += usize::from(!fewest.waives.is_empty());
         }
-        let distance = judge::distance_from_bands(&after, topology, *rules, *tolerance);
+        let distance = judge::distance_beside(&after, topology, *rules, *tolerance, absent);
         assert_eq!(
             distance,
             (least.service_distance, least.domain_distance),
