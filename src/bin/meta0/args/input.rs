@@ -116,7 +116,7 @@ pub(crate) struct ServicesArgs {
 #[command(next_help_heading = "Input")]
 pub(crate) struct LocationArgs {
     /// Use the host of the address (10.0.0.1 of 10.0.0.1:6001) for services without a location.
-    /// Take locations as hosts if all are bare host names
+    /// If every location is only a host name, read it as the host
     #[arg(long)]
     location_from_address: bool,
 }

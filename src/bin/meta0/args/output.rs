@@ -78,8 +78,8 @@ pub(crate) struct PlanArgs {
     #[arg(long, requires = "output", help_heading = "Output")]
     pub(crate) partial: bool,
 
-    /// Add rules that keep harmless losses harmless. A loss that stops no base today stops none
-    /// after the plan. The same holds for destroying a base
+    /// Add rules so that a loss that stops no base today stops none after the plan.
+    /// The same holds for destroying a base
     #[arg(long, help_heading = "Rules")]
     pub(crate) keep_tolerance: bool,
 
@@ -89,7 +89,7 @@ pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub(crate) page: PageArgs,
 
-    /// Exit with status 1 if problems are left, or the cluster can survive less than before
+    /// Exit with status 1 if problems are left, or the cluster survives fewer losses than before
     #[arg(long, help_heading = "Output")]
     pub(crate) strict: bool,
 
@@ -130,7 +130,7 @@ pub(crate) struct WaveArgs {
     #[arg(long, requires = "plan")]
     pub(crate) steps: bool,
 
-    /// Maximum number of replicas that a service receives, or sends while it is up, in one wave
+    /// Maximum number of copies that a service receives or sends in one wave
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
     pub(crate) max_per_service: Option<usize>,
 

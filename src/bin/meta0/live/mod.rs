@@ -36,8 +36,8 @@ const LINK_TIME: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct NamespaceArgs {
-    /// Namespace to read, with its digits. A file replaces the same input. Plan files record the
-    /// namespace
+    /// Namespace from which to read the inputs that no file gives, and the digits. Plan files
+    /// record it
     #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
     #[arg(help_heading = "Input")]
     pub(crate) namespace: Option<String>,

@@ -35,7 +35,7 @@ pub(super) struct IndexArgs {
     #[arg(value_name = "VOLUME", value_hint = ValueHint::DirPath, required = true)]
     volumes: Vec<PathBuf>,
 
-    /// Remove the entries of files that don't belong to their volume. The files stay
+    /// Remove the index entries of files that don't belong to their volume. The files stay
     #[arg(long)]
     remove_stray: bool,
 

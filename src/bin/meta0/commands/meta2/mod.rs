@@ -108,7 +108,7 @@ struct CommonArgs {
     #[arg(short, long)]
     yes: bool,
 
-    /// Begin no container after this time, such as 2h or 30m
+    /// Start no more containers after this time, such as 2h or 30m
     #[arg(long = "for", value_name = "TIME", value_parser = duration, help_heading = "Pace")]
     limit: Option<Duration>,
 

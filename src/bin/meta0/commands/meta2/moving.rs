@@ -21,7 +21,8 @@ const COMMAND: &str = "meta2 move";
 /// command continues. Ctrl-C stops at a clean point.
 #[derive(Debug, Args)]
 pub(super) struct MoveArgs {
-    /// The service to leave: its address or ID, or a location or IP address with no other meta2 service
+    /// Service to move containers from: its address or ID, or a location or IP address with no
+    /// other meta2 service
     #[arg(long, value_name = "SERVICE", value_parser = name())]
     from: String,
 

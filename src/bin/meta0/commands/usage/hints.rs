@@ -82,7 +82,7 @@ fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> 
         ("--digits", "4096") => "4,096 bases are `--digits 3`",
         ("--digits", "65536") => "65,536 bases are `--digits 4`",
         ("--format", "html") => "`--html FILE` writes a web page, in the commands that have one",
-        ("--format", "nagios" | "prometheus") => "`meta0 check` has this format",
+        ("--format", "nagios" | "prometheus") => "`meta0 check` and `meta0 audit` have this format",
         ("--fail-on", _) if value.parse::<BreachKind>().is_ok() => {
             "`--fail-on rules` includes this kind, and --list lists its bases"
         }
