@@ -130,9 +130,13 @@ pub(super) async fn check_missing(handle: &Handle, plan: &Plan) -> Result<(), Ru
 
 /// Checks that the other proxies serve the namespace too.
 async fn check_namespace(handle: &Handle, base: Base, service: &str) -> Result<(), RunError> {
-    // A request for a file would blame the proxy for a disk that hangs.
-    let request = Request::Election { base, services: vec![service.to_owned()] };
+    // Either answer will do. The first needs no disk, which may hang.
+    let election = Request::Election { base, services: vec![service.to_owned()] };
+    let request = Request::Has { base, services: vec![service.to_owned()] };
     for proxy in 1..handle.with(|state| state.options.proxies) {
+        if let Answer::Peers(_) = ask(handle, proxy, &election).await {
+            continue;
+        }
         match ask(handle, proxy, &request).await {
             Answer::Peers(_) => {}
             answer => return Err(RunError::proxy(proxy, &request, &answer)),
