@@ -142,7 +142,10 @@ fn answer_about_containers(call: &Call, containers: usize) -> String {
         "list" => r#"[{"addr": "a"}]"#.to_owned(),
         "info" => r#"{"replication": "QUORUM", "version": "7.0.1"}"#.to_owned(),
         "show" => format!(r#"{{"cid": "{cid}", "srv": {links}}}"#),
-        "get_properties" => r#"{"system": {"sys.m2.init": "1"}}"#.to_owned(),
+        "get_properties" => {
+            let system = json!({"sys.m2.init": "1", "version:main.admin": "1:0"});
+            json!({"properties": {}, "system": system}).to_string()
+        }
         _ => r#"{"a": {"status": {"status": 200}}}"#.to_owned(),
     }
 }
@@ -160,6 +163,7 @@ fn the_heap_of_a_run_on_containers_does_not_grow_with_their_number() {
                         run.answer(&call, call.request().answer(200, body.as_bytes()));
                     }
                     Event::Done(report) => return assert_eq!(report.unwrap().done, containers),
+                    Event::Wait(_) => panic!("an answer was not understood"),
                     _ => {}
                 }
             }
