@@ -1,8 +1,9 @@
 //! Chooses the service that sends the copy of each change.
 //!
-//! Any peer of a base that is up can send it. Traffic between sites is slow or paid, so the peers in
-//! the site of the receiver come first. The copies are divided evenly among these peers, so that a
-//! drained service doesn't send all its bases alone. Waves, steps and runs use the same choice.
+//! A service that leaves sends its own file, since any other file could replace a whole one by a
+//! damaged one. If no such service is up, the peers in the site of the receiver come first: traffic
+//! between sites is slow or paid. The copies are divided evenly among these peers. Waves, steps and
+//! runs use the same choice.
 
 use super::Plan;
 use crate::cluster::{Level, Topology};
@@ -37,8 +38,8 @@ impl Senders {
     }
 }
 
-/// The services that may send each change: the peers that are up, and of these only the ones in the
-/// site of the receiver, if there are any.
+/// The services that may send each change: the service that leaves, if it is up. Otherwise the peers
+/// that are up, and of these only the ones in the site of the receiver, if there are any.
 pub(super) struct Candidates<'a> {
     /// Indices into `names`.
     by_change: Lists<u32>,
@@ -76,7 +77,8 @@ impl<'a> Candidates<'a> {
                     row.remove(at);
                 }
                 let receiver = to.filter(|_| plan.has_copies);
-                let others = if receiver.is_some() { &row[..] } else { &[] };
+                let is_leaver_up = from.is_some_and(|&it| is_up[it as usize]);
+                let others = if receiver.is_some() && !is_leaver_up { &row[..] } else { &[] };
                 let peers = from.into_iter().chain(others).copied();
                 let peers = peers.filter(|&peer| is_up[peer as usize]);
                 let site = receiver.and_then(|&receiver| sites[receiver as usize]);
@@ -105,11 +107,11 @@ impl<'a> Candidates<'a> {
 }
 
 impl Plan {
-    /// The number of copies that are sent from one site to another, since no peer in the site of
-    /// the receiver is up.
+    /// The number of moves whose file comes from another site than that of the receiver.
     ///
-    /// `mapping` is the one that the plan is for. Only the copies of [`Plan::steps`] count. After
-    /// each, OpenIO transfers the base again from its master, which can be in any site.
+    /// The file comes from the service that leaves. If no such service is up, it comes from the site
+    /// of the receiver if a peer there is up. A run transfers each file twice from this service.
+    /// `mapping` is the one that the plan is for.
     ///
     /// # Examples
     ///
@@ -157,7 +159,8 @@ impl Plan {
             for change in same {
                 let (from, to) = (if_up(new.get(change.from.index())), new.get(change.to.index()));
                 if let Some(Some((site, _))) = to {
-                    crossing += usize::from(!senders.is_empty() && !senders.contains(site));
+                    let is_far = !senders.is_empty() && !senders.contains(site);
+                    crossing += usize::from(from.map_or(is_far, |from| from != *site));
                 }
                 if let Some(at) = senders.iter().position(|&site| Some(site) == from) {
                     senders.swap_remove(at);

@@ -143,9 +143,9 @@ impl Plan {
 
     /// Like [`Plan::max_per_service`], but for the services that really send the copies.
     ///
-    /// - A peer that is up [sends each copy](Plan::steps), from the site of the receiver if one is
-    ///   there. The copies are divided evenly among these peers. The limit applies to the sender,
-    ///   not to the service that loses the replica. So a drain can take far fewer waves.
+    /// - If the service that loses a replica is down, a peer [sends the copy](Plan::steps), from the
+    ///   site of the receiver if one is there. The copies are divided evenly among these peers. So the
+    ///   repair of a dead service can take far fewer waves.
     /// - The first changes of [bases without a quorum](PrefixMapping::bases_to_revive) that still
     ///   have a replica up are placed first. So they get the first waves with room. Other changes
     ///   share these waves.

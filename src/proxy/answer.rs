@@ -8,7 +8,9 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, from_slice};
 
+use super::cause::{Cause, FOREIGN};
 use super::directory::LinkedService;
+use super::history::History;
 use super::route::Form;
 use super::status::{NO_CONTAINER, OK, SLAVE, is_final};
 use crate::cluster::{ServiceList, read_services};
@@ -17,9 +19,6 @@ use crate::util::Shown;
 
 /// The maximum number of characters of a message.
 const MESSAGE: usize = 300;
-
-/// The start of the message of an error that isn't in the format of OpenIO.
-const FOREIGN: &str = "not an answer of OpenIO";
 
 /// The answer to a [`Request`](crate::Request). Prints as the reason of a failure.
 /// [`Answer::into_result`] makes a failure an error.
@@ -160,6 +159,13 @@ pub struct PeerAnswer {
     /// For [`Request::Election`](crate::Request::Election): the other peers of the service, if it
     /// is in the election.
     pub election: Option<Vec<String>>,
+    pub(crate) history: History,
+}
+
+impl PeerAnswer {
+    pub(crate) fn new(status: u16, message: String) -> Self {
+        Self { status, message, election: None, history: History::default() }
+    }
 }
 
 impl Answer {
@@ -178,14 +184,20 @@ impl Answer {
         }
     }
 
+    /// The cause of a failure. `None` if the proxy has reported none.
+    pub(crate) fn cause(&self) -> Option<Cause> {
+        match self {
+            Self::None { reason } => Some(Cause::of_silence(reason)),
+            Self::Unreadable { .. } => Some(Cause::NoProxy),
+            Self::Error { status, message } => Some(Cause::of(*status, message)),
+            _ => None,
+        }
+    }
+
     /// Whether a proxy of OpenIO has answered, if only with an error. If not, another proxy may do
     /// better.
     pub(crate) fn is_from_proxy(&self) -> bool {
-        match self {
-            Self::None { .. } | Self::Unreadable { .. } => false,
-            Self::Error { message, .. } => !message.starts_with(FOREIGN),
-            _ => true,
-        }
+        !matches!(self.cause(), Some(Cause::NotSent | Cause::NoProxy))
     }
 
     /// Whether the request has ended, so that it can have no further effect.
@@ -193,9 +205,8 @@ impl Answer {
         match self {
             Self::Done => true,
             Self::Peers(peers) => !peers.is_empty() && peers.values().all(|it| is_final(it.status)),
-            Self::Error { status, .. } => is_final(*status),
-            Self::None { reason } => reason.to_lowercase().contains("connection refused"),
-            _ => false,
+            Self::Error { status, .. } if is_final(*status) => true,
+            _ => matches!(self.cause(), Some(Cause::NotSent | Cause::DiskFails)),
         }
     }
 
@@ -421,6 +432,7 @@ struct Peer<'a> {
 struct Election {
     local: Member,
     peers: Option<Vec<String>>,
+    log: Option<Vec<String>>,
 }
 
 #[derive(Deserialize)]
@@ -431,12 +443,15 @@ struct Member {
 impl Peer<'_> {
     fn read(self) -> PeerAnswer {
         let election = self.body.and_then(|body| serde_json::from_str::<Election>(body.get()).ok());
+        let log = election.as_ref().and_then(|it| it.log.as_deref());
+        let history = History::read(log.unwrap_or_default());
         // In these states, a service reads the peers again before it uses them.
         let election = election.filter(|it| !["NONE", "FAILED"].contains(&&*it.local.state));
         PeerAnswer {
             status: self.status.status,
             message: shortened(&self.status.message),
             election: election.and_then(|election| election.peers),
+            history,
         }
     }
 }

@@ -5,7 +5,9 @@
 
 mod admin;
 mod answer;
+mod cause;
 mod directory;
+mod history;
 mod meta0;
 mod meta2;
 mod request;
@@ -23,6 +25,8 @@ pub use route::{Database, Reference};
 pub use step::{Otherwise, Step, StepKind};
 pub use success::AnswerError;
 
+pub(crate) use cause::Cause;
+pub(crate) use history::{Fetch, History};
 pub(crate) use meta2::{ContainerId, DatabaseId, Index, IndexEntry};
 pub(crate) use route::percent_encode;
 
@@ -70,10 +74,6 @@ pub(crate) mod status {
     pub(crate) const NO_CONTAINER: u16 = 406;
     /// The service has no file of the base, or doesn't hold the base.
     pub(crate) const NO_BASE: u16 = 431;
-    /// A service has failed at its work.
-    pub(crate) const INTERNAL_ERROR: u16 = 500;
-    /// A file has failed the check before a copy.
-    pub(crate) const CORRUPT: u16 = 511;
 
     /// Whether a status means that the service did not answer.
     pub(crate) const fn is_silence(status: u16) -> bool {

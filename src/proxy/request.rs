@@ -153,6 +153,16 @@ pub enum Request {
     },
     /// Ask about the replicas of a container, choose a service for it, or use an index.
     Meta2(Meta2Request),
+    /// Make a slave replace its file by that of its master, in the background. The master can check
+    /// its file first, and renames a damaged file.
+    Fetch {
+        /// The base.
+        base: Base,
+        /// The slave.
+        service: String,
+        /// Whether to demand a check, and the fullest that the master has.
+        full_check: bool,
+    },
 }
 
 impl Request {
@@ -248,6 +258,7 @@ impl Request {
             Self::SetPeers { .. }
             | Self::Link { .. }
             | Self::Copy { .. }
+            | Self::Fetch { .. }
             | Self::Remove { .. }
             | Self::Admin(_)
             | Self::Directory(_)
@@ -297,6 +308,7 @@ impl Request {
                 Route::post("admin/set_properties", Form::Done)
             }
             Self::Copy { .. } => Route::post("admin/copy", Form::Done),
+            Self::Fetch { .. } => Route::post("admin/sync", Form::Peers),
             Self::Remove { .. } => Route::post("admin/remove", Form::Peers),
             Self::Vacuum { .. } => Route::post("admin/vacuum", Form::DoneOrPeers),
             Self::Meta0Services => Route::get("conscience/list", Form::Addresses),
@@ -334,10 +346,13 @@ impl Request {
             _ if services.is_empty() => format!("type={kind}&cid={cid}"),
             // A proxy skips a service for some seconds after it is back, unless told otherwise.
             _ => {
-                let is_local = matches!(self, Self::Properties { .. } | Self::Vacuum { .. });
-                let local = if is_local { "&local=1" } else { "" };
+                let more = match self {
+                    Self::Properties { .. } | Self::Vacuum { .. } => "&local=1",
+                    Self::Fetch { full_check: true, .. } => "&check_type=2",
+                    _ => "",
+                };
                 format!(
-                    "type={kind}&cid={cid}&service_id={services}{local}&bypass_service_down=true"
+                    "type={kind}&cid={cid}&service_id={services}{more}&bypass_service_down=true"
                 )
             }
         })
@@ -356,6 +371,7 @@ impl Request {
             | Self::Announce { base, .. }
             | Self::Vacuum { base, .. }
             | Self::Copy { base, .. }
+            | Self::Fetch { base, .. }
             | Self::Remove { base, .. } => Some(*base),
             _ => None,
         }
@@ -373,6 +389,7 @@ impl Request {
             | Self::Load { service, .. }
             | Self::Properties { service, .. }
             | Self::Vacuum { service, .. }
+            | Self::Fetch { service, .. }
             | Self::Remove { service, .. } => std::slice::from_ref(service),
             Self::Meta2(request) => &request.services,
             _ => &[],

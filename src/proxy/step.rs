@@ -54,6 +54,8 @@ pub enum StepKind {
     /// No step shows these requests, since they need the answer.
     #[serde(rename = "list meta0")]
     ListMeta0,
+    /// Make a slave fetch the file of the master, so that OpenIO checks this file.
+    Fetch,
 }
 
 impl StepKind {
@@ -74,6 +76,7 @@ impl StepKind {
         Self::Announce,
         Self::Vacuum,
         Self::ListMeta0,
+        Self::Fetch,
     ];
 
     /// `None` for the requests that only check a namespace, and for those that no run sends.
@@ -100,6 +103,7 @@ impl StepKind {
             Request::Properties { .. } => Self::GetProperties,
             Request::SetPeers { .. } => Self::SetPeers,
             Request::Copy { .. } => Self::Copy,
+            Request::Fetch { .. } => Self::Fetch,
             Request::Remove { .. } => Self::Remove,
         })
     }
@@ -235,7 +239,7 @@ impl Step {
 
     /// The other services from which a copy can be made.
     ///
-    /// They hold the base and are up. If a copy fails, a run tries them as its source.
+    /// They hold the base and are up. If the file of the sender is damaged, a run tries them.
     /// Empty for steps that are no copies.
     #[must_use]
     pub fn alternatives(&self) -> &[String] {

@@ -24,6 +24,7 @@ pub struct RunOptions {
     pub(super) remove_kept: bool,
     pub(super) allow_changed: bool,
     pub(super) clients_stopped: bool,
+    pub(super) repaired: bool,
     pub(super) mark: Option<RunMark>,
     pub(super) killed: Option<RunMark>,
     pub(super) sites: Option<Topology>,
@@ -45,6 +46,7 @@ impl RunOptions {
             remove_kept: false,
             allow_changed: false,
             clients_stopped: false,
+            repaired: false,
             mark: None,
             killed: None,
             sites: None,
@@ -58,7 +60,7 @@ impl RunOptions {
         Self { proxies: proxies.clamp(1, u16::MAX.into()), ..self }
     }
 
-    /// The maximum number of requests at the same time, besides one link, and two requests for each
+    /// The maximum number of requests at the same time, besides one link, and four requests for each
     /// service that hangs. The default is 8, and 0 counts as 1.
     #[must_use]
     pub fn jobs(self, jobs: usize) -> Self {
@@ -107,9 +109,9 @@ impl RunOptions {
         Self { settle, ..self }
     }
 
-    /// Also removes or overwrites the old copies of bases that were restored or started empty.
-    /// These copies may have data that exists nowhere else. So may the stray files of an audit, if they
-    /// are as many as a quorum.
+    /// Also removes or overwrites the old copies of bases that were restored, started empty or
+    /// reduced to one replica. These copies may have data that exists nowhere else. So may the stray
+    /// files of an audit, if they are as many as a quorum.
     #[must_use]
     pub fn remove_kept(self, remove_kept: bool) -> Self {
         Self { remove_kept, ..self }
@@ -130,8 +132,15 @@ impl RunOptions {
         Self { clients_stopped, ..self }
     }
 
-    /// Tells the run the site of each service. It then sends each copy from the site of its
-    /// receiver, if a peer there has the master's version. Only the locations of `topology` count.
+    /// Confirms that the files of the databases that an earlier run has stopped as
+    /// [damaged](crate::Hindrance::Damaged) were checked or restored, or that their data is given up.
+    #[must_use]
+    pub fn repaired(self, repaired: bool) -> Self {
+        Self { repaired, ..self }
+    }
+
+    /// Tells the run the site of each service. If no service that is up leaves a base, its file then
+    /// comes from the site of the receiver if possible. Only the locations of `topology` count.
     #[must_use]
     pub fn sites(self, topology: Topology) -> Self {
         Self { sites: Some(topology), ..self }

@@ -6,6 +6,7 @@
 
 mod audit;
 mod containers;
+mod damaged;
 mod defect;
 mod deletions;
 mod draining;

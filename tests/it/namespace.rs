@@ -9,6 +9,7 @@
 //! | `database` | the copies of a base |
 //! | `election` | how the peers of a base find their master |
 //! | `replication` | writes and copies |
+//! | `damage` | damaged files, and the checks and queries that rename them |
 //! | `meta0s` | the three meta0 services, of which one can be stale |
 //! | `directory` | links, and what services and proxies remember of the mapping |
 //! | `containers`, `deletion` | the routes of a namespace whose databases are containers, their indexes, and their deletion |
@@ -33,6 +34,7 @@ macro_rules! note {
 
 mod clients;
 mod containers;
+mod damage;
 mod database;
 mod defects;
 mod deletion;
@@ -58,6 +60,7 @@ use itertools::Itertools;
 use meta0::{Base, Digits, PrefixMapping};
 
 pub(crate) use self::containers::{RDIRS, Rdir, container_name, container_url};
+pub(crate) use self::damage::Damage;
 pub(crate) use self::database::File;
 pub(crate) use self::defects::FOREVER;
 pub(crate) use self::deletion::{Deletion, Sequel};
@@ -205,10 +208,11 @@ impl Namespace {
     /// A service stops answering, and leaves all elections.
     pub(crate) fn stop(&mut self, address: &str) {
         let service = self.id(address);
-        if !self.up.has(service) {
+        if !(self.up | self.defects.failing).has(service) {
             return;
         }
         note!(self, "{address} stops");
+        self.defects.failing.remove(service);
         self.defects.orphaned.remove(service);
         self.up.remove(service);
         self.absent.insert(service);
@@ -411,11 +415,12 @@ impl Namespace {
             format!("{mark}{}({peers})", self.address(*service))
         };
         let file = |service| {
-            let File { admin, users, peers, writes, .. } = database.file(service)?;
+            let File { admin, users, peers, writes, damage, .. } = database.file(service)?;
             let (address, peers) = (self.address(service), self.addresses(*peers));
             let lacks = (database.acknowledged.clone() - writes).len();
             let lacks = if lacks > 0 { format!(" lacks {lacks}") } else { String::new() };
-            Some(format!("{address}(v{admin}/{users} {peers}{lacks})"))
+            let damage = damage.map(|it| format!(" {it:?}")).unwrap_or_default();
+            Some(format!("{address}(v{admin}/{users} {peers}{lacks}{damage})"))
         };
         format!(
             "{base}: row {} | queue {} | files {}",

@@ -1,4 +1,4 @@
-//! The senders of copies: in the site of the receiver where that is possible, and evenly loaded.
+//! The senders of copies: the service that leaves, or else evenly the peers in the site of the receiver.
 
 use std::collections::BTreeSet;
 
@@ -23,15 +23,15 @@ fn copies(plan: &Plan, mapping: &PrefixMapping, cluster: &Topology) -> Vec<Step>
     steps.filter(|step| step.kind() == StepKind::Copy).collect()
 }
 
-/// A mapping, and the plan that moves all its bases from `a1` to `a3`.
+/// A mapping, and the plan that moves all its bases from a dead service to `a3`.
 fn exchange() -> (PrefixMapping, Plan) {
-    let before = filled(1, &["a1", "a2", "b1"], "");
-    let plan = before.diff(&filled(1, &["a2", "a3", "b1"], "")).unwrap();
+    let before = filled(1, &["a1", "a2", "b1", "dead"], "");
+    let plan = before.diff(&filled(1, &["a1", "a2", "a3", "b1"], "")).unwrap();
     (before, plan)
 }
 
 #[test]
-fn a_copy_crosses_sites_only_if_no_peer_is_up_in_the_site_of_its_receiver() {
+fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiver() {
     let (mut near, mut far) = (0, 0);
     for_all(200, satisfiable(Size::SMALL), |instance, _| {
         let cluster = &instance.topology;
@@ -49,13 +49,16 @@ fn a_copy_crosses_sites_only_if_no_peer_is_up_in_the_site_of_its_receiver() {
                 let up = row.iter().filter(|name| is_up(name));
                 let sites: BTreeSet<_> = up.map(|name| site(name)).collect();
                 if let Some(to) = change.to.filter(|_| !sites.is_empty()) {
-                    let is_near = sites.contains(&site(to));
+                    let leaver = change.from.filter(|name| is_up(name));
+                    let is_near =
+                        leaver.map_or(sites.contains(&site(to)), |it| site(it) == site(to));
                     crossing += usize::from(!is_near);
                     // A base without a quorum is copied from the survivor that stays longest.
                     let own =
                         copies.iter().filter(|it| it.base() == base && !stopped.contains(&base));
                     for [sender, _] in own.map(ends).filter(|[_, receiver]| receiver == to) {
                         assert_eq!(site(&sender) == site(to), is_near, "{change} from {sender}");
+                        assert!(leaver.is_none_or(|it| it == sender), "{change} from {sender}");
                         *if is_near { &mut near } else { &mut far } += 1;
                     }
                 }
@@ -88,7 +91,24 @@ fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
             if was.is_empty() { 0 } else { is.difference(&was).count() }
         };
         let unavoidable: usize = before.digits().bases().map(new_sites).sum();
-        assert_eq!(plan.cross_site_copies(&before, cluster), unavoidable);
+        let site = |name| {
+            judge::find(cluster, name)
+                .filter(|it| it.is_up())
+                .map(|it| it.location().token(Level::Site))
+        };
+        let mut without_local_peer = 0;
+        for base in
+            plan.changed_bases().filter(|&it| before.services_of(it).any(|it| site(it).is_some()))
+        {
+            let mut sites = before.services_of(base).filter_map(site).collect_vec();
+            for change in plan.changes().filter(|change| change.base == base) {
+                let [from, to] = [change.from, change.to].map(|name| site(name?));
+                without_local_peer += usize::from(to.is_some_and(|it| !sites.contains(&it)));
+                sites.iter().position(|it| Some(*it) == from).map(|at| sites.remove(at));
+                sites.extend(to);
+            }
+        }
+        assert_eq!(without_local_peer, unavoidable);
     });
 }
 

@@ -71,7 +71,7 @@ fn a_move_adds_a_peer_before_it_drops_one() {
     // A single peer takes writes without an election, so its link comes first.
     assert_eq!(
         from_to("a", "b", ""),
-        "copy a to b; vacuum a; peers a,b; link a,b; link b; peers b; vacuum b; copy b to a; remove a"
+        "copy a to b; vacuum a; peers a,b; link a,b; link b; peers b; vacuum b; remove a"
     );
 }
 
@@ -201,10 +201,12 @@ fn strange_names_are_encoded() {
     let steps: Vec<_> = plan.steps(&old, &cluster, "a/b ?").unwrap().collect();
     let mut of_base = steps.iter().filter(|step| step.query().is_some());
     assert!(of_base.all(|step| step.route().starts_with("/v3.0/a%2Fb%20%3F/")));
-    let gone = of_kind(&steps, StepKind::Remove).filter_map(|it| it.query()?.split('&').nth(2));
-    // The first service also takes the copy that checks the survivor.
+    let named =
+        |kind| of_kind(&steps, kind).filter_map(|it| it.query()?.split('&').nth(2)).collect_vec();
     let (first, second) = ("service_id=%5B::1%5D:6001", "service_id=%C3%A9%26b%3D%25");
-    assert_eq!(gone.collect_vec(), [first, first, second]);
+    // The second service keeps its file.
+    assert_eq!(named(StepKind::Remove), [first]);
+    assert!(named(StepKind::GetProperties).contains(&second));
     let link = of_kind(&steps, StepKind::Link).last().unwrap();
     assert_eq!(link.body(), Some(r#"{"00AF":["\"x\\y\""]}"#));
 }

@@ -8,7 +8,7 @@ use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
 use crate::proxy::status::BAD_REQUEST;
-use crate::proxy::{Answer, Request};
+use crate::proxy::{Answer, Cause, Request};
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{ask, check_services};
 use crate::run::report::{Preview, RunError};
@@ -121,9 +121,8 @@ pub(super) async fn check_missing(handle: &Handle, plan: &Plan) -> Result<(), Ru
     let is_empty = handle.with(|state| meta0::is_empty(&state.own.mapping));
     let Some(base) = plan.changed_bases().next().filter(|_| is_empty) else { return Ok(()) };
     let request = Request::Has { base, services: Vec::new() };
-    match ask(handle, 0, &request).await {
-        // meta0 calls itself "partially initiated" or "partially missing".
-        Answer::Error { message, .. } if message.contains("partially") => Ok(()),
+    match ask(handle, 0, &request).await.cause() {
+        Some(Cause::PartialMapping) => Ok(()),
         _ => Err(RunError::Proxy { proxy: 0, message: meta0::EMPTY_LIST.to_owned() }),
     }
 }
@@ -139,6 +138,7 @@ async fn check_namespace(handle: &Handle, base: Base, service: &str) -> Result<(
         }
         match ask(handle, proxy, &request).await {
             Answer::Peers(_) => {}
+            answer if answer.cause() == Some(Cause::DiskFails) => {}
             answer => return Err(RunError::proxy(proxy, &request, &answer)),
         }
     }
@@ -185,6 +185,7 @@ async fn check_keys(handle: &Handle, mapping: &PrefixMapping) -> Result<(), RunE
                 right += usize::from(peers.keys().eq(mapping.services_of(base)));
                 wrong += usize::from(peers.keys().eq(mapping.services_of(swapped(base))));
             }
+            answer if answer.cause() == Some(Cause::DiskFails) => {}
             // The mapping lacks the base.
             Answer::Error { .. }
                 if mapping.services_of(base).len() == 0

@@ -8,7 +8,7 @@ use crate::proxy::DatabaseId;
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};
 use crate::run::job::{Directory, Entry, Files, Replicas};
-use crate::run::report::Hindrance;
+use crate::run::report::{Damage, Hindrance};
 
 pub(super) struct InMeta0 {
     replicas: Replicas<Bases>,
@@ -80,13 +80,15 @@ impl Directory for InMeta0 {
         self.replicas.handle.with(|state| state.own.masterless.earlier_receivers())
     }
 
-    fn spare(&self, row: &Peers) -> Option<String> {
-        self.replicas.handle.with(|state| {
-            let others =
-                state.own.mapping.names().filter(|it| !row.contains(*it) && !state.is_silent(it));
-            let others: Vec<_> = others.collect();
-            Some(others[self.base.index().checked_rem(others.len())?].to_owned())
-        })
+    fn damage(&self) -> Option<Damage> {
+        self.replicas.handle.with(|state| state.own.meta0.damage.get(&self.base).cloned())
+    }
+
+    async fn record(&self, damage: Option<Damage>) -> Result<(), Hindrance> {
+        let key = format!("{}{}", meta0::DAMAGE_PREFIX, self.base.first_prefix());
+        let text = damage.and_then(|it| serde_json::to_string(&it).ok()).unwrap_or_default();
+        self.replicas.handle.with(|state| state.own.meta0.damage.remove(&self.base));
+        meta0::record(&self.replicas.handle, [(key, text)].into()).await
     }
 
     fn may_abandon(&self) -> bool {
@@ -119,7 +121,7 @@ async fn confirm(
     });
     let (is_confirmed, files) = match is_renewed {
         Some(is_renewed) => (is_renewed, Files::default()),
-        None => replicas.row().await.map(|(shown, files)| (shown == *row, files))?,
+        None => replicas.row(row).await.map(|(shown, files)| (shown == *row, files))?,
     };
     if is_confirmed {
         memory.confirmed = Some(row.clone());

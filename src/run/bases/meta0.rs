@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::state::Handle;
-use crate::cluster::Digits;
+use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
 use crate::proxy::status::is_silence;
 use crate::proxy::{
-    AdminRequest, Answer, Database, PEERS_KEY, Reference, Request, names_in, version_in,
+    AdminRequest, Answer, Cause, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
@@ -26,6 +26,9 @@ const MAX_AGE: Duration = Duration::from_secs(30);
 
 /// The version of the table that has the mapping.
 pub(super) const VERSION_KEY: &str = "version:main.meta1";
+
+/// The start of the property that records the damage of a base. Its first prefix follows.
+pub(super) const DAMAGE_PREFIX: &str = "sys.meta0.damage.";
 
 /// A meta0 that is killed during a link can damage its file. It then lists no base, without an
 /// error and with the version of the others.
@@ -112,12 +115,14 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     // A service that hangs holds this request for 5 s, and the request for its version for 30 s.
     let info = |service: &String| (None, Request::Info { service: service.clone() });
     let answers = handle.send_all(services.iter().map(info).collect()).await;
-    let silent = services.iter().zip(answers).filter(|(_, it)| it.error().is_some_and(is_silence));
+    let is_down =
+        |it: &Answer| it.error().is_some_and(is_silence) || it.cause() == Some(Cause::DiskFails);
+    let silent = services.iter().zip(answers).filter(|(_, it)| is_down(it));
     let silent: Peers = silent.map(|(service, _)| service.clone()).collect();
     let up = &services - &silent;
     let read = |service| (None, AdminRequest::GetProperties(database([service])).into());
     let answers = handle.send_all(up.iter().map(read).collect()).await;
-    note_mark(handle, &answers);
+    note_marks(handle, &answers);
     let version = |(service, answer)| match answer {
         Answer::DatabaseProperties { system, .. } => {
             // A majority has each property, and a majority is read.
@@ -156,8 +161,8 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     Ok(Comparison { stale, silent })
 }
 
-/// Records the mark of a run, as the meta0 with the newest properties has it.
-fn note_mark(handle: &Handle, answers: &[Answer]) {
+/// Records the mark of a run and the damage of bases, as the meta0 with the newest properties has them.
+fn note_marks(handle: &Handle, answers: &[Answer]) {
     let all = answers.iter().filter_map(|answer| match answer {
         Answer::DatabaseProperties { system, .. } => Some(system),
         _ => None,
@@ -166,6 +171,14 @@ fn note_mark(handle: &Handle, answers: &[Answer]) {
     let mark: Option<RunMark> =
         newest.and_then(|system| serde_json::from_str(system.get(mark::KEY)?).ok());
     handle.with(|state| {
+        let digits = state.own.mapping.digits();
+        let damage = |(key, text): (&String, &String)| {
+            let base = Base::of(key.strip_prefix(DAMAGE_PREFIX)?.parse().ok()?, digits);
+            Some((base, serde_json::from_str(text).ok()?))
+        };
+        if let Some(system) = newest {
+            state.own.meta0.damage = system.iter().filter_map(damage).collect();
+        }
         let is_killed = mark == state.options.killed;
         state.own.meta0.mark =
             mark.map(|it| RunMark { has_ended: it.has_ended || is_killed, ..it });

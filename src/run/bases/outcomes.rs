@@ -5,15 +5,27 @@ use std::collections::BTreeMap;
 use super::state::{Handle, State};
 use crate::cluster::Base;
 use crate::run::job::Outcome;
-use crate::run::report::{OldCopies, Retention, RunReport, StuckBase};
+use crate::run::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 
 /// Records the end of a job. It has no outcome if the run stopped before it began.
 pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
     handle.lock(|exchange, state| {
         state.own.jobs.active.remove(&base);
         state.own.jobs.last_event = exchange.now;
-        let Some(outcome) = outcome else { return state.report.stopped = true };
+        let Some(mut outcome) = outcome else { return state.report.stopped = true };
+        // A job that has had only the rest of an earlier job's time shows no cause of its own.
+        if outcome.time_left.is_zero()
+            && matches!(outcome.hindrance, Some(Hindrance::Failed { .. }))
+            && let Some(Outcome { hindrance: hindrance @ Some(_), restart, .. }) =
+                state.own.jobs.outcomes.remove(&base)
+        {
+            (outcome.hindrance, outcome.restart) = (hindrance, restart);
+        }
         state.count_failure(outcome.hindrance.as_ref(), "bases", exchange.now);
+        for service in &outcome.renamed {
+            let bases = state.report.renamed.entry(service.clone()).or_default();
+            bases.binary_search(&base).map_or_else(|place| bases.insert(place, base), drop);
+        }
         if outcome.hindrance.is_none() {
             state.own.jobs.made.entry(base).and_modify(|made| *made = outcome.done);
         }

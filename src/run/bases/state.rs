@@ -12,7 +12,7 @@ use crate::run::database::permit::Link;
 use crate::run::engine::{self, WaitFor};
 use crate::run::job::Outcome;
 use crate::run::mark::RunMark;
-use crate::run::report::{Audit, Hindrance, Preview};
+use crate::run::report::{Audit, Damage, Hindrance, Preview};
 
 pub(super) type State = engine::State<Bases>;
 pub(super) type Handle = engine::Handle<Bases>;
@@ -56,6 +56,8 @@ pub(super) struct Meta0 {
     /// The mark that meta0 has shown last, and the time to renew the mark of this run.
     pub(super) mark: Option<RunMark>,
     pub(super) renew_mark_at: Duration,
+    /// What meta0 records of damaged files.
+    pub(super) damage: BTreeMap<Base, Damage>,
 }
 
 /// The jobs that are under way, and the results of the others.
@@ -135,7 +137,9 @@ impl State {
 
 /// Shows the caller a preview, and waits until it goes on.
 pub(super) async fn confirm(handle: &Handle, preview: Preview) {
-    handle.with(|state| state.own.preview = Some(preview));
+    handle.with(|state| {
+        state.own.preview = Some(Preview { failing: state.services.failing.clone(), ..preview });
+    });
     handle.until(|_, state| state.own.preview.is_none().then_some(())).await;
     handle.with(|state| state.own.is_confirmed = true);
 }

@@ -1,15 +1,15 @@
 //! A container, as its job finds it in meta1.
 
 use super::deletion::Deletion;
-use super::reference;
+use super::reference::{self, DAMAGE};
 use super::state::{Containers, Handle};
 use crate::plan::Peers;
-use crate::proxy::{ContainerId, DatabaseId};
+use crate::proxy::{ContainerId, DatabaseId, MARK_PREFIX};
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};
-use crate::run::engine::POLL;
+use crate::run::engine::{POLL, persist};
 use crate::run::job::{Directory, Entry, Replicas};
-use crate::run::report::Hindrance;
+use crate::run::report::{Damage, Hindrance};
 
 pub(super) struct InMeta1 {
     replicas: Replicas<Containers>,
@@ -83,6 +83,28 @@ impl Directory for InMeta1 {
 
     async fn refuse_deleted(&self) -> Result<(), Hindrance> {
         Deletion { handle: &self.replicas.handle, id: self.id }.detect().await?.map_or(Ok(()), Err)
+    }
+
+    fn damage(&self) -> Option<Damage> {
+        self.replicas.handle.with(|state| state.own.reference(self.id).damage.clone())
+    }
+
+    async fn record(&self, damage: Option<Damage>) -> Result<(), Hindrance> {
+        let (handle, id, key) = (&self.replicas.handle, self.id, format!("{MARK_PREFIX}{DAMAGE}"));
+        let text = match damage {
+            None if self.damage().is_some() => {
+                return persist(handle, || reference::delete(handle, id, vec![key.clone()])).await;
+            }
+            // The new file of a container isn't initialized, so no later run takes it for the old one.
+            None | Some(Damage::Checking(_)) => return Ok(()),
+            Some(damage) => serde_json::to_string(&damage).unwrap_or_default(),
+        };
+        // The files of a deleted container vanish too.
+        let deletion = Deletion { handle, id }.conclude(&self.row()).await?;
+        if let Some(deleted) = deletion.or(self.row().is_empty().then_some(Hindrance::Foreign)) {
+            return Err(deleted);
+        }
+        persist(handle, || reference::store(handle, id, &key, &text)).await
     }
 
     fn kept(&self) -> Peers {

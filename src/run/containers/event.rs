@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::run::engine::Call;
-use crate::run::report::{Hindrance, Retention, RunError, RunReport};
+use crate::run::report::{Hindrance, Retention, RunError, RunReport, failing_disks};
 use crate::util::{Shown, first_few, plural};
 
 /// The maximum length of a row in meta1, with commas between its services.
@@ -47,6 +47,13 @@ pub struct Workload {
     pub receiver: Option<String>,
     /// The meta2 services that don't answer.
     pub down: Vec<String>,
+    /// Those of them that report errors of their disks, each with its message.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub failing: BTreeMap<String, String>,
+    /// Whether the first container of a move has a single replica. If OpenIO finds such a file damaged,
+    /// it renames the file, and the container is lost.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub only_file: bool,
     /// The rdir services that have the index of the service.
     pub rdirs: Vec<String>,
     /// The rdir services whose replica of the index can't be listed, each with the reason.
@@ -62,17 +69,23 @@ pub struct Workload {
 
 impl Workload {
     /// A sentence for each fact that a person should know before the run goes on, after a word for its
-    /// subject: `down`, `service`, `receiver` or `index`.
+    /// subject: `only_file`, `down`, `failing`, `service`, `receiver` or `index`.
     #[must_use]
     pub fn warnings(&self) -> Vec<(&'static str, String)> {
         let names = |names: &[String]| first_few(names.iter().map(|it| Shown(it)), 4);
         let (service, receiver) = (names(self.service.as_slice()), names(self.receiver.as_slice()));
         let mut warnings = Vec::new();
+        if self.only_file {
+            let text = "containers have a single replica. If such a file is damaged, its copy makes \
+                        OpenIO rename it, and the container is lost";
+            warnings.push(("only_file", text.to_owned()));
+        }
         if !self.down.is_empty() {
             let verb = if self.down.len() == 1 { "is" } else { "are" };
             let count = plural(self.down.len() as u64, "service");
             warnings.push(("down", format!("{count} {verb} down: {}", names(&self.down))));
         }
+        warnings.extend(failing_disks(&self.failing).map(|text| ("failing", text)));
         if self.unknown_service {
             warnings.push(("service", format!("the conscience lists no meta2 service {service}")));
         }
@@ -131,6 +144,9 @@ pub struct Handled {
     /// See [`StuckBase::restart`](crate::run::StuckBase::restart).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub restart: Vec<String>,
+    /// The services that were seen to rename its file to `*.corrupted`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub renamed: Vec<String>,
 }
 
 impl Handled {

@@ -24,6 +24,9 @@ use crate::run::report::Hindrance;
 /// The mark that names kept copies, until the container names them itself.
 pub(super) const KEPT: &str = "kept";
 
+/// The mark that records damaged files.
+pub(super) const DAMAGE: &str = "damage";
+
 /// The age from which a row is read again before it is used.
 const MAX_AGE: Duration = Duration::from_secs(5);
 
@@ -112,7 +115,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     let (base, asked) = (Replicas { handle: handle.copy(), id: base }, handle.now());
     if known.meta1.is_empty() {
         // The answer for a missing reference names no meta1 services, and may be out of date too.
-        known.meta1 = base.row().await?.0;
+        known.meta1 = base.row(&Peers::new()).await?.0;
     }
     let compared = compare(&base, &known.meta1).await;
     let Known { links, meta1, .. } = show_links(handle, id).await?;
@@ -256,6 +259,9 @@ pub(super) async fn marks(
     let request = DirectoryRequest::GetProperties { reference: id.reference(), keys: Vec::new() };
     let mut all = ask(handle, request, |it| it.properties().cloned()).await?.unwrap_or_default();
     all.retain(|key, value| mark_in(key).is_some() && !value.is_empty());
+    let damage =
+        all.get(&format!("{MARK_PREFIX}{DAMAGE}")).and_then(|it| serde_json::from_str(it).ok());
+    handle.with(|state| state.own.reference(id).damage = damage);
     Ok(all)
 }
 

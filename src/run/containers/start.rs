@@ -5,6 +5,7 @@ use super::event::Workload;
 use super::index;
 use super::listing::Listing;
 use super::operation::Operation;
+use super::reference;
 use super::state::{Handle, List};
 use crate::cluster::Digits;
 use crate::proxy::{Answer, Index, Meta2Request, Request};
@@ -47,15 +48,26 @@ pub(super) async fn start(
         let mut services = handle.with(|state| state.own.services.names());
         services.extend(workload.service.clone());
         workload.down = Vec::from_iter(check_services(handle, &services).await?.0);
+        workload.failing = handle.with(|state| state.services.failing.clone());
     }
-    let source = if let Some(list) = list {
+    let is_move = matches!(operation, Operation::Move { .. });
+    let (source, first) = if let Some(list) = list {
         workload.total = list.size_hint().0;
-        Source::Named(list)
+        let mut list = list.peekable();
+        let first = is_move.then(|| list.peek().cloned()).flatten();
+        (Source::Named(Box::new(list)), first)
     } else {
         let service = workload.service.clone().unwrap_or_default();
         let listing = count(handle, &replicas, &mut workload).await;
-        Source::Index(listing.map_err(|reason| RunError::NoIndex { service, reason })?)
+        let (listing, first) = listing.map_err(|reason| RunError::NoIndex { service, reason })?;
+        (Source::Index(listing), first)
     };
+    // A namespace gives all containers the same number of replicas.
+    if let Some(first) = first.filter(|_| is_move)
+        && let Ok(Some((_, known))) = reference::find(handle, &first).await
+    {
+        workload.only_file = known.links.len() == 1;
+    }
     Ok((source, workload))
 }
 
@@ -156,19 +168,21 @@ async fn find_index(
     Err(RunError::NoIndex { service, reason })
 }
 
-/// Counts the entries of an index. Returns its listing, or the reason why there is none.
+/// Counts the entries of an index. Returns its listing and its first container, or the reason why there is none.
 async fn count(
     handle: &Handle,
     replicas: &[Index],
     workload: &mut Workload,
-) -> Result<Listing, String> {
+) -> Result<(Listing, Option<Container>), String> {
     let (mut listing, unread) = Listing::open(handle, replicas).await;
     if let Some(reason) = unread.values().next().filter(|_| unread.len() == replicas.len()) {
         return Err(reason.clone());
     }
     workload.unread = unread;
-    while listing.next(handle).await.map_err(|failure| failure.to_string())?.is_some() {
+    let mut first = None;
+    while let Some(container) = listing.next(handle).await.map_err(|it| it.to_string())? {
+        first.get_or_insert(container);
         workload.total += 1;
     }
-    Ok(listing.restarted())
+    Ok((listing.restarted(), first))
 }

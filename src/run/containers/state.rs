@@ -11,7 +11,7 @@ use crate::cluster::{Base, Digits};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, Index, LinkedService};
 use crate::run::engine;
-use crate::run::report::Hindrance;
+use crate::run::report::{Damage, Hindrance};
 
 pub(super) type State = engine::State<Containers>;
 pub(super) type Handle = engine::Handle<Containers>;
@@ -79,6 +79,7 @@ pub(super) struct Known {
     /// The time at which the links were read from a base that was up to date.
     pub(super) read: Option<Duration>,
     pub(super) kept: Peers,
+    pub(super) damage: Option<Damage>,
     /// The key and the value of the claim, while a move has stored one.
     pub(super) claim: Option<(String, String)>,
     /// The rows that links may have stored since the claim was last seen, each with the row before.

@@ -3,19 +3,19 @@
 use super::damaged::{readdress, restore, return_to_data, start_empty};
 use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent, only};
 use super::goal::{Goal, Kind};
-use super::integrity::{check_before_removal, check_survivor, elect_heir, refuse_renamed, resign};
-use super::permit::{self, Check, Link, RemoveFile, StorePeers};
+use super::permit::{self, Check, FetchFile, Link, RemoveFile, StorePeers};
 use super::situation::{Situation, situation};
 use super::step::{Action, Decision, Inspection, Step, Then};
+use super::succession::Succession;
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
+use crate::proxy::Fetch;
 use crate::run::report::{Hindrance, Retention};
 
 /// Returns the next step for a database.
 pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
     let step = permit::row(facts).and_then(|row| {
         let view = View { facts, goal, row };
-        refuse_renamed(&view)?;
         guard_single(&view, respond(&view)?)
     });
     step.unwrap_or_else(|hindrance| Step::against(hindrance, Vec::new()))
@@ -78,6 +78,7 @@ fn respond(view: &View<'_>) -> Decision {
         Situation::MasterHasWrongPeers(next) => depose(view, &lead()?, &next),
         Situation::Relinked => store_row(view, &lead()?),
         Situation::SlaveHasWrongPeers => Ok(Step::of(view.elect(&lead()?, row))),
+        Situation::Uninherited(succession) => inherit(view, &lead()?, succession),
         Situation::Arrived => finish(view, &lead()?),
     }
 }
@@ -142,10 +143,6 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     if let Some(step) = prepare(view, lead, next)? {
         return Ok(step);
     }
-    if let Some(step) = resign(view, lead, next) {
-        permit::check_lists(facts, goal, next)?;
-        return Ok(step);
-    }
     let raise = |service: &String| {
         (facts.memory.is_raised != Fact::Known(false)).then(|| Action::Raise(service.clone()))
     };
@@ -153,7 +150,12 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     let must_raise = lead.cached.len() == 1 && next.len() > 1;
     let named = &(row | &lead.stored) | &lead.cached;
     if let Some(receiver) = next.difference(&named).find(|receiver| !facts.is_copied(receiver)) {
-        let mut actions = vec![Action::Announce(receiver.clone()), view.copy_to(receiver)?];
+        let mut actions = vec![Action::Announce(receiver.clone())];
+        if row.len() == 1 && lead.content.peers.is_none() {
+            // The peers tell this file from the one that replaces it if it fails its check.
+            actions.push(Action::StorePeers(StorePeers::again(facts, false)?));
+        }
+        actions.push(view.copy_to(receiver)?);
         // A copy is useless if the peers can't change afterwards.
         permit::check_lists(facts, goal, next)?;
         actions.extend(raise(lead.master).filter(|_| must_raise));
@@ -164,12 +166,14 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
         return Ok(Step::of(Vec::from_iter(raise(lead.master))));
     }
     let single = next.first().filter(|_| next.len() == 1);
-    if let Some(single) = single.filter(|_| next != row) {
-        if let Some(step) = check_survivor(view, lead, single)? {
-            return Ok(step);
-        }
+    if single.is_some() && next != row {
+        // A master sends its file to a dropped peer, so an unchecked survivor would spoil the kept file.
+        let is_unchecked = goal.surplus(row).is_some() && facts.memory.checked.as_ref() != single;
+        let resign =
+            (is_unchecked && single == Some(lead.master)).then(|| Action::Leave(next.clone()));
         // A single peer takes writes without an election, so clients must reach no other.
-        return Ok(Step::of(vec![Action::Link(Link::check(facts, goal, next)?)]));
+        let link = Action::Link(Link::check(facts, goal, next)?);
+        return Ok(Step::of(resign.into_iter().chain([link]).collect()));
     }
     if single.is_some_and(|single| single != lead.master) && !facts.is_flushed {
         // A master outside the row refuses clients, and this change may have to wait for long.
@@ -181,7 +185,7 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     if next != row {
         actions.push(Action::Link(Link::check(facts, goal, next)?));
     }
-    actions.extend(elect_heir(view, lead, next).unwrap_or_else(|| view.elect(lead, next)));
+    actions.extend(view.elect(lead, next));
     // The old copy must never win an election, and the writes of a single replica raise no version.
     actions.extend(single.and_then(raise));
     Ok(Step::of(actions))
@@ -214,7 +218,30 @@ fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>
         return Err(Hindrance::SingleReplica);
     }
     let drops = [row, &lead.stored, &lead.cached].iter().any(|peers| !peers.is_subset(next));
-    Ok(link_pair(view)?.or_else(|| view.catch_up(lead, drops.then_some(next))))
+    // A peer that is behind would fetch from the source too, and so double any unseen damage.
+    let staying = Some(row & &goal.target).filter(|_| !receivers.is_empty());
+    Ok(link_pair(view)?.or_else(|| view.catch_up(lead, drops.then_some(next).or(staying.as_ref()))))
+}
+
+/// Makes the source the master, and then makes the heir fetch its file.
+fn inherit(view: &View<'_>, lead: &Lead<'_>, Succession { source, heir }: Succession) -> Decision {
+    let View { facts, goal, row } = *view;
+    let behind = Hindrance::Behind { service: heir.clone() };
+    if facts.history(&heir).fetch == Fetch::Running {
+        return Err(behind);
+    }
+    permit::check_lists(facts, goal, row)?;
+    if let Some(step) = view.catch_up(lead, Some(&(row & &goal.target))) {
+        return Ok(step);
+    }
+    if source != *lead.master {
+        // The source stays in the election, so no client can make another service overtake it.
+        let slaves = &(&facts.members(|_| true) - &only(&source)) - &only(lead.master);
+        return Ok(Step::of(vec![Action::Leave(slaves), Action::Leave(only(lead.master))]));
+    }
+    let fetch = Action::Fetch(FetchFile::check(facts, &heir)?);
+    let announce = lead.content.receiver.is_none().then_some(Action::Announce(heir));
+    Ok(Step::against(behind, announce.into_iter().chain([fetch]).collect()))
 }
 
 /// Takes a row forward to the peers that the database uses.
@@ -275,14 +302,14 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
         return Ok(Step::of(vec![Action::StorePeers(StorePeers::again(facts, false)?)]));
     }
     let mut others = &(&goal.former | &kept) - row;
-    // The spare service of an integrity check, possibly from an earlier run.
-    let is_spare = |it: &String| {
+    // The receiver of an interrupted copy that no change of this plan needs.
+    let is_needless = |it: &String| {
         goal.kind == Kind::Move
             && facts.has_file(it)
             && !row.contains(it)
             && !goal.course.services().contains(it)
     };
-    others.extend(lead.content.receiver.clone().filter(is_spare));
+    others.extend(lead.content.receiver.clone().filter(is_needless));
     view.wait_for(&(row | &others))?;
     if let Some(step) = view.catch_up(lead, Some(row)) {
         return Ok(step);
@@ -300,9 +327,6 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
             removable.insert(service);
         }
     }
-    if let Some(step) = check_before_removal(view, lead, &removable)? {
-        return Ok(step);
-    }
     let remove = |service| RemoveFile::check(facts, goal, service).map(Action::Remove);
     let mut actions = removable.iter().map(remove).collect::<Check<Vec<_>>>()?;
     actions.extend(forget_receiver(view, lead)?);
@@ -316,7 +340,7 @@ fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
 fn forget_receiver(view: &View<'_>, lead: &Lead<'_>) -> Check<Option<Action>> {
     let View { facts, goal, row } = *view;
     // A repair can run beside a move, and must not delete the name of that move's receiver.
-    let is_own = goal.kind != Kind::Repair || !facts.memory.checked.is_empty();
+    let is_own = goal.kind != Kind::Repair;
     let Some(receiver) = lead.content.receiver.as_ref().filter(|_| is_own) else { return Ok(None) };
     // A silent receiver may hold its copy in a socket, or have a file that a later run has to find.
     if !facts.is_up(receiver)

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::{Peers, has_quorum};
+use crate::proxy::History;
+use crate::run::report::Damage;
 
 /// The result of a question. An error, a time-out or a question that was not asked is `Unknown`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -58,6 +60,7 @@ pub(in crate::run) struct Replica {
     pub(in crate::run) presence: Presence,
     /// Its cached peers, or `None` if it isn't in the election.
     pub(in crate::run) election: Fact<Option<Peers>>,
+    pub(in crate::run) history: History,
     pub(in crate::run) content: Fact<Content>,
 }
 
@@ -84,6 +87,8 @@ pub(in crate::run) struct Content {
     /// The receiver of the latest copy.
     pub(in crate::run) receiver: Option<String>,
     pub(in crate::run) version: Fact<Version>,
+    /// The sum of the versions of its tables.
+    pub(in crate::run) writes: u64,
 }
 
 /// The version of a copy, compared with that of the master.
@@ -119,16 +124,25 @@ pub(in crate::run) enum Effect {
 pub(in crate::run) struct Memory {
     /// The copies that it has sent, by receiver.
     pub(in crate::run) copies: BTreeMap<String, Copied>,
-    /// The senders whose files have passed the check that OpenIO makes before a copy.
-    pub(in crate::run) checked: Peers,
-    /// The sender and the receiver of the latest copy, if that copy has not succeeded.
-    pub(in crate::run) failed_copy: Option<(String, String)>,
-    /// The senders of the copies that were refused.
+    /// The source of the latest copy or fetch. Its file has passed the check if the heir has it.
+    pub(in crate::run) checked: Option<String>,
+    /// The services whose files are known to have passed.
+    pub(in crate::run) passed: Peers,
+    /// The source and the heir of a fetch, until a look shows its result.
+    pub(in crate::run) fetching: Option<(String, String)>,
+    /// The services that were seen to have fetched a file.
+    pub(in crate::run) fetchers: Peers,
+    /// The services that have renamed their files.
+    pub(in crate::run) renamed: Peers,
+    /// The services that have failed to send or to remove their files.
     pub(in crate::run) refused: Peers,
-    /// The receivers that may have fetched the unchecked file of the service that leaves.
-    pub(in crate::run) suspects: Peers,
-    /// Whether it has made a master that leaves the database resign.
-    pub(in crate::run) has_resigned: bool,
+    /// The services of the row that were seen with a file, and the highest version of a majority.
+    pub(in crate::run) holders: Peers,
+    pub(in crate::run) writes: u64,
+    /// Whether it has named a receiver in the database.
+    pub(in crate::run) has_announced: bool,
+    /// What the directory records.
+    pub(in crate::run) damage: Option<Damage>,
     /// Services with kept copies that the database doesn't name yet.
     pub(in crate::run) kept: Peers,
     /// For each service whose copy it has read: the lists of peers that the service had then, and
@@ -139,7 +153,7 @@ pub(in crate::run) struct Memory {
     /// Whether the version of the master has risen since the latest copy and the latest change of
     /// its peers. False if it can't rise.
     pub(in crate::run) is_raised: Fact<bool>,
-    /// The number of failures so far. Each attempt takes another sender or candidate.
+    /// The number of failures so far. Each attempt takes another survivor or candidate.
     pub(in crate::run) attempts: usize,
 }
 
@@ -178,8 +192,13 @@ pub(super) fn is_adjacent(one: &Peers, other: &Peers) -> bool {
 }
 
 impl Replica {
-    pub(in crate::run) const fn new(presence: Presence) -> Self {
-        Self { presence, election: Fact::Unknown, content: Fact::Unknown }
+    pub(in crate::run) fn new(presence: Presence) -> Self {
+        Self {
+            presence,
+            election: Fact::Unknown,
+            history: History::default(),
+            content: Fact::Unknown,
+        }
     }
 
     pub(in crate::run) const fn is_up(&self) -> bool {
@@ -240,6 +259,10 @@ impl Facts {
     /// Whether a service was seen outside the election.
     pub(in crate::run) fn is_idle(&self, service: &str) -> bool {
         self.replicas.get(service).is_some_and(|it| it.election == Fact::Known(None))
+    }
+
+    pub(super) fn history(&self, service: &str) -> History {
+        self.replicas.get(service).map(|it| it.history).unwrap_or_default()
     }
 
     pub(in crate::run) fn content(&self, service: &str) -> Option<&Content> {

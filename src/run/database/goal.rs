@@ -15,8 +15,8 @@ pub(in crate::run) struct Goal<'a> {
     pub(in crate::run) original: &'a Peers,
     /// The services whose files are to be removed at the target.
     pub(in crate::run) former: Peers,
-    /// A service outside the row that can take a copy, so that OpenIO checks the sender.
-    pub(in crate::run) spare: Option<&'a String>,
+    /// Whether a fetch can ask for the full check of a file, as from OpenIO 5.9 and 7.2 on.
+    pub(in crate::run) has_check_types: bool,
     /// Whether the job still follows the course, and so waits for services. If not, it only ends
     /// what has begun.
     pub(in crate::run) is_advancing: bool,
@@ -64,6 +64,14 @@ impl Goal<'_> {
     /// receiver, no old copy shows whether the change has ended.
     pub(super) fn adds(&self, row: &Peers, receiver: &str) -> bool {
         row.contains(receiver) && self.course.rows.contains(&(row - &only(receiver)))
+    }
+
+    /// The service that leaves this row next, if no receiver replaces it.
+    pub(super) fn surplus<'a>(&self, row: &'a Peers) -> Option<&'a String> {
+        let is_reduction =
+            self.course.rows.windows(2).any(|it| it[0] == *row && it[1] == self.target)
+                && self.target.is_subset(row);
+        row.iter().find(|it| is_reduction && !self.target.contains(*it))
     }
 
     /// The number of changes for which a service stays in this row.

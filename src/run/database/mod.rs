@@ -27,6 +27,9 @@
 //! until all remaining peers have been seen: it stores the new peers, and so refuses the writes of an
 //! older list. Without a file, the dropped service would create the database again and accept them.
 //!
+//! A version doesn't show that a file is readable. [`succession`] keeps damage from spreading, and
+//! [`loss`] notices a database that has lost its data.
+//!
 //! # Situations
 //!
 //! The first matching situation applies. A move passes through `Ready`, `Ready` and `Arrived`.
@@ -53,6 +56,7 @@
 //! | `MasterHasWrongPeers` | the master was elected with peers far from the right ones | elect again |
 //! | `Relinked` | the row was linked without a master | store it, and keep the old copies |
 //! | `SlaveHasWrongPeers` | a member of the election has other peers than the master | it leaves |
+//! | `Uninherited` | all lists agree, and the heir may lack the file of the source | elect the source, fetch |
 //! | `Ready` | all lists agree, and are not the target | copy, store peers, link, elect |
 //! | `Arrived` | all lists are the target | remove old copies, end |
 
@@ -60,10 +64,11 @@ mod damaged;
 mod decide;
 mod facts;
 mod goal;
-mod integrity;
+mod loss;
 pub(super) mod permit;
 mod situation;
 mod step;
+mod succession;
 #[cfg(test)]
 mod tests;
 mod view;

@@ -2,6 +2,7 @@
 
 use super::facts::{Depth, Effect, Fact, Facts, Lead, Version, is_adjacent, only};
 use super::goal::{Goal, Kind};
+use super::succession::{self, Succession};
 use crate::plan::{Method, Peers, has_quorum};
 use crate::run::report::Hindrance;
 
@@ -30,6 +31,7 @@ pub(super) enum Situation {
     MasterHasWrongPeers(Peers),
     Relinked,
     SlaveHasWrongPeers,
+    Uninherited(Succession),
     Ready(Peers),
     Arrived,
 }
@@ -166,7 +168,11 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
     if !facts.members(|peers| peers != row).is_empty() {
         return Situation::SlaveHasWrongPeers;
     }
-    one_nearer(row, &goal.target).map_or(Situation::Arrived, Situation::Ready)
+    match succession::pending(facts, goal) {
+        Err(hindrance) => Situation::Blocked(hindrance),
+        Ok(Some(succession)) => Situation::Uninherited(succession),
+        Ok(None) => one_nearer(row, &goal.target).map_or(Situation::Arrived, Situation::Ready),
+    }
 }
 
 /// The situations in which the lists differ by more than one service.

@@ -1,6 +1,6 @@
 //! The result of a decision: some actions, and what follows them.
 
-use super::permit::{Check, CopyFile, Link, RemoveFile, StorePeers};
+use super::permit::{Check, CopyFile, FetchFile, Link, RemoveFile, StorePeers};
 use crate::plan::Peers;
 use crate::run::report::{Hindrance, Retention};
 
@@ -19,8 +19,9 @@ pub(in crate::run) enum Action {
     StorePeers(StorePeers),
     Link(Link),
     Copy(CopyFile),
+    Fetch(FetchFile),
     Remove(RemoveFile),
-    /// Names the receiver of a copy in the database, since a later run can't see a copy on its way.
+    /// Names the receiver of a file in the database, since a later run can't see a file on its way.
     /// An empty name deletes the entry.
     Announce(String),
     /// Raises the version of the master, so that every other copy is behind.
@@ -29,8 +30,6 @@ pub(in crate::run) enum Action {
     Keep(Peers),
     /// Fails unless each of these services confirms, or was silent before.
     Leave(Peers),
-    /// Makes the master leave, so that another member becomes the master.
-    Resign(String),
     /// Makes a service join the election.
     Join(String),
     /// Makes a single replica create its file.

@@ -51,11 +51,7 @@ impl View<'_> {
 
     /// The action that gives a receiver the database.
     pub(super) fn copy_to(&self, receiver: &String) -> Check<Action> {
-        self.copy(CopyFile::check(self.facts, self.goal, receiver)?)
-    }
-
-    pub(super) fn copy(&self, permit: CopyFile) -> Check<Action> {
-        let receiver = permit.receiver();
+        let permit = CopyFile::check(self.facts, self.goal, receiver)?;
         match self.facts.memory.copies.get(receiver) {
             // A second copy would take as long.
             Some(Copied::Slow { .. }) => Err(Hindrance::SlowCopy { service: receiver.clone() }),
@@ -63,21 +59,20 @@ impl View<'_> {
         }
     }
 
-    /// The services that have to leave the election before it can have the peers `next`.
-    pub(super) fn outdated_members(&self, next: &Peers) -> Peers {
-        let mut outdated = self.facts.members(|peers| peers != next);
-        // A peer that was down can have returned, with peers that are older still.
-        outdated.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
-        outdated
-    }
-
     /// Ends the elections with other peers, so that the next one has the peers `next`.
     pub(super) fn elect(&self, lead: &Lead<'_>, next: &Peers) -> Vec<Action> {
-        let mut stale = self.outdated_members(next);
+        let mut stale = self.facts.members(|peers| peers != next);
+        // A peer that was down can have returned, with peers that are older still.
+        stale.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
+        // A receiver fetches from the next master, which should be the sender of its copy.
+        let receiver = next.difference(&lead.cached).find(|it| self.facts.is_copied(it));
+        let source = receiver.and(self.facts.memory.checked.clone());
+        stale.extend(receiver.filter(|_| lead.cached.len() > 1).cloned());
         // If the master leaves last, the next master already has the new peers. But a single
         // replica takes writes as soon as it has left, so no other may be master then.
         let last = stale.take(next.first().filter(|_| next.len() == 1).unwrap_or(lead.master));
-        vec![Action::Leave(stale), Action::Leave(last.into_iter().collect())]
+        let leaves = [stale, last.into_iter().collect()].map(Action::Leave);
+        leaves.into_iter().chain(source.map(Action::Join)).collect()
     }
 
     /// Makes a service the first candidate.

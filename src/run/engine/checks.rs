@@ -1,10 +1,11 @@
 //! The checks of proxies and services that every run makes before its first change.
 
 use super::deadline::Retry;
+use super::hanging::note;
 use super::state::Handle;
 use crate::plan::Peers;
-use crate::proxy::status::{AVOIDED, BAD_REQUEST, is_hanging, is_silence};
-use crate::proxy::{Answer, Request};
+use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
+use crate::proxy::{Answer, Cause, Request};
 use crate::run::report::RunError;
 
 /// Whether an answer says nothing about its request. It can be the page of a load balancer.
@@ -29,7 +30,7 @@ pub(in crate::run) async fn ask<O: Send>(
 
 /// Checks the replication and the version of each service that answers. Records and returns the
 /// silent services, and among them the services that hang.
-pub(in crate::run) async fn check_services<O: Send>(
+pub(in crate::run) async fn check_services<O: Send + 'static>(
     handle: &Handle<O>,
     services: &Peers,
 ) -> Result<(Peers, Vec<String>), RunError> {
@@ -54,9 +55,7 @@ pub(in crate::run) async fn check_services<O: Send>(
             }
             Answer::Info { replication: Some(_), version: Some(version) } => version,
             answer if is_down(&answer) => {
-                if answer.error().is_some_and(is_hanging) {
-                    handle.with(|state| state.services.hanging.insert(service.clone()));
-                }
+                note(handle, &service, &answer);
                 if answer.error().is_some_and(|it| is_hanging(it) && it != AVOIDED) {
                     awaited.push(service.clone());
                 }
@@ -70,19 +69,18 @@ pub(in crate::run) async fn check_services<O: Send>(
         }
         handle.with(|state| {
             state.services.lack_vacuum |= matches!(numbers(&version)[..], [4, _, ..]);
+            state.services.lack_check_types |=
+                !matches!(numbers(&version)[..], [5, (9..), ..] | [7, (2..), ..] | [(8..), _, ..]);
         });
     }
     handle.lock(|exchange, state| state.set_dead(down.clone(), exchange.now));
     Ok((down, awaited))
 }
 
-/// Whether a proxy says that it can't reach a service.
+/// Whether a proxy says that a service can't be reached, or can't use its disk.
 fn is_down(answer: &Answer) -> bool {
-    let Answer::Error { status, message } = answer else { return false };
-    // A name that is no address gets one of the other two answers.
-    let is_unreachable =
-        is_silence(*status) || *status == BAD_REQUEST || message.contains("client creation");
-    is_unreachable && answer.is_from_proxy()
+    answer.error().is_some_and(is_silence)
+        || matches!(answer.cause(), Some(Cause::Unreachable | Cause::DiskFails))
 }
 
 fn numbers(version: &str) -> Vec<u32> {

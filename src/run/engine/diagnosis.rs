@@ -16,6 +16,10 @@ pub(in crate::run) async fn diagnose<O: Send + 'static>(
     dropped: &Peers,
 ) -> (Hindrance, Peers) {
     let (hindrance, suspects) = handle.with(|state| state.suspects(hindrance, members, dropped));
+    let mut failing = handle.with(|state| state.services.failing.clone()).into_iter();
+    if let Some((service, message)) = failing.find(|(service, _)| suspects.contains(service)) {
+        return (Hindrance::DiskFails { service, message }, Peers::new());
+    }
     match hung_disks(handle, id, &suspects).await.pop_first() {
         Some(service) => (Hindrance::DiskHangs { service }, Peers::new()),
         None if matches!(hindrance, Hindrance::Down { .. }) => (hindrance, Peers::new()),
@@ -57,7 +61,9 @@ impl<O> State<O> {
                 (!self.services.dead.contains(service), self.services.hanging.contains(service));
             match hindrance {
                 Hindrance::Failed { message } => {
-                    is_blocked || is_new && (hangs || message.contains(service))
+                    is_blocked
+                        || self.services.failing.contains_key(service)
+                        || is_new && (hangs || message.contains(service))
                 }
                 Hindrance::SlowCopy { .. } | Hindrance::Unanswered { .. } => is_new,
                 Hindrance::NoMaster => (is_new || is_blocked) && !hangs,

@@ -1,7 +1,7 @@
-//! Services that hang, whose disk hangs, or whose host is off.
+//! Services that hang, whose disk hangs or fails, or whose host is off.
 //!
-//! A proxy waits up to a minute for such a service, and asks no other meanwhile. So the requests of
-//! jobs skip the service, and it counts as silent. Separate tasks keep polling the service.
+//! A proxy waits up to a minute for such a service, or ends the whole request with its error. So the
+//! requests of jobs skip the service, and it counts as silent. Separate tasks keep polling the service.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use super::deadline::POLL;
 use super::state::Handle;
 use crate::plan::Peers;
 use crate::proxy::status::{AVOIDED, OK, READ_TIMEOUT, is_silence};
-use crate::proxy::{Answer, DatabaseId, Request};
+use crate::proxy::{Answer, Cause, DatabaseId, Request};
 
 /// The time in which a service that works answers for one file. `Info` times out after 5 s.
 const SHORT: Duration = Duration::from_secs(6);
 
-/// If a service answers only `Info` for this long, its disk counts as the cause.
-const CERTAIN: Duration = Duration::from_secs(2);
+/// If a service answers `Info` this often in a row and no `Has`, its disk counts as the cause.
+const CERTAIN: u32 = 10;
 
 /// The time after which a request that failed has probably waited for a service.
 const LONG: Duration = Duration::from_secs(10);
@@ -40,37 +40,66 @@ fn watch<O: Send + 'static>(handle: &Handle<O>, id: DatabaseId, service: &str) {
         return;
     }
     handle.with(|state| state.services.watched.insert(service.to_owned(), since));
-    // `Info` times out soon, so it notices a return first. But only `Has` reaches a service that the
-    // proxy takes for down.
-    for asks_info in [true, false] {
-        handle.start(0, |handle| {
-            Box::pin(keep_asking(handle, id, service.to_owned(), since, asks_info))
-        });
-    }
+    let watch = |handle| Watch { handle, id, service: service.to_owned(), since };
+    handle.start(0, |handle| Box::pin(watch(handle).poll_info()));
+    handle.start(0, |handle| Box::pin(watch(handle).poll_file()));
 }
 
-/// `since` is the time at which this watch began. With `asks_info`, the service is asked for the file
-/// only after it has answered `Info`.
-async fn keep_asking<O: Send + 'static>(
+struct Watch<O> {
     handle: Handle<O>,
     id: DatabaseId,
     service: String,
+    /// The time at which this watch began.
     since: Duration,
-    asks_info: bool,
-) {
-    let is_due = || handle.with(|state| state.services.watched.get(&service) == Some(&since));
-    let has = Request::about(id, |base| Request::Has { base, services: vec![service.clone()] });
-    let mut is_running = false;
-    while is_due() {
-        let request = if asks_info && !is_running { info(&service) } else { has.clone() };
-        let answer = handle.send_aside(request).await;
-        // The other task may have had a later answer.
-        if is_due() {
-            note(&handle, &service, &answer);
+}
+
+impl<O: Send + 'static> Watch<O> {
+    fn is_due(&self) -> bool {
+        self.handle.with(|state| state.services.watched.get(&self.service) == Some(&self.since))
+    }
+
+    async fn ask(&self, request: Request) -> Answer {
+        let answer = self.handle.send_aside(request).await;
+        // Another task may have had a later answer.
+        if self.is_due() {
+            note(&self.handle, &self.service, &answer);
         }
-        is_running = matches!(answer, Answer::Info { .. });
-        if !is_running {
-            handle.sleep(POLL).await;
+        answer
+    }
+
+    async fn ask_for_file(&self) {
+        let services = vec![self.service.clone()];
+        self.ask(Request::about(self.id, |base| Request::Has { base, services })).await;
+    }
+
+    /// Only `Has` reaches a service that the proxy takes for down.
+    async fn poll_file(self) {
+        while self.is_due() {
+            self.ask_for_file().await;
+            self.handle.sleep(POLL).await;
+        }
+    }
+
+    /// `Info` times out soon, so it notices a return first. Its answers also show that the proxy works.
+    async fn poll_info(self) {
+        let mut answers = 0_u32;
+        while self.is_due() {
+            let is_running = matches!(self.ask(info(&self.service)).await, Answer::Info { .. });
+            answers = if is_running && self.is_due() { answers.saturating_add(1) } else { 0 };
+            // Earlier requests for the file may be lost in a proxy that has hung.
+            if [1, CERTAIN / 2].contains(&answers) {
+                self.handle.start(0, |handle| {
+                    let once = Self { handle, service: self.service.clone(), ..self };
+                    Box::pin(async move { once.ask_for_file().await })
+                });
+            }
+            if answers == CERTAIN {
+                self.handle.lock(|exchange, state| {
+                    state.heard(&self.service, READ_TIMEOUT, exchange.now);
+                    state.services.diskless.insert(self.service.clone());
+                });
+            }
+            self.handle.sleep(POLL).await;
         }
     }
 }
@@ -80,14 +109,16 @@ fn info(service: &str) -> Request {
 }
 
 /// Records what an answer shows of the only service that was asked.
-fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer: &Answer) {
+pub(super) fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer: &Answer) {
     handle.lock(|exchange, state| match *answer {
-        Answer::Info { .. } if state.is_watched(service) => {
-            state.services.diskless.entry(service.to_owned()).or_insert(exchange.now);
-        }
+        Answer::Info { .. } if state.is_watched(service) => {}
         Answer::Info { .. } => state.heard(service, OK, exchange.now),
         Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => {
             state.heard(service, peer.status, exchange.now);
+        }
+        Answer::Error { ref message, .. } if answer.cause() == Some(Cause::DiskFails) => {
+            state.heard(service, AVOIDED, exchange.now);
+            state.services.failing.entry(service.to_owned()).or_insert_with(|| message.clone());
         }
         Answer::Error { status, .. } if is_silence(status) => {
             if status != AVOIDED {
@@ -110,14 +141,18 @@ pub(in crate::run) async fn probe<O: Send + 'static>(
     up.map(|(service, _)| service.clone()).collect()
 }
 
-/// Finds the services that made a request fail, if it took long since `start`. The error of a proxy
-/// doesn't name them, so each is asked by itself.
+/// Finds the services that made a request fail, if it took long since `start` or a disk has failed.
+/// The error of a proxy doesn't name them, so each is asked by itself.
 pub(in crate::run) async fn find<O: Send + 'static>(
     handle: &Handle<O>,
     id: DatabaseId,
     services: &[String],
     start: Duration,
+    answer: &Answer,
 ) {
+    if answer.cause() == Some(Cause::DiskFails) {
+        probe(handle, services).await;
+    }
     if handle.own_time() < start.saturating_add(LONG) {
         return;
     }
@@ -130,13 +165,6 @@ pub(in crate::run) async fn find<O: Send + 'static>(
         handle.sleep(POLL).await;
         handle.with(|state| open.retain(|it| state.is_watched(it) && !state.is_silent(it)));
     }
-    handle.lock(|exchange, state| {
-        // If a service has not even answered `Info`, the proxy hangs.
-        open.retain(|service| state.services.diskless.contains_key(service));
-        for service in open {
-            state.heard(&service, READ_TIMEOUT, exchange.now);
-        }
-    });
 }
 
 /// The given services that hang because of their disks. Waits until a new watch can show this.
@@ -145,7 +173,7 @@ pub(super) async fn hung_disks<O: Send + 'static>(
     id: DatabaseId,
     services: &Peers,
 ) -> Peers {
-    let mut hanging = handle.with(|state| &state.services.hanging & services);
+    let hanging = handle.with(|state| &state.services.hanging & services);
     for service in &hanging {
         watch(handle, id, service);
     }
@@ -153,11 +181,7 @@ pub(super) async fn hung_disks<O: Send + 'static>(
         hanging.iter().filter_map(|it| state.services.watched.get(it).copied()).max()
     });
     if let Some(since) = latest {
-        handle.sleep(since.saturating_add(2 * CERTAIN).saturating_sub(handle.now())).await;
+        handle.sleep(since.saturating_add(SHORT).saturating_sub(handle.now())).await;
     }
-    handle.lock(|exchange, state| {
-        let is_certain = |since: &Duration| since.saturating_add(CERTAIN) <= exchange.now;
-        hanging.retain(|service| state.services.diskless.get(service).is_some_and(is_certain));
-    });
-    hanging
+    handle.with(|state| &hanging & &state.services.diskless)
 }

@@ -51,15 +51,18 @@ pub(in crate::run) struct Services {
     silent: BTreeMap<String, Duration>,
     /// The services that have not answered since the start.
     pub(in crate::run) dead: Peers,
-    /// The silent services for which a proxy would wait.
+    /// The silent services that would delay or fail any request that names them.
     pub(in crate::run) hanging: Peers,
     /// The services that separate tasks keep polling, each with the start of the polling.
     pub(super) watched: BTreeMap<String, Duration>,
-    /// The watched services that have answered their latest `Info`, which needs no disk, each with
-    /// the time of the first such answer.
-    pub(super) diskless: BTreeMap<String, Duration>,
+    /// The watched services that answer only `Info`, which needs no disk.
+    pub(super) diskless: Peers,
     /// Whether any service runs OpenIO 4, which can't compact a database.
     pub(in crate::run) lack_vacuum: bool,
+    /// Whether any service has only the quick check of a file.
+    pub(in crate::run) lack_check_types: bool,
+    /// The hanging services that report errors of their disks, each with its message.
+    pub(in crate::run) failing: BTreeMap<String, String>,
 }
 
 impl<O> State<O> {
@@ -97,6 +100,7 @@ impl<O> State<O> {
             self.services.hanging.remove(service);
             self.services.watched.remove(service);
             self.services.diskless.remove(service);
+            self.services.failing.remove(service);
         }
         self.late.heard_service(service, has_answered, now);
         if has_answered {

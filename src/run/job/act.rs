@@ -4,11 +4,11 @@ use super::directory::Directory;
 use super::replicas::Replicas;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
-use crate::proxy::{Answer, Request};
-use crate::run::database::permit::{CopyFile, Link, Permitted, RemoveFile, StorePeers};
+use crate::proxy::{Answer, Cause, PeerAnswer, Request};
+use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers};
 use crate::run::database::{Action, Copied, Effect, Fact, Late, Memory, only};
 use crate::run::engine::Sent;
-use crate::run::report::Hindrance;
+use crate::run::report::{Damage, Hindrance};
 
 /// `up` are the services that answered in the look behind the action.
 pub(super) async fn act(
@@ -22,15 +22,21 @@ pub(super) async fn act(
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
         Action::Link(permit) => link(directory, memory, permit).await?,
         Action::Copy(permit) => {
+            if permit.is_single() {
+                record(directory, memory, Some(Damage::Checking(permit.sender().clone()))).await?;
+            }
             copy(replicas, memory, permit).await?;
             // A copy takes long, and the next peers must not reach a new database with the same name.
             directory.refuse_deleted().await?;
         }
-        Action::Remove(permit) => remove(replicas, permit).await?,
+        Action::Fetch(permit) => fetch(replicas, memory, permit).await?,
+        Action::Remove(permit) => remove(replicas, memory, permit).await?,
         Action::Announce(receiver) => {
-            memory.failed_copy = None;
+            let is_named = !receiver.is_empty();
+            memory.has_announced &= is_named;
             let request = replicas.request(|base| Request::Announce { base, receiver });
             expect_done(&request, handle.send(request.clone()).await)?;
+            memory.has_announced = is_named;
         }
         Action::Raise(master) => {
             raise(replicas, master).await?;
@@ -42,15 +48,24 @@ pub(super) async fn act(
             memory.kept.extend(services);
         }
         Action::Leave(services) => replicas.leave(&services, up).await?,
-        Action::Resign(master) => {
-            replicas.leave(&only(&master), up).await?;
-            memory.has_resigned = true;
-        }
         Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
         // Any client that reads does this.
         Action::Create(service) => {
             handle.send(replicas.request(|base| Request::Load { base, service })).await;
         }
+    }
+    Ok(())
+}
+
+/// Makes the directory record the damage of a database, or that it has none.
+pub(super) async fn record(
+    directory: &impl Directory,
+    memory: &mut Memory,
+    damage: Option<Damage>,
+) -> Result<(), Hindrance> {
+    if memory.damage != damage {
+        directory.record(damage.clone()).await?;
+        memory.damage = damage;
     }
     Ok(())
 }
@@ -117,89 +132,101 @@ async fn copy(
     permit: CopyFile,
 ) -> Result<(), Hindrance> {
     let (sender, receiver) = (permit.sender().clone(), permit.receiver().clone());
-    let (overwrites, is_check, is_only_file) =
-        (permit.overwrites(), permit.is_check(), permit.is_only_file());
+    let (overwrites, is_only_file) = (permit.overwrites(), permit.is_only_file());
     forget_raise(memory);
     let effect = Effect::File(receiver.clone());
+    let is_refusal = |answer: &Answer| answer.cause().is_some_and(Cause::is_refusal);
     let (request, answer) = send(replicas, permit.request(replicas.id), effect, is_refusal).await;
-    let refused =
-        Hindrance::Refused { service: receiver.clone(), message: format!("admin/copy: {answer}") };
     let failed = Hindrance::Failed {
         message: format!("admin/copy from {sender} to {receiver} failed: {answer}"),
     };
-    memory.failed_copy = (answer != Answer::Done).then(|| (sender.clone(), receiver.clone()));
-    match &answer {
-        Answer::Done => {
+    match answer.cause() {
+        None if answer == Answer::Done => {
             memory.copies.insert(receiver, Copied::Done);
-            memory.checked.insert(sender);
+            memory.passed.insert(sender.clone());
+            memory.checked = Some(sender);
             Ok(())
         }
-        Answer::Error { status, message } if is_timeout(*status, message) => {
+        Some(Cause::Timeout) => {
             replicas.handle.with(|state| state.report.slow_copies += 1);
             memory.copies.insert(receiver, Copied::Slow { overwrites });
-            // No copy of this large file ends in time. If its check fails, the next look misses the file.
-            if is_check && matches!(memory.copies.get(&sender), Some(Copied::Slow { .. })) {
-                memory.checked.insert(sender);
-            }
+            // The receiver becomes a peer only if a look shows that the file has arrived.
+            memory.checked = Some(sender).filter(|_| !overwrites);
             Err(Hindrance::Unanswered { request: request.action().to_owned() })
         }
-        _ if !is_refusal(&answer) => Err(failed),
-        // The sender has checked its file and begun to send it, and the receiver can't write.
-        Answer::Error { message, .. } if message == "Handler error" => {
-            memory.checked.insert(sender);
-            if is_check { Ok(()) } else { Err(refused) }
+        Some(Cause::Corrupt) => {
+            memory.renamed.insert(sender.clone());
+            if is_only_file {
+                return Err(Hindrance::Damaged { service: sender });
+            }
+            // Otherwise the next write of a client would make the master check and send its file.
+            replicas.masters(&only(&sender)).await?;
+            Err(failed)
         }
-        // The next attempt has another sender, or this sender has fetched a good file by then.
-        _ if !is_only_file && memory.refused.insert(sender.clone()) => Err(failed),
-        Answer::Error { status: status::CORRUPT, .. } => {
-            Err(Hindrance::Damaged { service: sender })
+        // Either service can have failed. The next attempt has another sender.
+        Some(Cause::Internal) if !is_only_file && memory.refused.insert(sender) => Err(failed),
+        Some(Cause::Internal | Cause::CannotWrite) => {
+            Err(Hindrance::Refused { service: receiver, message: format!("admin/copy: {answer}") })
         }
-        _ => Err(refused),
+        _ => Err(failed),
     }
 }
 
-/// Whether a service has ended its work on a file with an error. It answers only after that work.
-fn is_refusal(answer: &Answer) -> bool {
-    let is_error = |status, message| {
-        [status::INTERNAL_ERROR, status::CORRUPT].contains(&status) && !is_timeout(status, message)
+async fn fetch(
+    replicas: &Replicas<impl Send + 'static>,
+    memory: &mut Memory,
+    permit: FetchFile,
+) -> Result<(), Hindrance> {
+    let (source, heir, peers) =
+        (permit.source().clone(), permit.heir().clone(), permit.peers().clone());
+    (memory.fetching, memory.checked) = (Some((source.clone(), heir)), None);
+    // A late fetch is harmless only while the heir and its master are peers.
+    let (request, answer) =
+        send(replicas, permit.request(replicas.id), Effect::Peers(peers), |_| false).await;
+    expect_status(&request, &answer, &[status::OK]).map(|()| memory.checked = Some(source))
+}
+
+/// The answer of the only service that a request names.
+fn only_peer(answer: &Answer) -> Option<(&String, &PeerAnswer)> {
+    if let Answer::Peers(peers) = answer { peers.first_key_value() } else { None }
+}
+
+fn expect_status(request: &Request, answer: &Answer, statuses: &[u16]) -> Result<(), Hindrance> {
+    let reason = match only_peer(answer).filter(|(service, _)| request.services().contains(service))
+    {
+        Some((_, peer)) if statuses.contains(&peer.status) => return Ok(()),
+        Some((service, peer)) if is_silence(peer.status) => format!("{service} did not answer"),
+        Some((service, peer)) => format!("{service} answered {}, {}", peer.status, peer.message),
+        None => answer.to_string(),
     };
-    match answer {
-        Answer::Error { status, message } => is_error(*status, message) && answer.is_from_proxy(),
-        Answer::Peers(peers) => peers.values().any(|it| is_error(it.status, &it.message)),
-        _ => false,
-    }
-}
-
-/// Whether a copy began and ran out of time. The receiver has the same deadline as the proxy. If it
-/// notices first, only its message tells this from other errors of the source.
-fn is_timeout(status: u16, message: &str) -> bool {
-    status == status::READ_TIMEOUT
-        || ["Timeout (", "Deadline reached"].iter().any(|words| message.contains(words))
+    Err(Hindrance::failed(request, reason))
 }
 
 async fn remove(
     replicas: &Replicas<impl Send + 'static>,
+    memory: &mut Memory,
     permit: RemoveFile,
 ) -> Result<(), Hindrance> {
     let service = permit.service().clone();
     let effect = Effect::File(service.clone());
-    let (request, answer) = send(replicas, permit.request(replicas.id), effect, |it| {
-        it.error().is_none() && is_refusal(it)
-    })
-    .await;
-    let Answer::Peers(peers) = &answer else { return Err(Hindrance::failed(&request, answer)) };
-    match peers.get(&service) {
-        Some(peer) if [status::OK, status::NO_BASE].contains(&peer.status) => Ok(()),
-        Some(peer) if is_refusal(&answer) => {
-            let message = format!("admin/remove: status {}, {}", peer.status, peer.message);
-            Err(Hindrance::Refused { service, message })
-        }
-        Some(peer) if !is_silence(peer.status) => {
-            let answer = format!("{service} answered {}, {}", peer.status, peer.message);
-            Err(Hindrance::failed(&request, answer))
-        }
-        _ => Err(Hindrance::failed(&request, format!("{service} did not answer"))),
+    let is_refusal = |answer: &Answer| {
+        only_peer(answer).is_some_and(|(_, it)| Cause::of(it.status, &it.message).is_refusal())
+    };
+    let (request, answer) = send(replicas, permit.request(replicas.id), effect, is_refusal).await;
+    if let Some((_, peer)) = only_peer(&answer).filter(|_| is_refusal(&answer)) {
+        let message = format!("admin/remove: status {}, {}", peer.status, peer.message);
+        return Err(Hindrance::Refused { service, message });
     }
+    expect_status(&request, &answer, &[status::OK, status::NO_BASE])?;
+    // A service confirms even if it can't delete the file.
+    if replicas.files(&only(&service)).await?.held.is_empty() {
+        return Ok(());
+    }
+    // A client with an old row can also have created the file again.
+    if memory.refused.insert(service.clone()) {
+        return Err(Hindrance::failed(&request, "the file is still there"));
+    }
+    Err(Hindrance::Refused { service, message: "admin/remove: the file is still there".to_owned() })
 }
 
 /// Fails unless the version of the master rises.

@@ -5,7 +5,7 @@ use crate::plan::Peers;
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};
 use crate::run::engine::State;
-use crate::run::report::Hindrance;
+use crate::run::report::{Damage, Hindrance};
 
 /// What a look shows of the directory. See [`Facts`](crate::run::database::Facts).
 pub(in crate::run) struct Entry {
@@ -57,10 +57,11 @@ pub(in crate::run) trait Directory: Send + Sync {
         Peers::new()
     }
 
-    /// A service outside this row that can take a copy for a moment.
-    fn spare(&self, _: &Peers) -> Option<String> {
-        None
-    }
+    /// What the directory records of damaged files.
+    fn damage(&self) -> Option<Damage>;
+
+    /// Replaces that record.
+    fn record(&self, damage: Option<Damage>) -> impl Future<Output = Result<(), Hindrance>> + Send;
 
     /// Whether the operator was told that the database continues without its dead services.
     fn may_abandon(&self) -> bool {

@@ -106,8 +106,8 @@ async fn add_elections(
     let mut elections = replicas.elections(services).await?;
     for (service, replica) in facts.replicas.iter_mut().filter(|(it, _)| services.contains(*it)) {
         *replica = match (elections.remove(service), replica.is_up()) {
-            (Some(election), true) => {
-                Replica { election: Fact::Known(election), ..replica.clone() }
+            (Some((election, history)), true) => {
+                Replica { election: Fact::Known(election), history, ..replica.clone() }
             }
             // The service has just returned, so its file is unknown. The next look shows it.
             (Some(_), false) => Replica::new(Presence::Silent { is_awaited: true, is_dead: false }),
@@ -170,7 +170,8 @@ async fn add_copies(
 
 fn set_content(facts: &mut Facts, service: &str, read: Option<Properties>, version: Fact<Version>) {
     if let Some((replica, read)) = facts.replicas.get_mut(service).zip(read) {
+        let writes = read.writes();
         let Properties { peers, kept, receiver, .. } = read;
-        replica.content = Fact::Known(Content { peers, kept, receiver, version });
+        replica.content = Fact::Known(Content { peers, kept, receiver, version, writes });
     }
 }

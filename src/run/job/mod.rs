@@ -5,7 +5,6 @@
 
 mod act;
 mod directory;
-
 mod look;
 mod replicas;
 mod wait;
@@ -13,7 +12,7 @@ mod wait;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use self::act::act;
+use self::act::{act, record};
 pub(super) use self::directory::{Directory, Entry};
 use self::look::{inspect, look};
 pub(super) use self::replicas::{Files, Properties, Replicas};
@@ -21,10 +20,10 @@ pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
 use super::database::{
     Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Replica, Step, Then, decide,
-    earlier_effects,
+    earlier_effects, only,
 };
 use super::engine::{GRACE, Handle, Retry, WaitFor, diagnose};
-use super::report::{Hindrance, Retention};
+use super::report::{Damage, Hindrance, Retention};
 use crate::plan::{Course, CoursePoint, Peers};
 
 /// The parts of a change in the progress of a run: its two links, and the work around them.
@@ -52,8 +51,6 @@ pub(super) struct Job<D> {
     strays: Peers,
     /// The parts of the progress that the job has yet to report.
     parts: usize,
-    /// See [`Goal::spare`].
-    spare: Option<String>,
     memory: Memory,
     /// Whether the job has changed the database, so that the signs of a change may be its own.
     has_acted: bool,
@@ -66,6 +63,8 @@ pub(super) struct Job<D> {
     outcome: Outcome,
     /// The rows that it has reached for its aim, each with the number of finished copies. A new pair is progress.
     milestones: BTreeSet<(Peers, usize)>,
+    /// The rows and the masters of finished elections. A new pair renews the patience, not the deadline.
+    elected: BTreeSet<(Peers, String)>,
 }
 
 /// The result of a job, for the report.
@@ -78,12 +77,21 @@ pub(super) struct Outcome {
     /// The number of changes of its course that the database has.
     pub(super) done: usize,
     pub(super) old_copies: Vec<(String, Retention)>,
+    /// The services that have renamed their files.
+    pub(super) renamed: Peers,
     /// The services of the base that did not answer.
     pub(super) lacked: Peers,
     /// See [`StuckBase::restart`](super::StuckBase::restart).
     pub(super) restart: Peers,
     /// The time that was left for its aim. A later job for the same aim gets no more.
     pub(super) time_left: Duration,
+}
+
+impl Outcome {
+    /// Whether the database needs a repair before any further job.
+    pub(super) fn is_damaged(&self) -> bool {
+        self.hindrance.as_ref().and_then(Damage::of).is_some()
+    }
 }
 
 /// What follows a step.
@@ -106,27 +114,24 @@ impl<D: Directory> Job<D> {
         let can_raise = directory.replicas().handle.with(|state| !state.services.lack_vacuum);
         let kept = directory.kept();
         let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
-        // Only a change from two replicas to one leaves a file that no copy has just made.
-        let pair = changes.checked_sub(1).and_then(|before| course.rows.get(before..=changes));
-        let pair = pair.filter(|rows| rows[0].len() == 2 && rows[1].len() == 1);
-        let spare = pair.and_then(|rows| {
-            directory.spare(&rows[0]).or_else(|| (&course.rows[0] - &rows[0]).pop_first())
-        });
+        let damage = directory.damage();
+        let holders =
+            if let Some(Damage::Checking(it)) = &damage { only(it) } else { Peers::new() };
         Self {
             directory,
             course,
             kind,
             aim: Aim::Forward(changes),
             strays: Peers::new(),
-            spare,
             parts,
-            memory: Memory { kept, is_raised, ..Memory::default() },
+            memory: Memory { holders, damage, kept, is_raised, ..Memory::default() },
             has_acted: false,
             has_looked: false,
             awaited: Peers::new(),
             lagging: None,
             outcome: Outcome::default(),
             milestones: BTreeSet::new(),
+            elected: BTreeSet::new(),
         }
     }
 
@@ -175,6 +180,9 @@ impl<D: Directory> Job<D> {
                     .with(|state| (state.report.failure.is_some(), D::is_readable(state)));
                 let may_settle = is_known
                     && !matches!(hindrance, Hindrance::Foreign | Hindrance::Damaged { .. });
+                if hindrance == Hindrance::Undeleted {
+                    self.memory.forget_files();
+                }
                 self.handle().use_reserve();
                 self.handle().show_wait(WaitFor::Success, Duration::MAX);
                 self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
@@ -182,7 +190,9 @@ impl<D: Directory> Job<D> {
                 let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
                 let is_late =
                     is_settled && hindrance == Hindrance::NoMaster && self.has_reached(aim);
-                self.outcome.hindrance = (!is_late).then_some(hindrance);
+                // The way back can have shown a loss.
+                let damage = self.memory.damage.clone().and_then(Damage::hindrance);
+                self.outcome.hindrance = damage.or((!is_late).then_some(hindrance));
             }
         }
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
@@ -203,24 +213,54 @@ impl<D: Directory> Job<D> {
     async fn diagnose(&mut self, done: usize, has_arrived: bool) {
         let Some(hindrance) = self.outcome.hindrance.take() else { return };
         let rows = self.course.rows.iter().take(done + 2 - usize::from(has_arrived));
-        let members: Peers = rows.flatten().cloned().collect();
+        let mut members: Peers = rows.flatten().cloned().collect();
+        // A service that has stopped and has left the database is no cause.
+        let stopped = self.handle().with(|state| &state.services.dead - &state.services.hanging);
+        members.retain(|it| {
+            !stopped.contains(it) || self.course.rows[done..].iter().any(|row| row.contains(it))
+        });
         let dropped = if has_arrived { &members - &self.row() } else { Peers::new() };
         let Replicas { handle, id } = self.directory.replicas();
         let (hindrance, restart) = diagnose(handle, *id, hindrance, &members, &dropped).await;
         (self.outcome.hindrance, self.outcome.restart) = (Some(hindrance), restart);
     }
 
-    /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.
+    /// Pursues the aim, and keeps the record of damage in the directory.
     async fn reach(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
+        let result = self.pursue(patience).await;
+        self.outcome.renamed.clone_from(&self.memory.renamed);
+        let damage = result.as_ref().err().and_then(Damage::of);
+        let is_checking = matches!(self.memory.damage, Some(Damage::Checking(_)));
+        if damage.is_some() {
+            self.handle().renew_deadline();
+            match record(&self.directory, &mut self.memory, damage).await {
+                // A client has deleted the files.
+                Err(deleted @ (Hindrance::Foreign | Hindrance::Undeleted)) => {
+                    self.outcome.renamed.clear();
+                    return Err(deleted);
+                }
+                // No other failure may hide the damage.
+                _ => return result,
+            }
+        }
+        if is_checking && matches!(result, Ok(AfterStep::End)) {
+            record(&self.directory, &mut self.memory, None).await?;
+        }
+        result
+    }
+
+    /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.
+    async fn pursue(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
         let (mut retry, mut is_idling, mut cause) = (Retry::lasting(patience), false, None);
         if self.has_looked {
             retry = retry.after_failure(self.handle());
         }
         self.milestones = BTreeSet::from([self.milestone()]);
         loop {
-            let (before, start) = (self.milestones.len(), self.handle().own_time());
+            let (before, start) =
+                (self.milestones.len() + self.elected.len(), self.handle().own_time());
             let result = self.step().await;
-            let has_advanced = self.milestones.len() > before;
+            let has_advanced = self.milestones.len() + self.elected.len() > before;
             if has_advanced {
                 (retry, is_idling, cause) = (Retry::lasting(patience), false, None);
             }
@@ -273,8 +313,7 @@ impl<D: Directory> Job<D> {
     /// Looks at the database, and takes the next step.
     async fn step(&mut self) -> Result<AfterStep, Hindrance> {
         // A job waits for its turn in its first request.
-        let mut services = &self.course.services() | &self.strays;
-        services.extend(self.spare.clone());
+        let services = &self.course.services() | &self.strays;
         let facts = look(&self.directory, &services, &mut self.memory, !self.has_looked).await;
         let is_joined = self.course.point(&self.row()).is_some_and(|point| point.is_joined);
         let is_first = !std::mem::replace(&mut self.has_looked, true);
@@ -282,14 +321,21 @@ impl<D: Directory> Job<D> {
             return Ok(AfterStep::Skipped);
         }
         self.outcome.is_half_changed |= is_joined;
-        let mut facts = facts?;
-        if !self.has_acted
-            && let Some(silent) = self.spare.take_if(|it| !facts.is_up(it))
+        // Another check could rename the last file, and a new database looks healthy.
+        if let Some(hindrance) = self.memory.damage.clone().and_then(Damage::hindrance)
+            && self.aim != Aim::Retreat
         {
-            self.spare = self.directory.spare(&services).filter(|it| *it != silent);
-            return Ok(AfterStep::Again);
+            if !(is_first && self.handle().with(|state| state.options.repaired)) {
+                return Err(hindrance);
+            }
+            record(&self.directory, &mut self.memory, None).await?;
         }
+        let mut facts = facts?;
+        self.directory.replicas().refuse_failing(&self.row()).await?;
         loop {
+            if matches!(self.kind, Kind::Move | Kind::Repair) {
+                self.memory.watch_files(&facts)?;
+            }
             let Step { actions, then } = self.decide(&mut facts, is_joined);
             let up = facts.services(Replica::is_up);
             for action in actions {
@@ -308,7 +354,6 @@ impl<D: Directory> Job<D> {
                     inspect(self.directory.replicas(), &mut facts, inspection).await?;
                 }
                 Then::Copied(receiver) => {
-                    facts.memory = self.memory.clone();
                     facts
                         .replicas
                         .entry(receiver)
@@ -330,10 +375,11 @@ impl<D: Directory> Job<D> {
     }
 
     fn decide(&mut self, facts: &mut Facts, is_joined: bool) -> Step {
-        self.note_fetches(facts);
         let Replicas { handle, id } = self.directory.replicas();
         if let Fact::Known(is_changing) = facts.is_changing() {
             self.outcome.is_half_changed = is_changing || is_joined;
+            let elected = facts.row.known().cloned().zip(facts.master.known().cloned());
+            self.elected.extend(elected.filter(|_| !is_changing));
         }
         self.lagging = facts.lagging().cloned();
         self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));
@@ -342,8 +388,7 @@ impl<D: Directory> Job<D> {
             self.memory.lists.extend(facts.lists_of(service).map(|it| (service.clone(), it)));
         }
         let goal = self.goal(facts);
-        facts.memory.kept.clone_from(&self.memory.kept);
-        facts.memory.checked.clone_from(&self.memory.checked);
+        facts.memory.clone_from(&self.memory);
         if !self.has_acted {
             let announced = self.directory.announced();
             facts.late = handle.with(|state| {
@@ -357,23 +402,6 @@ impl<D: Directory> Job<D> {
             facts.memory.kept.extend(&goal.former - &goal.target);
         }
         decide(facts, &goal)
-    }
-
-    /// Records which files were checked by a slow copy, and which may have been fetched without a check.
-    fn note_fetches(&mut self, facts: &Facts) {
-        let Some(master) = facts.master.known() else { return };
-        if let Some((sender, receiver)) = &self.memory.failed_copy
-            && matches!(self.memory.copies.get(receiver), Some(Copied::Slow { .. }))
-            && facts.is_copied(receiver)
-        {
-            self.memory.checked.insert(sender.clone());
-        }
-        self.memory.checked.retain(|service| facts.is_current(service));
-        if let Some(CoursePoint { done, is_joined: true }) = self.course.point(&self.row())
-            && !self.course.rows[done + 1].contains(master)
-        {
-            self.memory.suspects.extend(&self.course.rows[done + 1] - &self.course.rows[done]);
-        }
     }
 
     /// Records an action that is about to be taken.
@@ -420,7 +448,7 @@ impl<D: Directory> Job<D> {
                 target: target.clone(),
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former: former.chain(&self.strays).cloned().collect(),
-                spare: self.spare.as_ref(),
+                has_check_types: !state.services.lack_check_types,
                 is_advancing: matches!(self.aim, Aim::Forward(_)),
                 may_abandon: may_abandon && may_begin,
                 is_lazy: D::IS_LAZY,

@@ -6,8 +6,8 @@ use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{
-    Answer, DatabaseId, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, names_in,
-    version_in,
+    Answer, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request,
+    names_in, version_in,
 };
 use crate::run::engine::{Handle, hanging};
 use crate::run::report::Hindrance;
@@ -65,6 +65,10 @@ impl Properties {
         })
     }
 
+    pub(super) fn writes(&self) -> u64 {
+        self.versions.values().fold(0, |sum, version| sum.saturating_add(*version))
+    }
+
     /// Whether no table has a higher version in the other copy.
     pub(in crate::run) fn has_all_of(&self, other: &Self) -> bool {
         let has = |(table, version)| self.versions.get(table).is_some_and(|own| own >= version);
@@ -96,7 +100,7 @@ impl<O: Send + 'static> Replicas<O> {
         let mut peers = match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => peers,
             answer => {
-                hanging::find(&self.handle, self.id, request.services(), start).await;
+                hanging::find(&self.handle, self.id, request.services(), start, &answer).await;
                 return Err(Hindrance::failed(&request, answer));
             }
         };
@@ -145,12 +149,17 @@ impl<O: Send + 'static> Replicas<O> {
         Ok(all)
     }
 
-    /// The services that the proxy asks if none is named, and their files.
-    pub(in crate::run) async fn row(&self) -> Result<(Peers, Files), Hindrance> {
+    /// The services that the proxy asks if none is named, and their files. `expected` are the services
+    /// that can be behind a failure.
+    pub(in crate::run) async fn row(&self, expected: &Peers) -> Result<(Peers, Files), Hindrance> {
         let request = self.request(|base| Request::Has { base, services: Vec::new() });
         let peers = match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => peers,
-            answer => return Err(Hindrance::failed(&request, answer)),
+            answer => {
+                let (expected, now) = (Vec::from_iter(expected.clone()), self.handle.own_time());
+                hanging::find(&self.handle, self.id, &expected, now, &answer).await;
+                return Err(Hindrance::failed(&request, answer));
+            }
         };
         self.handle.lock(|exchange, state| {
             // Only a request that names a service reaches it for sure.
@@ -181,17 +190,18 @@ impl<O: Send + 'static> Replicas<O> {
         Ok(if masters.iter().all(agrees) { masters } else { Peers::new() })
     }
 
-    /// For each service that answers: the peers of its election, itself included, if it is in one.
+    /// For each service that answers: the peers of its election, itself included, if it is in one;
+    /// and its history.
     pub(in crate::run) async fn elections(
         &self,
         services: &Peers,
-    ) -> Result<BTreeMap<String, Option<Peers>>, Hindrance> {
+    ) -> Result<BTreeMap<String, (Option<Peers>, History)>, Hindrance> {
         let request =
             self.request(|base| Request::Election { base, services: self.askable(services) });
         let peers = self.ask_for(request, &[status::OK]).await?.into_iter().map(|(name, peer)| {
             let all =
                 peer.election.map(|others| others.into_iter().chain([name.clone()]).collect());
-            (name, all)
+            (name, (all, peer.history))
         });
         Ok(peers.collect())
     }
@@ -213,6 +223,25 @@ impl<O: Send + 'static> Replicas<O> {
         }
     }
 
+    /// Fails if a service with a failing disk would block the next election of these peers. Up to
+    /// OpenIO 7, it stays a member, and wins as soon as the others have left.
+    pub(super) async fn refuse_failing(&self, peers: &Peers) -> Result<(), Hindrance> {
+        let mut failing = self.handle.with(|state| state.services.failing.clone()).into_iter();
+        let Some((service, message)) = failing.find(|(it, _)| peers.contains(it)) else {
+            return Ok(());
+        };
+        // Later releases report the same version, but their proxies reject two names here.
+        let request = self
+            .request(|base| Request::Properties { base, service: format!("{service},{service}") });
+        match self.handle.send(request.clone()).await {
+            answer if answer.cause() == Some(Cause::DiskFails) => {
+                Err(Hindrance::DiskFails { service, message })
+            }
+            answer if answer.error() == Some(status::BAD_REQUEST) => Ok(()),
+            answer => Err(Hindrance::failed(&request, answer)),
+        }
+    }
+
     /// The system properties of one copy. There are none if its service can't open it.
     pub(in crate::run) async fn system(
         &self,
@@ -224,7 +253,7 @@ impl<O: Send + 'static> Replicas<O> {
         match self.handle.send(request.clone()).await {
             Answer::Properties(system) => Ok(system),
             answer => {
-                hanging::find(&self.handle, self.id, request.services(), start).await;
+                hanging::find(&self.handle, self.id, request.services(), start, &answer).await;
                 Err(Hindrance::failed(&request, answer))
             }
         }

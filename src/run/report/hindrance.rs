@@ -81,8 +81,8 @@ pub enum Hindrance {
         /// The request, and the answer.
         message: String,
     },
-    /// OpenIO has found a file damaged, and no other replica can replace it. The service has added
-    /// `.corrupted` to the name of the file.
+    /// The database has lost its data: its services have added `.corrupted` to the names of all its
+    /// files. It stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
     Damaged {
         /// The service.
         service: String,
@@ -97,6 +97,19 @@ pub enum Hindrance {
     Unflushed,
     /// A client has deleted the container during its move, but the container is in use again.
     Undeleted,
+    /// A file has failed its check. The database works, but a check of its other files could rename
+    /// them all. It stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
+    MayBeDamaged {
+        /// The service of that file.
+        service: String,
+    },
+    /// A service reports errors of its disk, and rejects all requests about databases.
+    DiskFails {
+        /// The service.
+        service: String,
+        /// Its message.
+        message: String,
+    },
 }
 
 impl Hindrance {
@@ -162,9 +175,17 @@ impl fmt::Display for Hindrance {
             }
             Self::Damaged { service } => write!(
                 f,
-                "the file on {} is damaged, and OpenIO has renamed it to *.corrupted",
+                "the data is gone: OpenIO renames damaged files to *.corrupted, as on {}",
                 Shown(service)
             ),
+            Self::MayBeDamaged { service } => write!(
+                f,
+                "the file on {} was damaged, and a check of the other files could destroy them",
+                Shown(service)
+            ),
+            Self::DiskFails { service, message } => {
+                write!(f, "the disk of {} fails: {}", Shown(service), Shown(message))
+            }
             Self::DiskHangs { service } => {
                 write!(f, "{} is up, but answers no request that needs its disk", Shown(service))
             }

@@ -1,12 +1,15 @@
 //! What a run tells its caller: before the first change, on the way, and at the end.
 
+mod damage;
 mod error;
 mod hindrance;
 mod preview;
 mod result;
 mod text;
 
+pub(super) use damage::Damage;
 pub use error::RunError;
 pub use hindrance::Hindrance;
 pub use preview::{Audit, Preview};
 pub use result::{OldCopies, Retention, RunProgress, RunReport, StuckBase};
+pub(super) use text::failing_disks;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::result::StuckBase;
 use crate::cluster::Base;
 use crate::run::mark::RunMark;
 
@@ -24,6 +25,13 @@ pub struct Preview {
     /// then makes each write to their bases wait, also those of the run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hanging: Vec<String>,
+    /// The services among [`down`](Self::down) that report errors of their disks, each with its message.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub failing: BTreeMap<String, String>,
+    /// The bases that are copied from their only file that is up. If OpenIO finds this file damaged, it
+    /// renames the file, and the base is empty.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub only_file: Vec<Base>,
     /// The bases without a quorum. Each is restored from a replica that may lack the latest writes.
     pub restored: Vec<Base>,
     /// The dead bases that start empty.
@@ -80,6 +88,10 @@ pub struct Audit {
     /// can't all be unused. [`Audit::unused`] is empty then.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub destroyed: Vec<Base>,
+    /// The bases that a run has stopped because of damaged files, until
+    /// [`RunOptions::repaired`](crate::RunOptions::repaired).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub damaged: Vec<StuckBase>,
 }
 
 impl Audit {

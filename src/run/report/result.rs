@@ -53,6 +53,9 @@ pub struct RunReport {
     pub stuck: Vec<StuckBase>,
     /// The files that may still be on services outside the mapping.
     pub old_copies: Vec<OldCopies>,
+    /// For each service, the bases whose files it was seen to rename to `*.corrupted`, ascending.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub renamed: BTreeMap<String, Vec<Base>>,
     /// The proxies that missed the last flush, counted from 0.
     pub unflushed: Vec<usize>,
     /// The number of copies that ran into the time-out of the proxy.

@@ -14,6 +14,9 @@ const SHOWN: usize = 4;
 /// The number of reasons for stuck bases that a report names. Each base can have another one.
 const REASONS: usize = 10;
 
+const ONLY_FILE: &str = "copied from the only file that is up. If that file is damaged, OpenIO \
+                         renames it, and the base is empty";
+
 impl Preview {
     /// Whether a person should read the preview before the run goes on: bases can lose writes or are
     /// left out, services or meta0 are not in order, or the namespace has the mark of a run.
@@ -29,7 +32,7 @@ impl Preview {
         #[rustfmt::skip]
         let Self {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
-            foreign, single, stale_meta0, meta0_failure, mark, audit,
+            foreign, single, stale_meta0, meta0_failure, mark, audit, failing, only_file,
         } = self;
         let way_back = "returning to old copies, without the writes since the empty start. A client's \
                         request can overwrite these copies";
@@ -44,9 +47,11 @@ impl Preview {
             ("starting_empty", bases(starting_empty, "dead, and starting empty")),
             ("returning", bases(returning, way_back)),
             ("single", bases(single, "a single replica, whose move on OpenIO 4 can lose writes")),
+            ("only_file", bases(only_file, ONLY_FILE)),
             ("blocked", bases(blocked, "can't change with the services that are up")),
             ("foreign", bases(foreign, "left out, since somebody else made changes there")),
             ("down", services(down, "down")),
+            ("failing", failing_disks(failing)),
             ("hanging", services(hanging, "hanging, so that writes to their bases wait")),
             (
                 "stale_meta0",
@@ -65,6 +70,10 @@ impl Preview {
         ];
         let of_audit = audit.iter().flat_map(|audit| {
             [
+                bases(
+                    &audit.damaged.iter().map(|it| it.base).collect::<Vec<_>>(),
+                    "stopped, since files are damaged",
+                ),
                 bases(&audit.destroyed, "all files are destroyed"),
                 bases(&audit.stranded, "only services outside the mapping have a file"),
                 bases(&audit.endangered, "no majority of the services has a file"),
@@ -144,9 +153,19 @@ impl fmt::Display for RunReport {
             .chain(self.stuck_lines())
             .chain(bases(&half, "half changed, until a run of the same plan ends this"))
             .chain(unflushed)
+            .chain(services(
+                &self.renamed.keys().cloned().collect::<Vec<_>>(),
+                "damaged files were renamed to *.corrupted",
+            ))
             .chain(services(&Vec::from_iter(holders), "old copies may be left"));
         lines.try_for_each(|line| write!(f, "\n{line}"))
     }
+}
+
+/// A line about the services that report errors of their disks, if there are any.
+pub(in crate::run) fn failing_disks(messages: &BTreeMap<String, String>) -> Option<String> {
+    let fact = format!("the disk fails: {}", Shown(messages.values().next()?));
+    services(&messages.keys().cloned().collect::<Vec<_>>(), &fact)
 }
 
 fn count(number: usize, noun: &str) -> String {

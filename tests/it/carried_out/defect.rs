@@ -6,13 +6,16 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::stage::{ADDRESSES, Stage};
-use crate::namespace::{FOREVER, Id, Set};
+use crate::namespace::{Damage, FOREVER, Id, Set};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Defect {
     Stopped(Id),
     Frozen(Id),
     HungDisk(Id),
+    ReadOnlyVolume(Id),
+    /// A service can't delete its files.
+    Immutable(Id),
     FullVolume(Id),
     OrphanNode(Id),
     /// Each file of a service has a zeroed page.
@@ -32,9 +35,13 @@ impl Defect {
             Self::Stopped(service) => namespace.stop(ADDRESSES[service]),
             Self::Frozen(service) => namespace.freeze(service, FOREVER),
             Self::HungDisk(service) => namespace.hang_disk(service),
+            Self::ReadOnlyVolume(service) => namespace.fail_disk(service),
+            Self::Immutable(service) => namespace.defects.immutable.insert(service),
             Self::FullVolume(service) => namespace.defects.full.insert(service),
             Self::OrphanNode(service) => bases.for_each(|it| namespace.add_orphan(it, service)),
-            Self::ZeroedPages(service) => bases.for_each(|it| namespace.damage_file(it, service)),
+            Self::ZeroedPages(service) => {
+                bases.for_each(|it| namespace.damage_file(it, service, Damage::Visible));
+            }
             Self::WipedSlaves => bases.for_each(|base| {
                 let master = namespace.master(base).map_or(namespace.row(base), Set::of);
                 for slave in (namespace.row(base) - master).iter() {
@@ -51,10 +58,15 @@ impl Defect {
     /// The operator removes the fault. Lost and damaged files are left to the program.
     pub(super) fn end(self, Stage { namespace, .. }: &mut Stage) {
         match self {
-            Self::Stopped(it) | Self::Frozen(it) | Self::HungDisk(it) | Self::OrphanNode(it) => {
+            Self::Stopped(it)
+            | Self::Frozen(it)
+            | Self::HungDisk(it)
+            | Self::ReadOnlyVolume(it)
+            | Self::OrphanNode(it) => {
                 namespace.restart(it);
             }
             Self::FullVolume(service) => namespace.defects.full.remove(service),
+            Self::Immutable(service) => namespace.defects.immutable.remove(service),
             Self::NoFlush => namespace.restart_proxy(1),
             Self::ZeroedPages(_) | Self::WipedSlaves | Self::LostLeaves(_) => {}
         }
@@ -66,6 +78,8 @@ impl Defect {
             Self::Stopped(service) => (service, &["down", "no_quorum"]),
             Self::Frozen(service) => (service, &["down", "no_quorum", "no_master"]),
             Self::HungDisk(service) => (service, &["disk_hangs"]),
+            Self::ReadOnlyVolume(service) => (service, &["disk_fails"]),
+            Self::Immutable(service) => (service, &["refused"]),
             Self::FullVolume(service) => (service, &["refused", "behind"]),
             Self::OrphanNode(service) => (service, &["no_master"]),
             Self::LostLeaves(service) => (service, &["failed"]),

@@ -11,9 +11,10 @@ use super::watch::Excuse;
 use crate::namespace::{Flaw, Release};
 
 /// The routes that change a database or its directory.
-const CHANGES: [&str; 8] = [
+const CHANGES: [&str; 9] = [
     "admin/set_properties",
     "admin/copy",
+    "admin/sync",
     "admin/vacuum",
     "admin/meta0_force",
     "admin/remove",

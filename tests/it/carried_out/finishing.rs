@@ -4,12 +4,11 @@ use std::time::Duration;
 
 use meta0::{Hindrance, Retention, Run, RunError, RunMark};
 
-use super::defect::Defect;
 use super::examples::{complete, mapping, moving, options, player, run};
 use super::player::Player;
 use super::schedule::Incident;
 use super::stage::Stage;
-use crate::namespace::{Faults, Release, Settings};
+use crate::namespace::{Damage, Faults, Release, Settings};
 
 const LONG: Duration = Duration::from_hours(1);
 
@@ -108,19 +107,44 @@ fn a_change_is_counted_only_when_the_replicas_have_it() {
 }
 
 #[test]
-fn a_single_replica_with_a_damaged_file_is_named_and_not_moved_as_empty() {
+fn a_read_only_volume_is_drained_or_its_bases_stay_writable() {
+    for release in [Release::Master, Release::V6] {
+        let mut player = draining(release);
+        player.stage.namespace.fail_disk(0);
+        let report = run(&mut player, &options()).unwrap();
+        assert!(player.preview.take().unwrap().failing.keys().eq(["a:1"]));
+        assert_eq!(report.done, if release == Release::Master { 16 } else { 0 }, "{report}");
+        for stuck in report.stuck {
+            assert!(matches!(stuck.reason, Hindrance::DiskFails { .. }), "{stuck:?}");
+            player.stage.namespace.write(0, stuck.base).unwrap();
+        }
+        player.stage.namespace.stop("a:1");
+        complete(&mut player, options(), false);
+    }
+}
+
+#[test]
+fn a_single_replica_with_a_damaged_file_is_stuck_until_it_is_repaired() {
     let before = mapping(1, "A: a");
     let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
     let mut player = fresh();
     run(&mut player, &options()).unwrap();
     let copy = player.routes.iter().position(|route| route == "admin/copy").unwrap();
-    for incidents in [&[][..], &[(copy, Incident::ReplyLost)]] {
-        let mut player = fresh();
+    for incidents in [&[][..], &[(copy, Incident::ReplyLost)], &[(copy + 1, Incident::Kill)]] {
+        let (mut player, damaged) = (fresh(), Hindrance::Damaged { service: "a:1".into() });
         let base = player.stage.subjects[0].base;
-        player.stage.namespace.damage_file(base, 0);
-        let report = player.play(&options(), incidents).unwrap().unwrap().unwrap();
-        assert_eq!(report.stuck[0].reason, Hindrance::Damaged { service: "a:1".into() });
-        assert!(player.stage.namespace.row(base).has(0));
+        player.stage.namespace.damage_file(base, 0, Damage::Visible);
+        let report = player.play(&options(), incidents).unwrap();
+        assert!(report.is_none_or(|it| it.unwrap().stuck[0].reason == damaged));
+        player.stage.namespace.touch(base);
+        assert_eq!(run(&mut player, &options()).unwrap().stuck[0].reason, damaged);
+        player.drive(&mut Run::audit(before.digits(), ["a:1"], &options()), &[]).unwrap();
+        assert_eq!(player.preview.take().unwrap().audit.unwrap().damaged[0].reason, damaged);
+        let namespace = &mut player.stage.namespace;
+        let file = namespace.renamed(base, 0).unwrap().clone();
+        namespace.restore_files(base, namespace.row(base), &file);
+        complete(&mut player, options().repaired(true), false);
+        assert!(player.stage.namespace.leftovers(base).is_empty());
     }
 }
 
@@ -131,7 +155,11 @@ fn a_single_replica_moves_although_no_copy_ends_in_time() {
         let plan = before.diff(&mapping(1, "0: b c e|A: d")).unwrap();
         let faults = Faults { slow_copies: 100, late_copies: 100, ..Faults::default() };
         let mut player = player(&before, plan, Settings { faults, ..Settings::default() });
-        assert_eq!(complete(&mut player, options(), false).old_copies, [], "{row}");
+        assert_eq!(
+            complete(&mut player, options().remove_kept(true), false).old_copies,
+            [],
+            "{row}"
+        );
     }
 }
 
@@ -141,13 +169,18 @@ fn an_old_copy_outlasts_a_single_replica_that_was_created_anew() {
     let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
     let mut player = fresh();
     run(&mut player, &options()).unwrap();
-    let check = player.routes.iter().rposition(|route| route == "admin/copy").unwrap();
-    let (mut player, damage) = (fresh(), Incident::Defect(Defect::ZeroedPages(3)));
-    let report = player.play(&options(), &[(check, damage)]).unwrap().unwrap().unwrap();
-    assert_eq!(report.stuck[0].reason, Hindrance::Damaged { service: "d:1".into() });
-    let base = report.stuck[0].base;
-    player.stage.namespace.read(0, base).unwrap();
-    assert_eq!(run(&mut player, &options()).unwrap().old_copies[0].reason, Retention::Kept);
+    let removal = player.routes.iter().rposition(|route| route == "admin/remove").unwrap();
+    let mut player = fresh();
+    player.play(&options(), &[(removal, Incident::Kill)]).unwrap();
+    let base = player.stage.subjects[0].base;
+    player.stage.namespace.damage_file(base, 3, Damage::Hidden);
+    player.stage.namespace.query_all_pages(base);
+    for is_back in [false, true] {
+        let report = run(&mut player, &options().back(is_back)).unwrap();
+        assert_eq!(report.stuck[0].reason, Hindrance::Damaged { service: "d:1".into() });
+    }
+    let report = run(&mut player, &options().repaired(true)).unwrap();
+    assert_eq!(report.old_copies[0].reason, Retention::Kept);
     let report = run(&mut player, &options().back(true)).unwrap();
     assert_eq!(report.stuck[0].reason, Hindrance::Kept { service: "a:1".into() });
     assert_eq!(player.stage.namespace.file(base, 0).unwrap().writes.len(), 1);

@@ -85,7 +85,10 @@ pub(super) fn stuck(
         namespace.settings.release < Release::Master && !namespace.up().is_majority_of(row);
     let is_gone_on_request = watch.may_remove_kept && (namespace.holders(base) & old).is_empty();
     let is_justified = match &*kind_of(reason) {
-        "kept" => (may_keep_copies(watch, subject) || hides_kept) && !way.removes_kept,
+        "kept" => {
+            (may_keep_copies(watch, subject) || watch.reduced.contains(&base) || hides_kept)
+                && !way.removes_kept
+        }
         // The manual's limit for dead peers that return.
         "no_master" => watch.is_split(namespace, base),
         // A peer that stays would miss the whole change.
@@ -145,7 +148,7 @@ pub(super) fn finished(
         Set::EMPTY
     } else if may_keep_copies(watch, subject) {
         subject.old | subject.new
-    } else if subject.moves() > 1 {
+    } else if subject.moves() > 1 || watch.reduced.contains(&base) {
         // A peer that missed two moves can return and elect services that were dropped.
         named_as_kept(namespace, base)
     } else {

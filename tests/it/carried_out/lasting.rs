@@ -108,9 +108,11 @@ impl Operator<'_> {
             Hindrance::Down { service } => {
                 service.starts_with('m') || namespace.was_absent(service)
             }
-            Hindrance::Refused { .. } | Hindrance::Damaged { .. } | Hindrance::DiskHangs { .. } => {
-                false
-            }
+            Hindrance::Refused { .. }
+            | Hindrance::Damaged { .. }
+            | Hindrance::MayBeDamaged { .. }
+            | Hindrance::DiskFails { .. }
+            | Hindrance::DiskHangs { .. } => false,
             _ => true,
         };
         if is_true { Ok(()) } else { fail("a report names no fault that was injected", reason) }
@@ -181,10 +183,9 @@ impl Operator<'_> {
             let row = namespace.row(base);
             // No request shows the damage of a peer that stays among others.
             let is_checked = row.len() == 1 || !row.iter().any(is_zeroed);
-            if row
-                .iter()
-                .any(|it| namespace.file(base, it).is_none_or(|it| it.is_damaged && is_checked))
-            {
+            if row.iter().any(|it| {
+                namespace.file(base, it).is_none_or(|it| it.damage.is_some() && is_checked)
+            }) {
                 return fail("a service has no readable file", namespace.describe(base));
             }
             judge::finished(namespace, &mut self.player.watch, subject, way)?;

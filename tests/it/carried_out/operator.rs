@@ -110,6 +110,9 @@ impl<'a> Operator<'a> {
             for stuck in outcome.iter().flatten().flat_map(|report| &report.stuck) {
                 self.judge_cause(&stuck.reason)?;
             }
+            if let Some(report) = outcome.iter().flatten().find(|it| !it.renamed.is_empty()) {
+                return fail("a report names a file that was not renamed", report);
+            }
             self.routes = std::mem::take(&mut self.player.routes);
             if let Some(Ok(report)) = outcome
                 && let Some(options) = self.follow_hints(&options, &report)

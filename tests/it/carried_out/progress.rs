@@ -88,6 +88,19 @@ fn a_service_whose_disk_hangs_is_named_in_time() {
 }
 
 #[test]
+fn a_read_only_volume_is_named() {
+    for service in 0..5 {
+        assert_variants_hold(&moving(3, &[(0, Defect::ReadOnlyVolume(service))]));
+    }
+    assert_variants_hold(&repairing(moving(3, &[(0, Defect::ReadOnlyVolume(1))])));
+}
+
+#[test]
+fn a_file_that_its_removal_leaves_in_place_is_named() {
+    assert_variants_hold(&moving(3, &[(0, Defect::Immutable(0))]));
+}
+
+#[test]
 fn the_damage_of_a_service_that_leaves_stays_on_no_receiver() {
     for (replicas, writes) in [(3, 0), (3, 100), (2, 100)] {
         assert_variants_hold(&Schedule {
@@ -139,8 +152,14 @@ fn each_pair_of_lasting_faults_spares_a_single_replica() {
 }
 
 /// The faults of one service.
-const KINDS: [fn(usize) -> Defect; 5] =
-    [Defect::Stopped, Defect::Frozen, Defect::HungDisk, Defect::FullVolume, Defect::LostLeaves];
+const KINDS: [fn(usize) -> Defect; 6] = [
+    Defect::Stopped,
+    Defect::Frozen,
+    Defect::HungDisk,
+    Defect::ReadOnlyVolume,
+    Defect::FullVolume,
+    Defect::LostLeaves,
+];
 
 /// The faults that can begin at any request of a move with this number of replicas.
 fn defects(replicas: usize) -> impl Strategy<Value = Defect> {

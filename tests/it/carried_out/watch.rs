@@ -45,6 +45,8 @@ pub(super) struct Watch {
     left: BTreeMap<Base, Set>,
     /// The bases that lacked a quorum when a run began. A run may have set out to restore them.
     endangered: BTreeSet<Base>,
+    /// The bases that a plan or its way back reduces to one replica, which keeps an old file.
+    pub(super) reduced: BTreeSet<Base>,
     /// The forks that each run has announced, by its number.
     announced: BTreeSet<(usize, Base, ForkKind)>,
     /// The writes that were acknowledged when meta0 stopped naming a service.
@@ -59,6 +61,10 @@ pub(super) struct Watch {
 
 impl Watch {
     pub(super) fn see_start(&mut self, Stage { namespace, subjects, .. }: &Stage) {
+        let reduced = subjects
+            .iter()
+            .filter(|it| it.old.len().min(it.new.len()) == 1 && it.old.len() != it.new.len());
+        self.reduced.extend(reduced.map(|subject| subject.base));
         let bases = subjects.iter().map(|subject| subject.base);
         self.endangered
             .extend(bases.filter(|it| !namespace.up().is_majority_of(namespace.row(*it))));

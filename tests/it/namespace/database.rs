@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::PROXIES;
 use super::containers::Reference;
+use super::damage::Damage;
 use super::set::{Id, Set};
 use super::writes::Writes;
 
@@ -27,8 +28,7 @@ pub(crate) struct File {
     /// For each [flaw](super::Flaw), the acknowledged writes that it lacks because of it. No request
     /// shows them.
     pub(crate) missed: [Writes; 3],
-    /// Whether a page is zeroed. Only a copy checks this.
-    pub(crate) is_damaged: bool,
+    pub(crate) damage: Option<Damage>,
 }
 
 impl File {
@@ -41,7 +41,7 @@ impl File {
         keys: Vec::new(),
         branch: 0,
         missed: [Writes::NONE; 3],
-        is_damaged: false,
+        damage: None,
     };
 
     /// Whether a table has a higher version in the other file. This can hold both ways.
@@ -55,11 +55,14 @@ impl File {
 pub(super) struct Replica {
     service: Id,
     pub(super) file: Option<File>,
+    /// The file `*.corrupted`.
+    pub(super) renamed: Option<File>,
     pub(super) member: Member,
 }
 
 /// What a service has in memory of the election of a base.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each varies by itself")]
 pub(super) struct Member {
     /// Whether the service has dealt with this election since its start.
     pub(super) exists: bool,
@@ -75,6 +78,17 @@ pub(super) struct Member {
     pub(super) follows: Option<Id>,
     /// The row of a container, as the service has read it last.
     pub(super) resolved: Set,
+    /// The latest time that it asked a master for its file.
+    pub(super) fetch: Option<Fetch>,
+    /// Whether its latest time as the master ended because it left.
+    pub(super) has_resigned: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Fetch {
+    pub(super) is_done: bool,
+    /// Whether the service has looked for a master since.
+    pub(super) is_past: bool,
 }
 
 /// A node of an expired session. Only its service deletes it, when it joins again or restarts.
@@ -220,7 +234,9 @@ impl Database {
             return false;
         };
         self.queue.remove(place);
+        let was_master = self.master == Some(service);
         let member = self.member(service);
+        member.has_resigned |= was_master;
         (member.peers, member.is_slave, member.follows) = (Set::EMPTY, false, None);
         if let Some(orphan) = &mut self.orphan {
             orphan.ahead.remove(service);

@@ -5,9 +5,11 @@ use std::time::Duration;
 use meta0::Base;
 
 use super::Namespace;
+use super::damage::Check;
 use super::database::Orphan;
 use super::message::{Reply, Request};
 use super::set::{Id, Set};
+use super::settings::Release;
 
 /// Longer than any schedule.
 pub(crate) const FOREVER: Duration = Duration::from_hours(1000);
@@ -23,6 +25,10 @@ pub(crate) struct Defects {
     pub(crate) unflushed: Option<usize>,
     /// A service that gets no request to leave an election, and the time at which this ends.
     pub(crate) deaf: Option<(Id, Duration)>,
+    /// The services that confirm the removal of a file, and can't delete it.
+    pub(crate) immutable: Set,
+    /// The services that reject all requests because of errors of their disks.
+    pub(super) failing: Set,
     /// The frozen services that still answer the requests which need no disk.
     pub(super) hung: Set,
     /// The services whose orphan nodes only a restart deletes.
@@ -39,10 +45,19 @@ impl Namespace {
         }
     }
 
-    /// A page of a file is zeroed. Its versions and its peers stay readable.
-    pub(crate) fn damage_file(&mut self, base: Base, service: Id) {
-        if let Some(file) = &mut self.databases[base.index()].replica(service).file {
-            file.is_damaged = true;
+    /// The volume of a service becomes read-only. Before master, the service keeps its nodes.
+    pub(crate) fn fail_disk(&mut self, service: Id) {
+        if !self.up.has(service) {
+            return;
+        }
+        let is_member = |base: &Base| self.databases[base.index()].queue.contains(&service);
+        let bases: Vec<_> = self.digits.bases().filter(is_member).collect();
+        self.stop(&self.hosts[service].address.clone());
+        self.defects.failing.insert(service);
+        if self.settings.release < Release::Master {
+            for base in bases {
+                self.add_orphan(base, service);
+            }
         }
     }
 
@@ -74,9 +89,7 @@ impl Namespace {
 
     /// The sender checks its file, and sets a damaged one aside. Only then does the receiver write.
     pub(super) fn refuse_copy(&mut self, base: usize, from: Id, to: Id) -> Option<Reply> {
-        if self.databases[base].file(from)?.is_damaged {
-            self.databases[base].take_file(from);
-            self.leave(base, from);
+        if self.fails(base, from, Check::Quick) {
             self.settle(base);
             return Some(Reply::error(503, 511, "invalid or corrupt database file: (11)"));
         }

@@ -7,6 +7,8 @@
 use std::time::Duration;
 
 use super::Namespace;
+use super::damage::Check;
+use super::database::Fetch;
 use super::set::{Id, Set};
 
 /// The number of candidates after which an election counts as undecided for now.
@@ -60,6 +62,7 @@ impl Namespace {
         if !self.settings.has_replication {
             return Some(Set::of(service));
         }
+        self.fails(base, service, Check::Opening);
         let member = self.databases[base].member(service);
         if !member.peers.is_empty() {
             return Some(member.peers);
@@ -189,12 +192,33 @@ impl Namespace {
     fn follow(&mut self, base: usize) {
         for place in 1..self.databases[base].queue.len() {
             let database = &mut self.databases[base];
-            let (first, slave) = (database.queue[0], database.queue[place]);
+            // A fetch that renames a file changes the queue.
+            let Some(&slave) = database.queue.get(place) else { return };
+            let first = database.queue[0];
             let member = database.member(slave);
             member.awaited_until = Duration::ZERO;
-            if !std::mem::replace(&mut member.is_slave, true) && database.is_behind(slave, first) {
-                self.overwrite(base, first, slave);
+            if !std::mem::replace(&mut member.is_slave, true) {
+                member.fetch = member.fetch.map(|it| Fetch { is_past: true, ..it });
+                if database.is_behind(slave, first) {
+                    self.fetch(base, slave, None);
+                }
             }
+        }
+    }
+
+    /// A slave fetches the file of the first in the queue, whatever their versions.
+    pub(super) fn fetch(&mut self, base: usize, slave: Id, wanted: Option<Check>) {
+        let first = self.databases[base].queue[0];
+        let check = match (wanted, self.databases[base].member(slave).fetch) {
+            _ if !self.settings.release.has_check_types() => Check::Quick,
+            (Some(check), _) => check,
+            (None, None) => Check::Opening,
+            (None, Some(_)) => Check::Quick,
+        };
+        let is_done = self.overwrite(base, first, slave, check);
+        self.databases[base].member(slave).fetch = Some(Fetch { is_done, is_past: false });
+        if self.databases[base].queue.first() != Some(&first) {
+            self.settle(base);
         }
     }
 }

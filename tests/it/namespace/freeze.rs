@@ -54,6 +54,7 @@ impl Namespace {
             let database = &mut self.databases[base];
             let was_master = database.master == Some(service);
             if database.dequeue(service) {
+                database.member(service).has_resigned &= !was_master;
                 self.settle(base);
                 self.leave_traces(base, service, was_master);
             }

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use serde_json::Value;
 
 use super::Namespace;
+use super::damage::Check;
 use super::election::Role;
 use super::message::Reply;
 use super::proxy::{About, Said};
@@ -17,6 +18,7 @@ impl Namespace {
         let is_local =
             self.settings.release == Release::Master && about.request.parameter("local").is_some();
         let mut reply = self.ask_first(about, |namespace, service| {
+            namespace.fails(about.base, service, Check::Opening);
             let role = if is_local { Role::Alone } else { namespace.role(about.base, service) };
             match role {
                 Role::Undecided => Said::status(503, ""),
@@ -127,7 +129,7 @@ impl Namespace {
             if role == Role::Master {
                 let slaves = namespace.databases[base].cached_peers(service) - Set::of(service);
                 for slave in (slaves & namespace.up).iter() {
-                    namespace.overwrite(base, service, slave);
+                    namespace.overwrite(base, service, slave, Check::Quick);
                 }
             }
             Said::done(String::new())

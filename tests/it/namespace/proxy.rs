@@ -7,12 +7,15 @@ use meta0::Base;
 use serde_json::Value;
 
 use super::Namespace;
+use super::damage::Check;
 use super::directory::Prefix;
 use super::election::Role;
 use super::freeze::{Late, Sleeper};
 use super::message::{Reply, Request, Status};
 use super::set::{Id, Set};
 use super::settings::Release;
+
+const IO_ERRORS: &str = "IO errors reported: (30) Read-only file system";
 
 /// A request about one base.
 pub(super) struct About<'a> {
@@ -175,7 +178,9 @@ impl Namespace {
         let bypasses = self.settings.release == Release::Master
             && request.path.contains("bypass_service_down=");
         let is_frozen = self.sleeps(Sleeper::Service(service));
-        if !self.up.has(service) && !is_frozen {
+        if self.defects.failing.has(service) {
+            Err(Said::status(503, IO_ERRORS))
+        } else if !self.up.has(service) && !is_frozen {
             Err(Said::status(2, "[errno=111] Connection refused"))
         } else if !self.seems_up(service) && !bypasses {
             Err(Said::status(8, "Request avoided, service probably down"))
@@ -232,6 +237,9 @@ impl Namespace {
                 namespace.leave(base, service);
                 Said::done(String::new())
             }),
+            "admin/sync" => {
+                self.ask_all(&about, |it, base, service| it.sync(base, service, request))
+            }
             "admin/remove" if about.named.is_none() => Reply::error(400, 400, "No service ID"),
             "admin/remove" => self.ask_all(&about, Self::remove),
             "admin/copy" => self.copy(&about),
@@ -281,6 +289,7 @@ impl Namespace {
             let said = self.connect(service, *request).map(|()| ask(self, *base, service));
             let Said(status, message, body) = said.unwrap_or_else(|said| said);
             match status {
+                503 if message == IO_ERRORS => return Reply::error(503, 503, IO_ERRORS),
                 431 => self.decache(request.proxy, *base, Prefix::First),
                 // Each service waits for the election, until the proxy gives up.
                 500 => {
@@ -315,6 +324,12 @@ impl Namespace {
         let mut said = Said::status(2, "");
         for _ in 0..2 {
             let mut services = self.services(about).into_iter();
+            if services.as_slice().first().is_some_and(|it| self.defects.failing.has(*it))
+                // A proxy soon asks such a service last.
+                && (about.named.is_some() || self.dice.chance(20))
+            {
+                return Reply::error(503, 503, IO_ERRORS);
+            }
             let service = services.find(|service| self.connect(*service, about.request).is_ok());
             said = service.map_or(Said::status(2, ""), |service| ask(self, service));
             if said.0 != 431 {
@@ -373,7 +388,33 @@ impl Namespace {
         } else {
             self.write_list(&mut text, member.peers - Set::of(service));
         }
-        Said::done(text + r#","log":[]}"#)
+        // The latest event comes first.
+        text.push_str(r#","log":["#);
+        if let Some(fetch) = member.fetch {
+            if fetch.is_past || !member.is_slave {
+                text.push_str(r#""3:SLAVE:LEFT_MASTER:LISTING","#);
+            }
+            let result = if fetch.is_done { "OK" } else { "KO" };
+            write!(text, r#""2:SYNCING:SYNC_{result}:SLAVE","#).unwrap();
+        }
+        if member.has_resigned && state != "MASTER" {
+            text.push_str(r#""1:MASTER:LEAVE_REQ:LEAVING","#);
+        }
+        Said::done(text + r#""1:NONE:NONE:CREATING"]}"#)
+    }
+
+    /// The answer doesn't tell whether the fetch works.
+    fn sync(&mut self, base: usize, service: Id, request: Request<'_>) -> Said {
+        match self.role(base, service) {
+            Role::Unmanaged => Said::status(431, "Base not managed"),
+            Role::Alone | Role::Master => Said::status(301, "not SLAVE"),
+            Role::Undecided => Said::status(503, ""),
+            Role::SlaveOf(_) => {
+                let is_full = request.parameter("check_type").is_some_and(|it| it == "2");
+                self.fetch(base, service, is_full.then_some(Check::Full));
+                Said::done(String::new())
+            }
+        }
     }
 
     fn remove(&mut self, base: usize, service: Id) -> Said {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::damage::Check;
 use super::database::File;
 use super::history::{Fact, Means};
 use super::message::Reply;
@@ -142,15 +143,18 @@ impl Namespace {
             .any(|others| answers.applied | *others == peers);
         if is_committed || all_agree || self.settings.release < Release::Master {
             for peer in answers.refused.iter() {
-                self.overwrite(base, master, peer);
+                self.overwrite(base, master, peer, Check::Quick);
             }
         }
         self.settle(base);
         is_committed
     }
 
-    /// Replaces the file of a slave by that of its master. This can fail.
-    pub(super) fn overwrite(&mut self, base: usize, master: Id, slave: Id) {
+    /// Replaces the file of a slave by that of its master. Returns whether this has worked.
+    pub(super) fn overwrite(&mut self, base: usize, master: Id, slave: Id, check: Check) -> bool {
+        if self.fails(base, master, check) || self.databases[base].file(master).is_none() {
+            return false;
+        }
         if self.dice.chance(self.settings.faults.failed_fetches) || self.defects.full.has(slave) {
             note!(
                 self,
@@ -158,7 +162,7 @@ impl Namespace {
                 self.address(slave),
                 self.address(master)
             );
-            return;
+            return false;
         }
         self.record_preference(base, master, Some(slave));
         let database = &mut self.databases[base];
@@ -169,6 +173,7 @@ impl Namespace {
             let old = std::mem::replace(&mut database.replica(slave).file, file);
             self.record_fetch(base, slave, old);
         }
+        true
     }
 
     /// `to` fetches the file of `from`, whatever their versions.
@@ -234,7 +239,9 @@ impl Namespace {
         if self.databases[base].file(service).is_none() {
             return false;
         }
-        self.destroy(base, service, None, Means::Removal);
+        if !self.defects.immutable.has(service) {
+            self.destroy(base, service, None, Means::Removal);
+        }
         self.databases[base].member(service).resolved = Set::EMPTY;
         self.leave(base, service);
         true

@@ -40,6 +40,11 @@ impl Release {
         matches!(self, Self::V4_2 | Self::V4_7 | Self::V5_2_2)
     }
 
+    /// Whether a fetch can ask for the full check. The first fetch of a service then has no check.
+    pub(crate) fn has_check_types(self) -> bool {
+        self == Self::Master
+    }
+
     /// Whether a member of an election sends its peers to the services that it invites.
     pub(super) fn passes_peers(self) -> bool {
         self >= Self::V5_2_2

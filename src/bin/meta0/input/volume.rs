@@ -21,6 +21,9 @@ const ORPHANS: &str = "orphans";
 /// The endings of the journals beside a database.
 const JOURNALS: [&str; 3] = [".meta2-journal", ".meta2-wal", ".meta2-shm"];
 
+/// The ending that a service adds to a damaged file.
+pub(crate) const CORRUPTED: &str = ".corrupted";
+
 /// The number of leftovers of each kind that are named.
 const NAMED: usize = 10;
 
@@ -34,10 +37,12 @@ pub(crate) struct Volume {
     pending: Arc<Mutex<Vec<(Container, String)>>>,
 }
 
-/// The files of a volume that don't count as containers.
+/// The files of a volume that are no usable databases.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Leftovers {
     pub(crate) other_files: Paths,
+    /// The damaged files that the service has renamed.
+    pub(crate) renamed: Paths,
     /// The files in the folder `orphans`.
     pub(crate) set_aside: Paths,
     /// The symbolic links without a target. The target can be a disk that isn't mounted.
@@ -110,6 +115,10 @@ impl Volume {
         for file in self.files() {
             match file.map_err(|error| unreadable(&self.name, &error))? {
                 File::Database(..) => count += 1,
+                File::Renamed(container, path) => {
+                    count += usize::from(container.is_some());
+                    left.renamed.add(path);
+                }
                 File::SetAside(path) => left.set_aside.add(path),
                 File::BrokenLink(path) => left.broken_links.add(path),
                 File::Other(path) => left.other_files.add(path),
@@ -117,7 +126,7 @@ impl Volume {
         }
         let pending = Arc::clone(&self.pending);
         let containers = self.files().filter_map(move |file| match file {
-            Ok(File::Database(container, path)) => {
+            Ok(File::Database(container, path) | File::Renamed(Some(container), path)) => {
                 let mut pending = pending.lock().unwrap_or_else(PoisonError::into_inner);
                 pending.push((container.clone(), path));
                 Some(Ok(container))
@@ -140,6 +149,9 @@ impl Volume {
 /// A file of a volume, with its path.
 enum File {
     Database(Container, String),
+    /// The directory may still name the service. So this file stands for its container, unless the
+    /// service has a new file.
+    Renamed(Option<Container>, String),
     SetAside(String),
     BrokenLink(String),
     Other(String),
@@ -152,15 +164,25 @@ impl File {
         let is_journal = JOURNALS.iter().any(|ending| path.ends_with(ending));
         (entry.file_type().is_file() && !is_journal).then(|| match container_of(entry) {
             _ if entry.path().starts_with(orphans) => Self::SetAside(path),
+            Some(container) if path.ends_with(CORRUPTED) => {
+                let is_replaced = entry.path().with_extension("").exists();
+                Self::Renamed((!is_replaced).then_some(container), path)
+            }
             Some(container) => Self::Database(container, path),
             None => Self::Other(path),
         })
     }
 }
 
-/// The container of a file with the name `ID.SEQ.meta2`.
+/// The container of a file with the name `ID.SEQ.meta2`, or `ID.SEQ.meta2.corrupted`.
 fn container_of(entry: &DirEntry) -> Option<Container> {
-    entry.file_name().to_str()?.strip_suffix(".meta2").filter(|it| it.contains('.'))?.parse().ok()
+    let name = entry.file_name().to_str()?;
+    name.strip_suffix(CORRUPTED)
+        .unwrap_or(name)
+        .strip_suffix(".meta2")
+        .filter(|it| it.contains('.'))?
+        .parse()
+        .ok()
 }
 
 fn unreadable(name: &str, error: &io::Error) -> Failure {

@@ -24,7 +24,9 @@ pub(crate) use self::progress::{ProgressBar, rounded};
 pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
-pub(crate) use self::stuck::{Stuck, leftover_notes, stuck_hint, stuck_notes};
+pub(crate) use self::stuck::{
+    ONLY_FILE, RENAMED, REPAIRED, Stuck, leftover_notes, stuck_hint, stuck_notes,
+};
 use crate::failure::Failure;
 use crate::text::words::escaped;
 

@@ -3,13 +3,22 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use meta0::{Hindrance, OldCopies, Retention, RunReport};
+use meta0::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 
 use crate::text::note::Note;
 use crate::text::words::{agree, first_bases, first_names, plural, quoted_option};
 
 const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
                          most 60), or lower --jobs";
+
+pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck databases; the other \
+                                  databases have got new files from their peers";
+
+pub(crate) const ONLY_FILE: &str = "no order of requests avoids this. First run `sqlite3 COPY 'PRAGMA \
+                                    integrity_check'` on a copy of each file, and repair the damaged ones";
+
+/// The help of the option `--repaired`.
+pub(crate) const REPAIRED: &str = "Confirm that you have checked or restored the files of the databases that are stuck as damaged";
 
 /// What is stuck. The ways around a service differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,9 +28,9 @@ pub(crate) enum Stuck {
 }
 
 /// A note for each reason why bases are stuck.
-pub(crate) fn stuck_notes(report: &RunReport) -> Vec<Note> {
+pub(crate) fn stuck_notes(all: &[StuckBase]) -> Vec<Note> {
     let mut by_reason = BTreeMap::<_, Vec<_>>::new();
-    for stuck in &report.stuck {
+    for stuck in all {
         by_reason.entry(&stuck.reason).or_default().push(stuck.base);
     }
     // Each base can have another reason, so only the 10 most common ones are shown.
@@ -30,7 +39,7 @@ pub(crate) fn stuck_notes(report: &RunReport) -> Vec<Note> {
     let (shown, rest) = by_reason.split_at(by_reason.len().min(10));
     let notes = shown.iter().map(|(reason, bases)| {
         let text = format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(bases));
-        let stuck = report.stuck.iter().filter(|stuck| stuck.reason == **reason);
+        let stuck = all.iter().filter(|stuck| stuck.reason == **reason);
         let restart: BTreeSet<_> = stuck.flat_map(|stuck| stuck.restart.clone()).collect();
         Note::with_hint("stuck", text, stuck_hint(Stuck::Bases, reason, &restart))
     });
@@ -84,10 +93,10 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
             "check the disk of {service} for errors and free space, restart the service, and repeat \
              the command"
         ),
-        Hindrance::Damaged { service } => format!(
-            "no command repairs this. Stop {service}, and restore the file under its old name: from a \
-             backup, from an old copy, or with `sqlite3 FILE .recover`. Until then, clients and \
-             further runs find an empty database"
+        Hindrance::DiskFails { service, .. } => format!(
+            "if {service} is being emptied, kill it, and repeat the command. Otherwise repair its disk \
+             first, or {}",
+            replace(service)
         ),
         Hindrance::Kept { .. } => format!(
             "{other_receiver}. Or save the old files, which may have the only copy of some writes: \
@@ -101,6 +110,16 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
 const fn plain_hint(reason: &Hindrance) -> &'static str {
     match reason {
         Hindrance::SlowCopy { .. } => SLOW_COPY,
+        Hindrance::Damaged { .. } => {
+            "clients now use an empty database. Stop its services, and save its files. Make a whole \
+             file with `sqlite3 FILE.corrupted .recover | sqlite3 NEW`, and copy NEW to FILE on each \
+             of these services. Start them, and repeat the command with --repaired"
+        }
+        Hindrance::MayBeDamaged { .. } => {
+            "on each service, run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of the file. If one \
+             is ok, repeat the command with --repaired. Otherwise first stop the services, run `sqlite3 \
+             FILE .recover | sqlite3 NEW`, copy NEW to FILE on each service, and start them"
+        }
         Hindrance::Unflushed => "restart the proxy that was not flushed, and repeat the command",
         Hindrance::Dead => "start one of the services, or make a new plan with --dead recreate",
         Hindrance::Returned => {
@@ -136,7 +155,7 @@ const fn plain_hint(reason: &Hindrance) -> &'static str {
     }
 }
 
-/// Notes about old copies that remain, and about slow copies.
+/// Notes about old copies that remain, renamed files, and slow copies.
 pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let mut by_reason = BTreeMap::<_, (Vec<_>, usize)>::new();
     for OldCopies { service, reason, bases, .. } in &report.old_copies {
@@ -147,7 +166,7 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let notes = by_reason.into_iter().map(|(reason, (services, count))| {
         let (why, hint) = match reason {
             Retention::Kept => (
-                "Such a copy may have data that its base lacks",
+                "Such a copy may have data that its base lacks, or be the last backup of a single replica",
                 "save these files if you need their data: --remove-kept then destroys them",
             ),
             Retention::PeerDown => (
@@ -167,5 +186,10 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let is_named = report.stuck.iter().any(|it| matches!(it.reason, Hindrance::SlowCopy { .. }));
     let slow = (report.slow_copies > 0 && !is_named)
         .then(|| Note::with_hint("slow_copies", slow, SLOW_COPY));
-    notes.chain(slow).collect()
+    let renamed = report.renamed.iter().map(|(service, bases)| {
+        let files = plural(bases.len(), "damaged file");
+        let text = format!("{service} has renamed {files} to *.corrupted ({})", first_bases(bases));
+        Note::with_hint("renamed", text, RENAMED)
+    });
+    renamed.chain(notes).chain(slow).collect()
 }

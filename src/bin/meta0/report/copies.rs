@@ -37,9 +37,6 @@ impl fmt::Display for Copies {
         let all = agree(self.all, "copy", "copies");
         let verb = if self.crossing == 1 { "crosses" } else { "cross" };
         let crossing = grouped(self.crossing);
-        write!(
-            f,
-            "{crossing} of {all} {verb} sites; not counted: a second transfer from the master of each base"
-        )
+        write!(f, "{crossing} of {all} {verb} sites; each copy is transferred twice")
     }
 }

@@ -19,7 +19,7 @@ use crate::plan::{Peers, has_quorum};
 use crate::run::database::Fact;
 use crate::run::engine::{Retry, Task};
 use crate::run::job::{Directory, Files, Job, Outcome, Replicas};
-use crate::run::report::{Audit, Preview, RunError, RunReport};
+use crate::run::report::{Audit, Preview, RunError, RunReport, StuckBase};
 
 impl Audit {
     fn add(&mut self, base: Base, row: &Peers, files: &Files) {
@@ -65,6 +65,18 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
     for (service, bases) in &audit.stray {
         for &base in bases {
             strays.entry(base).or_default().insert(service.clone());
+        }
+    }
+    for (base, damage) in handle.with(|state| state.own.meta0.damage.clone()) {
+        if let Some(reason) = damage.hindrance() {
+            audit.damaged.push(StuckBase {
+                base,
+                reason,
+                half_changed: false,
+                restart: Vec::new(),
+            });
+            audit.unused.retain(|it| *it != base);
+            strays.entry(base).or_default();
         }
     }
     let changes = strays.len();

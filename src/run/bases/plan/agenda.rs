@@ -249,6 +249,12 @@ impl Agenda {
                 _ => {}
             }
             let is_single = |rows: &[Peers]| rows[0].len() == 1 && !rows[1].is_subset(&rows[0]);
+            let has_one_file = |rows: &[Peers]| (&rows[0] - &state.services.dead).len() == 1;
+            let mut copies =
+                course.rows[point.done..].windows(2).filter(|it| !it[1].is_subset(&it[0]));
+            if later.is_ok() && self.kind(base) == Kind::Move && copies.any(has_one_file) {
+                preview.only_file.push(base);
+            }
             if state.services.lack_vacuum
                 && later == Ok(Method::Move)
                 && self.kind(base) == Kind::Move

@@ -221,10 +221,12 @@ impl Queue {
         let PendingJob { base, goal, wave } = item;
         let course = agenda.courses.get(base);
         let is_needed = handle.lock(|exchange, state| {
-            let is_stuck =
-                state.own.jobs.outcomes.get(&base).is_some_and(|it| it.hindrance.is_some());
+            let outcome = state.own.jobs.outcomes.get(&base);
+            let is_stuck = outcome.is_some_and(|it| it.hindrance.is_some());
             let is_done = course.point(&state.row(base)).is_some_and(|it| it.done >= goal);
-            if self.begun.contains(&base) && (is_stuck || is_done) {
+            if self.begun.contains(&base) && (is_stuck || is_done)
+                || outcome.is_some_and(Outcome::is_damaged)
+            {
                 state.progress.parts_done += parts(&item);
                 state.progress.begun += usize::from(wave.is_some());
                 state.progress.done += usize::from(wave.is_some() && is_done);
@@ -267,7 +269,9 @@ async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> 
     meta0::list(handle).await.ok()?;
     let bases = handle.with(|state| {
         let silent = state.silent();
-        let is_possible = |it: &Outcome| !it.lacked.is_subset(&silent) && !it.time_left.is_zero();
+        let is_possible = |it: &Outcome| {
+            !it.lacked.is_subset(&silent) && !it.time_left.is_zero() && !it.is_damaged()
+        };
         let open = agenda.changes(&state.own.mapping).into_iter().map(|item| item.base);
         let mut bases: BTreeSet<_> = open
             .filter(|base| {

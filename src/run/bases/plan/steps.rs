@@ -10,8 +10,8 @@ use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError, has_quorum};
 use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, REFUSED, SLAVE};
 use crate::proxy::{
-    AdminRequest, Answer, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, Step,
-    percent_encode,
+    AdminRequest, Answer, Fetch, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request,
+    Step, percent_encode,
 };
 use crate::run::bases::meta0::VERSION_KEY;
 use crate::run::bases::state::Bases;
@@ -27,7 +27,7 @@ impl Plan {
     ///
     /// `topology` tells which services are up *today*. A service that it doesn't have counts as
     /// down. The bases of [`Plan::bases_without_steps`] are left out. Services are named by their
-    /// address, and the first one of a base that is up and stays stands for its master.
+    /// address, and the first one of a base that is up and stays stands for its first master.
     ///
     /// A move has about 30 steps. They are made on demand.
     ///
@@ -112,7 +112,7 @@ impl Plan {
     ///
     /// let forged = String::from_utf8(file)?.replace(r#"\"to\":\"b\""#, r#"\"to\":\"c\""#);
     /// let error = plan.verify_steps(&forged, &old, &topology).unwrap_err();
-    /// assert_eq!(error.path(), "steps[6].body");
+    /// assert_eq!(error.path(), "steps[7].body");
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn verify_steps(
@@ -180,6 +180,10 @@ struct Database {
     version: u32,
     /// The peers of its election, if it has one.
     cached: Option<Peers>,
+    /// The services that have joined the election, the oldest first.
+    queue: Vec<String>,
+    /// The latest fetch of the receiver. A load makes it fetch before the source is elected.
+    fetch: Fetch,
 }
 
 impl Rehearsal {
@@ -228,6 +232,7 @@ impl Rehearsal {
             },
             (Request::Admin(AdminRequest::SetProperties { system, .. }), _) => {
                 self.meta0.extend(system.clone());
+                self.meta0.retain(|_, value| !value.is_empty());
                 Answer::Done
             }
             (Request::Admin(_), _) => {
@@ -238,7 +243,8 @@ impl Rehearsal {
                     self.mapping.try_extend(rows.iter().filter(|(_, row)| row.len() > 0));
                 is_linked.map_or_else(Answer::none, |()| Answer::Done)
             }
-            (Request::Load { .. }, _) => {
+            (Request::Load { base, .. }, _) => {
+                self.bases.entry(*base).and_modify(|it| it.fetch = Fetch::Earlier);
                 Answer::Error { status: NO_CONTAINER, message: String::new() }
             }
             (_, Some(base)) => self.answer_for(base, request),
@@ -270,18 +276,20 @@ impl Rehearsal {
                 last: course.last().clone(),
                 version: 1,
                 cached: None,
+                queue: Vec::new(),
+                fetch: Fetch::FromMaster,
             }
         });
         if matches!(request, Request::Has { services, .. } if services.is_empty()) {
             let peer = |service: &String| {
                 let status = if database.files.contains(service) { OK } else { NO_BASE };
                 let status = if is_up(service) { status } else { REFUSED };
-                (service.clone(), PeerAnswer { status, message: String::new(), election: None })
+                (service.clone(), PeerAnswer::new(status, String::new()))
             };
             return Answer::Peers(row.iter().map(peer).collect());
         }
         let answer = database.answer(request, &row, is_up);
-        if matches!(request, Request::Remove { .. } | Request::Announce { .. })
+        if matches!(request, Request::Announce { .. })
             && database.receiver.is_empty()
             && database.files == row
             && database.kept.is_empty()
@@ -313,9 +321,15 @@ impl Database {
             }
             Request::Announce { receiver, .. } => self.receiver.clone_from(receiver),
             Request::Vacuum { .. } => self.version += 1,
-            Request::Copy { to, .. } => _ = self.files.insert(to.clone()),
+            Request::Copy { to, .. } | Request::Fetch { service: to, .. } => {
+                self.files.insert(to.clone());
+                self.fetch = Fetch::FromMaster;
+            }
             Request::Remove { service, .. } => _ = self.files.remove(service),
-            Request::Leave { .. } => self.cached = None,
+            Request::Leave { services, .. } => {
+                self.cached = None;
+                self.queue.retain(|it| !services.contains(it));
+            }
             Request::Status { .. } if self.cached.is_none() => {
                 if self.stored.is_disjoint(row) && self.files.is_disjoint(row) {
                     self.stored.clone_from(row);
@@ -330,18 +344,33 @@ impl Database {
             return Answer::Done;
         }
         let members = self.cached.iter().flatten();
+        if let Request::Status { services, .. } = request {
+            let mut joining =
+                services.iter().filter(|it| !self.queue.contains(it)).collect::<Vec<_>>();
+            joining.sort_by_key(|it| !self.last.contains(*it));
+            self.queue.extend(joining.into_iter().cloned());
+        }
         let master =
-            members.clone().filter(|it| is_up(it)).min_by_key(|it| !self.last.contains(*it));
+            self.queue.iter().find(|it| is_up(it) && members.clone().any(|own| own == *it));
         let peer = |service: &String| {
             let (status, message) = match request {
                 Request::Has { .. } if !self.files.contains(service) => (NO_BASE, None),
                 Request::Status { .. } if master != Some(service) => (SLAVE, master.cloned()),
                 _ => (OK, None),
             };
+            let fetch = if *service == self.receiver { self.fetch } else { Fetch::Never };
+            let history = History { fetch, has_resigned: false };
             let is_member = members.clone().any(|it| it == service);
             let election = (is_member && matches!(request, Request::Election { .. }))
                 .then(|| members.clone().cloned().collect());
-            (service.clone(), PeerAnswer { status, message: message.unwrap_or_default(), election })
+            (
+                service.clone(),
+                PeerAnswer {
+                    election,
+                    history,
+                    ..PeerAnswer::new(status, message.unwrap_or_default())
+                },
+            )
         };
         Answer::Peers(
             request.services().iter().filter(|service| is_up(service)).map(peer).collect(),

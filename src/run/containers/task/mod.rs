@@ -17,6 +17,7 @@ use super::operation::Operation;
 use super::reference;
 use super::state::Handle;
 use super::state::Known;
+use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
 use crate::run::engine::{POLL, diagnose, persist};
 
@@ -35,14 +36,21 @@ pub(super) async fn visit(
         old_copies: BTreeMap::new(),
         index_failure: None,
         restart: Vec::new(),
+        renamed: Vec::new(),
     };
     let id = match occupy(handle, container).await {
         Ok(id) => id,
         Err(outcome) => return Some(unseen(outcome)),
     };
     handle.renew_deadline();
-    let mut subject =
-        Subject { handle, container, id, old_copies: BTreeMap::new(), index_failure: None };
+    let mut subject = Subject {
+        handle,
+        container,
+        id,
+        old_copies: BTreeMap::new(),
+        renamed: Peers::new(),
+        index_failure: None,
+    };
     let outcome = match operation {
         Operation::Move { from, to } => move_away(&mut subject, from, to.as_ref()).await,
         Operation::Rebuild { service } => rebuild(&mut subject, service.as_ref()).await,
@@ -62,6 +70,7 @@ pub(super) async fn visit(
         name: known.and_then(|known| known.name),
         outcome: outcome?,
         restart,
+        renamed: Vec::from_iter(subject.renamed),
         old_copies: subject.old_copies,
         index_failure: subject.index_failure.map(|failure| failure.to_string()),
     })

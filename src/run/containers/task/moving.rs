@@ -132,6 +132,7 @@ impl Move<'_, '_> {
         let job = Job::new(self.subject.directory(), course.clone(), Kind::Move, 1, 0);
         let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies);
+        self.subject.renamed.extend(result.renamed);
         if let Some(reason) = result.hindrance.take_if(|_| !self.subject.handle.has_time()) {
             // The claim stays, as after a kill.
             return Err(Outcome::Stuck { reason, half_changed: true });

@@ -17,7 +17,7 @@ pub(super) async fn rebuild(
     let is_meant = |row: &Peers| !row.is_empty() && service.is_none_or(|it| row.contains(it));
     let claimed = claim::unfinished(subject).await?;
     let row = subject.row()?;
-    if claimed.is_none() && is_meant(&row) {
+    if claimed.is_none() && subject.known().damage.is_none() && is_meant(&row) {
         let files = subject.files(&row).await?;
         if files.held == row && stale(subject, &row).await?.is_empty() {
             return Ok(Some(Outcome::Intact));
@@ -45,7 +45,7 @@ async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attemp
     }
     // Up to OpenIO 7, reading a copy creates the missing files.
     let lacking = if files.held == *row { stale(subject, row).await? } else { row - &files.held };
-    if lacking.is_empty() {
+    if lacking.is_empty() && subject.known().damage.is_none() {
         return Ok(Some(Outcome::Intact));
     }
     subject.admit(row, files).await?;
@@ -54,6 +54,7 @@ async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attemp
             return Ok(None);
         };
         subject.old_copies.extend(result.old_copies);
+        subject.renamed.extend(result.renamed);
         if let Some(hindrance) = result.hindrance {
             let is_deleted = subject.read_again().await.is_ok() && subject.known().links.is_empty();
             return if is_deleted { Ok(Some(Outcome::Deleted)) } else { Err(hindrance.into()) };

@@ -33,6 +33,7 @@ pub(super) const fn culprit(hindrance: &Hindrance) -> Option<&String> {
     match hindrance {
         Hindrance::Down { service }
         | Hindrance::DiskHangs { service }
+        | Hindrance::DiskFails { service, .. }
         | Hindrance::Kept { service }
         | Hindrance::Refused { service, .. } => Some(service),
         _ => None,

@@ -14,7 +14,7 @@ use crate::run::containers::state::{Containers, Handle, Known};
 use crate::run::containers::system::{System, is_initialized, is_sharding};
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
-use crate::run::report::{Hindrance, Retention};
+use crate::run::report::{Damage, Hindrance, Retention};
 
 /// An operation that ends early returns its outcome as `Err`.
 pub(super) type Attempt<T> = Result<T, Outcome>;
@@ -24,6 +24,7 @@ pub(super) struct Subject<'a> {
     pub(super) container: &'a Container,
     pub(super) id: ContainerId,
     pub(super) old_copies: BTreeMap<String, Retention>,
+    pub(super) renamed: Peers,
     pub(super) index_failure: Option<Hindrance>,
 }
 
@@ -99,8 +100,13 @@ impl Subject<'_> {
         Ok(Some(system).filter(is_initialized))
     }
 
-    /// Fails unless a service of the row has an initialized file, and no sharding is in progress.
+    /// Fails unless a service of the row has an initialized file, no sharding is in progress, and no
+    /// damage is on record.
     pub(super) async fn admit(&mut self, row: &Peers, files: &Files) -> Attempt<()> {
+        let damage = self.known().damage.and_then(Damage::hindrance);
+        if let Some(hindrance) = damage.filter(|_| !self.handle.with(|it| it.options.repaired)) {
+            return Err(hindrance.into());
+        }
         let holders = row & &files.held;
         // Up to OpenIO 7, reading a copy starts the election, which creates the missing files.
         if self.is_dry() && !holders.is_empty() && holders != row & &files.up {

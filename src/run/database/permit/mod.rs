@@ -1,5 +1,5 @@
-//! The five requests that can destroy data or cut it off: store peers, link, unlink, copy and
-//! remove.
+//! The six requests that can destroy data or cut it off: store peers, link, unlink, copy, fetch
+//! and remove.
 //!
 //! A permit has private fields, so only a check in this module can make one. And a run sends these
 //! requests only as [`Permitted`], which only a permit can make.
@@ -19,4 +19,6 @@ mod request;
 pub(super) use self::damaged::{check_dead, check_old_data};
 pub(in crate::run) use self::deleted::{Remains, Unlink};
 pub(super) use self::ordinary::{Check, check_lists, is_kept, refuse_late, row};
-pub(in crate::run) use self::request::{CopyFile, Link, Permitted, RemoveFile, StorePeers};
+pub(in crate::run) use self::request::{
+    CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers,
+};

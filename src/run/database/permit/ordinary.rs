@@ -1,9 +1,10 @@
-//! The conditions for storing peers, linking, copying and removing.
+//! The conditions for storing peers, linking, copying, fetching and removing.
 
-use super::request::{CopyFile, Link, RemoveFile, StorePeers};
+use super::request::{CopyFile, FetchFile, Link, RemoveFile, StorePeers};
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Fact, Facts, Lead, is_adjacent};
 use crate::run::database::goal::{Goal, Kind};
+use crate::run::database::succession;
 use crate::run::report::Hindrance;
 
 pub(in crate::run::database) type Check<T> = Result<T, Hindrance>;
@@ -20,7 +21,14 @@ impl StorePeers {
         // be elected, unless it is behind for another reason.
         let is_ahead = facts.memory.is_raised == Fact::Known(true) || goal.clients_stopped;
         require(lead.cached.len() > 1 || next.len() == 1 || is_ahead, Hindrance::SingleReplica)?;
-        Ok(Self::new(&lead, next, facts.kept(lead.content)))
+        let mut kept = facts.kept(lead.content);
+        // No check sees all damage, and a single replica has no peer to replace its file.
+        if next.len() == 1
+            && goal.course.rows.windows(2).any(|it| it[0] == lead.stored && it[1] == *next)
+        {
+            kept.extend(&lead.stored - next);
+        }
+        Ok(Self::new(&lead, next, kept))
     }
 
     /// Stores the peers that the master has stored already. Storing them in another order is still
@@ -76,6 +84,9 @@ impl Link {
 /// The condition for storing and for linking other peers.
 fn check_change(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
     check_lists(facts, goal, next)?;
+    if let Some(pending) = succession::pending(facts, goal)? {
+        return Err(Hindrance::Behind { service: pending.heir });
+    }
     // A copy that arrived later would overwrite a voter.
     let (row, lists) = (row(facts)?, facts.lists());
     let mut receivers =
@@ -183,15 +194,12 @@ impl CopyFile {
         let lead = facts.lead();
         let can_send =
             |it: &&String| if lead.is_some() { facts.is_current(it) } else { facts.has_file(it) };
-        let mut senders: Vec<_> = row.iter().filter(can_send).collect();
-        senders.sort_by_key(|it| {
-            (Some(*it) != goal.sender(row), lead.is_some() && !goal.target.contains(*it))
-        });
-        // A survivor that leaves has no vote in the next election, and may have the newest copy.
-        let stay = |it: &&String| lead.is_none().then(|| goal.changes_until_gone(row, it));
-        let first = senders.iter().map(stay).min();
-        let mut turns = senders.iter().filter(|it| Some(stay(it)) == first).cycle();
-        let sender = turns.nth(facts.memory.attempts).ok_or(Hindrance::NoQuorum)?;
+        let senders: Vec<_> = row.iter().filter(can_send).collect();
+        let sender = match lead {
+            Some(_) if row.len() == 1 => succession::source(facts, goal, row)?,
+            Some(_) => check_twin(facts, succession::source(facts, goal, row)?)?,
+            None => survivor(facts, goal, senders.clone())?,
+        };
         let overwrites = !facts.lacks_file(receiver);
         if overwrites && !goal.gives_up_kept(receiver) {
             // Each survivor may be the only one to name the file as kept.
@@ -206,55 +214,71 @@ impl CopyFile {
                 Hindrance::Kept { service: receiver.clone() },
             )?;
         }
-        let (sender, is_only_file) = ((*sender).clone(), senders.len() == 1);
-        Ok(Self { sender, receiver: receiver.clone(), overwrites, is_only_file, is_check: false })
+        let (is_only_file, is_single) = (senders.len() == 1, row.len() == 1);
+        Ok(Self { sender, receiver: receiver.clone(), overwrites, is_only_file, is_single })
     }
+}
 
-    /// A copy that makes OpenIO check the file of a peer. It overwrites only a file that could be removed.
-    pub(in crate::run::database) fn to_check(
-        facts: &Facts,
-        goal: &Goal<'_>,
-        peer: &String,
-        receiver: &String,
-    ) -> Check<Self> {
-        require(row(facts)?.contains(peer), Hindrance::OtherPeers)?;
-        check_dispensable(facts, goal, receiver)?;
-        Ok(Self { sender: peer.clone(), is_check: true, ..Self::check(facts, goal, receiver)? })
+/// Chooses the sender for a database without a master.
+fn survivor(facts: &Facts, goal: &Goal<'_>, mut survivors: Vec<&String>) -> Check<String> {
+    let row = row(facts)?;
+    // No version shows whether the other survivors have the writes of a renamed file.
+    if let Some(service) = facts.memory.renamed.first().cloned() {
+        return Err(Hindrance::MayBeDamaged { service });
+    }
+    survivors.sort_by_key(|it| Some(*it) != goal.sender(row));
+    // A survivor that leaves has no vote in the next election, and may have the newest copy.
+    let stay = |it: &&String| goal.changes_until_gone(row, it);
+    let first = survivors.iter().map(stay).min();
+    let mut turns = survivors.into_iter().filter(|it| Some(stay(it)) == first).cycle();
+    turns.nth(facts.memory.attempts).cloned().ok_or(Hindrance::NoQuorum)
+}
+
+/// Fails unless another peer has the version of a source, whose check can cost it its file.
+fn check_twin(facts: &Facts, source: String) -> Check<String> {
+    let has_twin = row(facts)?.iter().any(|it| *it != source && facts.is_current(it));
+    require(has_twin, Hindrance::NoQuorum).map(|()| source)
+}
+
+impl FetchFile {
+    pub(in crate::run::database) fn check(facts: &Facts, heir: &String) -> Check<Self> {
+        let (row, lead) = (row(facts)?, lead(facts)?);
+        let is_settled = lead.stored == *row && lead.cached == *row;
+        require(is_settled && row.contains(heir) && heir != lead.master, Hindrance::OtherPeers)?;
+        check_late(facts, row)?;
+        let service = heir.clone();
+        require(facts.is_up(heir), Hindrance::Down { service: service.clone() })?;
+        // A fetch compares no versions.
+        require(facts.is_current(heir), Hindrance::Behind { service })?;
+        let source = check_twin(facts, lead.master.clone())?;
+        // A file that has passed ends any chain of renames, so no stricter check may remove it.
+        let full_check = !facts.memory.passed.contains(&source);
+        Ok(Self { source, heir: heir.clone(), peers: row.clone(), full_check })
     }
 }
 
 impl RemoveFile {
+    /// Fails unless each service of the row has all writes that this service may have.
     pub(in crate::run::database) fn check(
         facts: &Facts,
         goal: &Goal<'_>,
         service: &String,
     ) -> Check<Self> {
-        check_dispensable(facts, goal, service)?;
-        // A version doesn't show that a file is readable.
-        let row = row(facts)?;
-        if let Some(single) =
-            row.difference(&facts.memory.checked).next().filter(|_| row.len() == 1)
-        {
-            return Err(Hindrance::Failed {
-                message: format!("OpenIO has not checked the file on {single}"),
-            });
+        let (row, lead) = (row(facts)?, lead(facts)?);
+        let is_settled = lead.stored == *row && lead.cached == *row;
+        require(is_settled && !row.contains(service), Hindrance::OtherPeers)?;
+        check_flush(facts, row)?;
+        // A late list can name the service again. And the file tells a later run to wait for it.
+        refuse_late(facts, |effect| !matches!(effect, Effect::File(other) if other != service))?;
+        if let Some(peer) = row.iter().find(|peer| !facts.is_current(peer)) {
+            return Err(Hindrance::Behind { service: peer.clone() });
         }
+        require(
+            !is_kept(facts, goal, &lead, service),
+            Hindrance::Kept { service: service.clone() },
+        )?;
         Ok(Self { service: service.clone() })
     }
-}
-
-/// Fails unless each service of the row has all writes that another service may have.
-fn check_dispensable(facts: &Facts, goal: &Goal<'_>, service: &String) -> Check<()> {
-    let (row, lead) = (row(facts)?, lead(facts)?);
-    let is_settled = lead.stored == *row && lead.cached == *row;
-    require(is_settled && !row.contains(service), Hindrance::OtherPeers)?;
-    check_flush(facts, row)?;
-    // A late list can name the service again. And the file tells a later run to wait for it.
-    refuse_late(facts, |effect| !matches!(effect, Effect::File(other) if other != service))?;
-    if let Some(peer) = row.iter().find(|peer| !facts.is_current(peer)) {
-        return Err(Hindrance::Behind { service: peer.clone() });
-    }
-    require(!is_kept(facts, goal, &lead, service), Hindrance::Kept { service: service.clone() })
 }
 
 /// Whether the file of a service outside the row may have writes that the master lacks, and the

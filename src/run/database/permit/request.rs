@@ -35,8 +35,17 @@ pub(in crate::run) struct CopyFile {
     pub(super) overwrites: bool,
     /// Whether no other service has the file of the sender.
     pub(super) is_only_file: bool,
-    /// Whether the copy only serves to make OpenIO check the file of the sender.
-    pub(super) is_check: bool,
+    /// Whether the sender is a single replica.
+    pub(super) is_single: bool,
+}
+
+/// Makes a slave replace its file by that of the master, which OpenIO checks first.
+#[derive(Debug)]
+pub(in crate::run) struct FetchFile {
+    pub(super) source: String,
+    pub(super) heir: String,
+    pub(super) peers: Peers,
+    pub(super) full_check: bool,
 }
 
 /// Deletes the file of a service.
@@ -45,7 +54,7 @@ pub(in crate::run) struct RemoveFile {
     pub(super) service: String,
 }
 
-/// One of the five guarded requests, made from its permit.
+/// One of the six guarded requests, made from its permit.
 #[derive(Debug)]
 pub(in crate::run) struct Permitted(pub(super) Request);
 
@@ -118,8 +127,8 @@ impl CopyFile {
         self.is_only_file
     }
 
-    pub(in crate::run) const fn is_check(&self) -> bool {
-        self.is_check
+    pub(in crate::run) const fn is_single(&self) -> bool {
+        self.is_single
     }
 
     pub(in crate::run) const fn receiver(&self) -> &String {
@@ -133,6 +142,28 @@ impl CopyFile {
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
         let (from, to) = (self.sender, self.receiver);
         Permitted(Request::about(id, |base| Request::Copy { base, from, to }))
+    }
+}
+
+impl FetchFile {
+    pub(in crate::run) const fn source(&self) -> &String {
+        &self.source
+    }
+
+    pub(in crate::run) const fn heir(&self) -> &String {
+        &self.heir
+    }
+
+    pub(in crate::run) const fn peers(&self) -> &Peers {
+        &self.peers
+    }
+
+    pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
+        Permitted(Request::about(id, |base| Request::Fetch {
+            base,
+            service: self.heir,
+            full_check: self.full_check,
+        }))
     }
 }
 

@@ -96,6 +96,7 @@ impl World<'_> {
         let ready = lists.iter().fold(self.also.copied & self.holders(), |all, list| all | list);
         self.is_quiet_for_step(new)
             && new & !ready == 0
+            && self.has_inherited(new)
             && !(is_single(new) && self.also.is_unflushed)
             && (unseen & !given_up == 0 || is_known || lists.contains(&new))
             && lists.iter().all(|list| is_near(*list, new))
@@ -189,13 +190,37 @@ impl World<'_> {
             && self.up() & to != 0
             && self.lists().iter().all(|list| list & to == 0)
             && senders & from != 0
+            && (!has_master || is_single(self.row) || senders & !from != 0)
             && (self.empty() & to != 0 || !is_kept || self.is_given_up(to))
+    }
+
+    pub(super) fn may_fetch(&self, heir: Set) -> bool {
+        self.is_quiet_for_step(self.row)
+            && self.lists_of_master() == Some([self.row; 2])
+            && self.master.is_some_and(|(master, ..)| 1 << master != heir)
+            && self.row & self.current() & heir != 0
+    }
+
+    /// A move drops a service only after a check of the master. That master is the dropped service, if
+    /// this service is up to date.
+    fn has_inherited(&self, new: Set) -> bool {
+        let (leaver, master) = (self.row & !new, self.master.map_or(0, |it| 1 << it.0));
+        let is_end_of_move = self.kind == Kind::Move
+            && new == self.target
+            && self.lists_of_master() == Some([self.row; 2])
+            && self.also.receiver.is_some_and(|receiver| {
+                self.rows.windows(2).any(|it| {
+                    it[0] | 1 << receiver == self.row && it[0] != self.row && it[1] == new
+                })
+            });
+        !is_end_of_move
+            || is_single(new)
+            || self.also.checked & master != 0 && (leaver == master || leaver & self.current() == 0)
     }
 
     pub(super) fn may_remove(&self, service: Set) -> bool {
         self.is_quiet(service, |_| false)
             && self.row & service == 0
-            && (!is_single(self.row) || self.row & self.also.checked != 0)
             && !(is_single(self.row) && self.also.is_unflushed)
             && self.lists_of_master() == Some([self.row; 2])
             && self.row & !self.current() == 0

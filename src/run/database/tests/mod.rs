@@ -7,7 +7,7 @@ mod world;
 use std::collections::BTreeSet;
 
 use self::world::{SERVICES, World, for_each_world, name, peers, set};
-use super::permit::{CopyFile, Link, RemoveFile, StorePeers};
+use super::permit::{CopyFile, FetchFile, Link, RemoveFile, StorePeers};
 use super::situation::situation;
 use super::{Action, decide};
 use crate::cluster::Digits;
@@ -23,6 +23,7 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
     let request = match action {
         Action::StorePeers(permit) => permit.request(base),
         Action::Copy(permit) => permit.request(base),
+        Action::Fetch(permit) => permit.request(base),
         Action::Remove(permit) => permit.request(base),
         Action::Link(permit) => {
             assert!(
@@ -43,6 +44,7 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
             world.may_store(set(peers), kept.as_ref().map_or(world.also.kept[0], set))
         }
         Request::Copy { from, to, .. } => world.may_copy(set([from]), set([to])),
+        Request::Fetch { service, .. } => world.may_fetch(set([service])),
         Request::Remove { service, .. } => world.may_remove(set([service])),
         _ => false,
     };
@@ -65,7 +67,7 @@ fn check_decisions(step: usize) {
     if step > DEEP_STEP {
         return;
     }
-    assert_eq!(requests.len(), 4, "{requests:?}");
+    assert_eq!(requests.len(), 5, "{requests:?}");
     // These worlds are examined, and none has a slave whose version hides other peers.
     situations.extend(["Unexamined", "SameVersionOtherPeers"].map(str::to_owned));
     let rows = include_str!("../mod.rs").lines().filter_map(|line| line.strip_prefix("//! | `"));
@@ -92,9 +94,7 @@ fn check_permits(step: usize) {
         }
         for service in (0..SERVICES).map(name) {
             grant(4, CopyFile::check(facts, goal, &service).map(Action::Copy));
-            for peer in &peers(world.row) {
-                grant(12, CopyFile::to_check(facts, goal, peer, &service).map(Action::Copy));
-            }
+            grant(12, FetchFile::check(facts, &service).map(Action::Fetch));
             grant(5, RemoveFile::check(facts, goal, &service).map(Action::Remove));
         }
         grant(6, Link::to_master(facts).map(Action::Link));

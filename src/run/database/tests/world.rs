@@ -1,6 +1,7 @@
 //! All that can be known of a database with five services, as sets of bits.
 
 use crate::plan::{Course, Peers};
+use crate::proxy::{Fetch, History};
 use crate::run::database::{
     Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Replica,
     Version,
@@ -67,7 +68,10 @@ pub(super) struct Circumstances {
     /// The kept copies that the database names, and those that only the job knows.
     pub(super) kept: [Set; 2],
     pub(super) copied: Set,
+    /// The services whose files have passed the check, if they are the master.
     pub(super) checked: Set,
+    /// The receiver that the database names.
+    pub(super) receiver: Option<usize>,
     /// The list that all services had at an earlier look.
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
@@ -118,7 +122,7 @@ impl World<'_> {
             target: peers(self.target),
             original: &course.rows[0],
             former: peers(0b11111),
-            spare: None,
+            has_check_types: true,
             is_advancing: true,
             may_abandon: !is_unannounced && !self.also.is_container,
             is_lazy: !self.also.is_container,
@@ -132,13 +136,15 @@ impl World<'_> {
             self.master.map_or((self.row, 0), |(_, stored, cached)| (stored, cached));
         let with_file = |stored: Set, cached: Set, version| Replica {
             presence: Presence::WithFile,
+            history: History { fetch: Fetch::FromMaster, has_resigned: false },
             election: Fact::Known(
                 (cached.count_ones() > 1 && cached >> service & 1 == 1).then(|| peers(cached)),
             ),
             content: Fact::Known(Content {
                 peers: Some(peers(stored)),
                 kept: peers(self.also.kept[0]),
-                receiver: None,
+                receiver: self.also.receiver.map(name),
+                writes: 0,
                 version: if self.master.is_some() { Fact::Known(version) } else { Fact::Unknown },
             }),
         };
@@ -172,7 +178,10 @@ impl World<'_> {
             late: Vec::from_iter(also.late.map(|it| Late { request: "", effect: effect(it) })),
             memory: Memory {
                 copies: peers(also.copied).into_iter().map(|it| (it, Copied::Done)).collect(),
-                checked: peers(also.checked),
+                checked: self
+                    .master
+                    .filter(|it| also.checked >> it.0 & 1 == 1)
+                    .map(|it| name(it.0)),
                 kept: peers(also.kept[1]),
                 lists: (0..SERVICES)
                     .filter_map(|it| Some((name(it), [peers(also.last_seen?)].into())))
@@ -203,6 +212,8 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
     let mut list = vec![
         usual,
         Circumstances { is_container: true, ..usual },
+        Circumstances { receiver: Some(3), ..usual },
+        Circumstances { receiver: Some(3), checked: all, ..usual },
         Circumstances { is_container: true, copied: all, kept: [0, all], ..usual },
         Circumstances { is_row_unknown: true, ..usual },
         Circumstances { is_directory_silent: true, copied: all, is_raised: true, ..usual },

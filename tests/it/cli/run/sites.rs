@@ -38,7 +38,7 @@ fn senders_with(lab: &Lab, list: Reply) -> Arc<Mutex<Vec<Value>>> {
 }
 
 #[test]
-fn a_run_copies_from_the_site_of_the_receiver() {
+fn a_run_copies_from_the_service_that_leaves() {
     let lab = exchanging();
     let senders = senders_with(&lab, Reply::new(200, lab.read("services.json")));
     lab.report("--yes", 0);
@@ -47,11 +47,11 @@ fn a_run_copies_from_the_site_of_the_receiver() {
 }
 
 #[test]
-fn a_run_without_the_list_of_services_copies_from_any_site_and_says_so() {
+fn a_run_without_the_list_of_services_says_so() {
     let lab = exchanging();
     let senders = senders_with(&lab, Reply::error(503, 503, "busy"));
     let output = lab.run("--yes").assert().code(0).get_output().clone();
     assert!(String::from_utf8(output.stderr).unwrap().contains("from any site"));
-    assert!(senders.lock().unwrap().contains(&json!("c:1")));
+    assert_eq!(*senders.lock().unwrap(), ["a:1"; 16]);
     lab.assert_at(&lab.planned());
 }

@@ -12,7 +12,8 @@ use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
 use crate::live::stale::{stale_meta0_note, unseen_meta0_note};
 use crate::live::{
-    Driver, Event, Namespace, ProgressBar, confirm, leftover_notes, stuck_notes, unix_time,
+    Driver, Event, Namespace, ProgressBar, REPAIRED, confirm, leftover_notes, stuck_notes,
+    unix_time,
 };
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
@@ -25,8 +26,8 @@ Without --repair, nothing is changed.
 
 Exit status:
   0  all files are where the mapping says, or were repaired
-  1  files are missing or stray, a base is destroyed, a meta0 service is out of date, or some
-     services or proxies did not answer
+  1  files are missing or stray, a base is destroyed or stuck as damaged, a meta0 service is out
+     of date, a disk fails, or some services or proxies did not answer
   2  the namespace can't be read
 --format nagios and prometheus have the statuses of `meta0 check`.";
 
@@ -57,9 +58,12 @@ pub(crate) struct AuditArgs {
     yes: bool,
 
     /// Also remove the stray files that may have the only copy of some writes: the files of bases
-    /// that were restored, started empty, or given other services without a copy
+    /// that were restored, started empty, reduced to one replica, or given other services without a copy
     #[arg(long, requires = "repair", help_heading = "Repair")]
     remove_kept: bool,
+
+    #[arg(long, requires = "repair", help = REPAIRED, help_heading = "Repair", hide_short_help = true)]
+    repaired: bool,
 
     /// Maximum number of requests at the same time
     #[arg(long, value_name = "N", default_value_t = 8, help_heading = "Other options")]
@@ -105,17 +109,26 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     let mut namespace = args.rules.connect("audit")?;
     let services = namespace.services(false)?.read_topology()?;
-    let options = namespace.options().jobs(args.jobs.into()).remove_kept(args.remove_kept);
+    let options = namespace
+        .options()
+        .jobs(args.jobs.into())
+        .remove_kept(args.remove_kept)
+        .repaired(args.repaired);
     let services = services.services().iter().map(Service::address);
     let run = Run::audit(args.rules.digits(), services, &options);
     let mut driver = Driver::new(run, &namespace, args.jobs);
     let preview = survey(&mut driver, &namespace)?;
     let meta0 = stale_meta0_note(&preview.stale_meta0).or_else(|| unseen_meta0_note(&preview));
+    let disks = failing_note(&preview);
     let Preview { audit, down, changes, stale_meta0, mark, .. } = preview;
     let audit = audit.unwrap_or_default();
     let is_running = mark.as_ref().is_some_and(|it| it.is_running(unix_time()));
-    let mut findings =
-        [findings(&audit, &down), Vec::from_iter(meta0), proxy_notes(&namespace)].concat();
+    let mut findings = [
+        findings(&audit, &down),
+        disks.into_iter().chain(meta0).collect(),
+        proxy_notes(&namespace),
+    ]
+    .concat();
     // A base that moves has a file outside the mapping before its first link and after its second.
     findings.retain(|note| !(is_running && note.about == "stray"));
     let (summary, run) = (summary(&audit, &namespace.name), mark.as_ref().map(mark_note));
@@ -130,7 +143,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     };
     if !args.repair || changes == 0 && stale_meta0.is_empty() && !is_running {
         let verdict = Verdict::ok_if(findings.is_empty());
-        let next = (changes > audit.stranded.len() && run.is_none())
+        let next = (changes > audit.stranded.len() + audit.damaged.len() && run.is_none())
             .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
         let text = format!(
             "{verdict}: {}{summary}\n{problems}{}",
@@ -175,7 +188,7 @@ fn print_repair(
         () => Verdict::NOT_OK,
     };
     let failure = report.failure.iter().map(|it| Note::new("failure", format!("gave up: {it}")));
-    let notes = failure.chain(destroyed_note(audit)).chain(stuck_notes(report));
+    let notes = failure.chain(destroyed_note(audit)).chain(stuck_notes(&report.stuck));
     let unseen = findings(audit, json.down).into_iter().filter(|note| note.about == "unseen");
     let notes: Vec<_> = notes.chain(unseen).chain(leftover_notes(report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
@@ -206,7 +219,7 @@ fn plugin_status(audit: &Audit, verdict: Verdict, summary: String, notes: &[Note
     let lost = [&audit.destroyed, &audit.stranded, &audit.endangered];
     PluginStatus {
         verdict,
-        is_critical: lost.iter().any(|bases| !bases.is_empty()),
+        is_critical: !audit.damaged.is_empty() || lost.iter().any(|bases| !bases.is_empty()),
         lines: notes.iter().map(|note| escaped(&note.text)).chain([summary]).collect(),
         figures: figures.collect::<Vec<_>>().join(" "),
     }
@@ -278,6 +291,11 @@ fn summary(audit: &Audit, namespace: &str) -> String {
     )
 }
 
+fn failing_note(preview: &Preview) -> Option<Note> {
+    let (about, text) = preview.risks().into_iter().find(|(about, _)| *about == "failing")?;
+    Some(Note::with_hint(about, text, "repair the disk, or plan with --drain to empty the service"))
+}
+
 fn destroyed_note(audit: &Audit) -> Option<Note> {
     let bases = some_bases(&audit.destroyed, "base has no file", "bases have no file")?;
     let text =
@@ -289,6 +307,11 @@ fn destroyed_note(audit: &Audit) -> Option<Note> {
 /// The problems, the worst first.
 fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
     let mut notes = Vec::from_iter(destroyed_note(audit));
+    notes.extend(stuck_notes(&audit.damaged).into_iter().map(|note| Note {
+        about: "damaged",
+        hint: note.hint.map(|hint| hint + ". An audit needs --repair too"),
+        ..note
+    }));
     let (one, several) =
         ("base has files only outside the mapping", "bases have files only outside the mapping");
     let hint = "save these files: clients don't reach their data. A repair leaves them alone";

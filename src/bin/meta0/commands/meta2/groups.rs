@@ -8,7 +8,7 @@ use meta0::Retention;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled};
 
 use crate::input::volume::Volume;
-use crate::live::{Namespace, Stuck, stuck_hint};
+use crate::live::{Namespace, RENAMED, Stuck, stuck_hint};
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
 
@@ -68,6 +68,7 @@ pub(super) struct Groups {
     /// With the first failure.
     unindexed: Option<(String, Group)>,
     old_copies: BTreeMap<(String, Retention), Group>,
+    renamed: BTreeMap<String, Group>,
 }
 
 impl Groups {
@@ -102,6 +103,9 @@ impl Groups {
                 self.unindexed.get_or_insert_with(|| (failure.clone(), Group::default()));
             group.add(handled);
         }
+        for service in &handled.renamed {
+            self.renamed.entry(service.clone()).or_default().add(handled);
+        }
         for (service, reason) in &handled.old_copies {
             self.old_copies.entry((service.clone(), *reason)).or_default().add(handled);
         }
@@ -132,6 +136,13 @@ impl Groups {
             notes.push(Note::with_hint("index", text, hint));
         }
         notes
+    }
+
+    pub(super) fn renamed_notes(&self) -> impl Iterator<Item = Note> {
+        self.renamed.iter().map(|(service, group)| {
+            let text = group.text(format!("{service} has renamed a damaged file to *.corrupted"));
+            Note::with_hint("renamed", text, RENAMED)
+        })
     }
 
     pub(super) fn old_copy_notes(&self) -> impl Iterator<Item = Note> {

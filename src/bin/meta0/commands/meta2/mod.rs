@@ -18,11 +18,11 @@ use crate::args::{FormatArgs, TargetArgs, up_to, whole};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::input::containers::{ALL_CONTAINERS, Containers};
-use crate::live::{Driver, Namespace, confirm, duration, unix_time};
+use crate::live::{Driver, Namespace, ONLY_FILE, REPAIRED, confirm, duration, unix_time};
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::system::terminal::wrap;
-use crate::text::note::{Note, to_text};
+use crate::text::note::{LAST_COPIES, Note, to_text};
 use crate::text::words::{agree, escaped};
 
 const HELP: &str = "\
@@ -66,7 +66,7 @@ pub(crate) fn run(args: Meta2Args) -> Result<Verdict, Failure> {
     }
 }
 
-/// The containers that a user names.
+/// The containers of a move or a rebuild.
 #[derive(Debug, Args)]
 struct NamedArgs {
     /// Containers [default: all that the index of the service lists]
@@ -76,6 +76,9 @@ struct NamedArgs {
     /// File with a container on each line. Lines that begin with # are comments; - is standard input
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     list: Option<Input>,
+
+    #[arg(long, help = REPAIRED, help_heading = "Safety", hide_short_help = true)]
+    repaired: bool,
 }
 
 impl NamedArgs {
@@ -180,7 +183,11 @@ impl CommonArgs {
 
 /// The notes that a person reads before the question.
 fn warnings(workload: &Workload) -> Vec<Note> {
-    workload.warnings().into_iter().map(|(about, text)| Note::new(about, text)).collect()
+    let note = |(about, text)| match about {
+        "only_file" => Note::with_hint(LAST_COPIES, text, ONLY_FILE),
+        _ => Note::new(about, text),
+    };
+    workload.warnings().into_iter().map(note).collect()
 }
 
 /// The failure for a run that did not begin.

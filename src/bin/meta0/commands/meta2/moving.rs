@@ -51,6 +51,7 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     let containers = named.read(&namespace)?;
     let options =
         common.options(&namespace).remove_kept(*remove_kept).clients_stopped(*clients_stopped);
+    let options = options.repaired(named.repaired);
     let run = common.maintenance(Operation::Move { from: from.clone(), to: to.clone() }, &options);
     let is_whole = containers.is_none();
     let checked = common.check(run, containers, &namespace)?;

@@ -39,7 +39,7 @@ pub(super) fn run(
     let namespace = common.target.read()?.find(COMMAND)?;
     let containers = named.read(&namespace)?;
     let operation = Operation::Rebuild { service: service.clone() };
-    let run = common.maintenance(operation, &common.options(&namespace));
+    let run = common.maintenance(operation, &common.options(&namespace).repaired(named.repaired));
     let incomplete = containers.is_none().then(|| {
         let hint =
             format!("to be sure, repeat the command with `--list all.txt`: {ALL_CONTAINERS}");

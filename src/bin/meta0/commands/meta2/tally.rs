@@ -14,7 +14,7 @@ use super::{Checked, CommonArgs, refusal};
 use crate::args::Format;
 use crate::failure::Failure;
 use crate::input::containers::to_line;
-use crate::input::volume::Volume;
+use crate::input::volume::{CORRUPTED, Volume};
 use crate::live::running::unflushed_notes;
 use crate::live::{Namespace, rounded};
 use crate::output::{is_quiet, print_text, print_with};
@@ -48,6 +48,8 @@ pub(super) struct Tally<'a> {
     /// The time from which --for counts.
     limit_start: Instant,
     counts: Counts,
+    /// The containers of the present run that are left, and don't count.
+    uncounted: usize,
     groups: Groups,
     /// The notes that were shown before the run, further problems, and the last notes of the report.
     risks: Vec<Note>,
@@ -75,6 +77,7 @@ impl<'a> Tally<'a> {
                 dry_run: args.dry_run,
                 ..Counts::default()
             },
+            uncounted: 0,
             groups: Groups::new(namespace),
             risks,
             troubles: Vec::new(),
@@ -118,7 +121,8 @@ impl<'a> Tally<'a> {
         self.advice.extend(skipped_note(&report.skipped_indexes));
         let RunReport { done, left, stopped, failure, skipped_indexes, .. } = report;
         let unread = list_error.get().map(|error| format!("can't read the containers: {error}"));
-        let counts = &mut self.counts;
+        let (counts, left) =
+            (&mut self.counts, left.saturating_sub(std::mem::take(&mut self.uncounted)));
         (counts.done, counts.left, counts.stopped) =
             (counts.done + done, counts.left + left, stopped);
         counts.skipped_indexes.extend(skipped_indexes);
@@ -137,12 +141,17 @@ impl<'a> Tally<'a> {
             #[serde(skip_serializing_if = "Option::is_none")]
             path: Option<String>,
         }
-        let outcome = &handled.outcome;
+        let (outcome, path) = (&handled.outcome, volume.and_then(|it| it.take_path(handled)));
+        // No service uses a renamed file, so it counts only while the directory names its service.
+        let is_renamed = path.as_ref().is_some_and(|path| path.ends_with(CORRUPTED));
+        if is_renamed && matches!(outcome, Outcome::Stray | Outcome::Orphan) {
+            self.uncounted += 1;
+            return Ok(());
+        }
         let json = serde_json::to_value(outcome).unwrap_or_default();
         let word = json["outcome"].as_str().unwrap_or("");
         *self.counts.outcomes.entry(word.to_owned()).or_default() += 1;
         self.groups.add(handled, volume);
-        let path = volume.and_then(|volume| volume.take_path(handled));
         let volume = volume.map(|volume| volume.name.as_str());
         let no_room = |error: io::Error| format!("can't write a temporary file: {error}");
         if is_quiet()
@@ -237,7 +246,8 @@ impl<'a> Tally<'a> {
             () if self.counts.stopped => Verdict::OPEN,
             () => Verdict::DONE,
         };
-        let notes: Vec<_> = self.groups.old_copy_notes().chain(self.advice.clone()).collect();
+        let notes = self.groups.renamed_notes().chain(self.groups.old_copy_notes());
+        let notes: Vec<_> = notes.chain(self.advice.clone()).collect();
         let mut text = self.head(verdict);
         text.extend(problems.iter().map(|note| note.labelled("problem")));
         let mut report = Report::new(self.command, verdict, text + &to_text(&notes));

@@ -16,8 +16,8 @@ use crate::input::Input;
 use crate::live::running::{conf_note, mark_note, unflushed_notes};
 use crate::live::stale::{stale_meta0_note, unseen_meta0_note};
 use crate::live::{
-    Driver, Event, Namespace, confirm, duration, is_killed, leftover_notes, own_mark, rounded,
-    stuck_notes, unix_time,
+    Driver, Event, Namespace, ONLY_FILE, REPAIRED, confirm, duration, is_killed, leftover_notes,
+    own_mark, rounded, stuck_notes, unix_time,
 };
 use crate::output::{is_quiet, print_text, print_with};
 use crate::planning::Journal;
@@ -87,9 +87,12 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Parts")]
     settle: bool,
 
-    /// Also remove the old copies of bases that were restored or started empty
+    /// Also remove the old copies of bases that were restored, started empty or reduced to one replica
     #[arg(long, help_heading = "Safety")]
     remove_kept: bool,
+
+    #[arg(long, help = REPAIRED, help_heading = "Safety", hide_short_help = true)]
+    repaired: bool,
 
     /// Go on if somebody else changed replicas that the plan doesn't move
     #[arg(long, help_heading = "Safety")]
@@ -196,6 +199,7 @@ impl RunArgs {
             .back(self.back)
             .settle(self.settle)
             .remove_kept(self.remove_kept)
+            .repaired(self.repaired)
             .allow_changed(self.allow_changed)
             .clients_stopped(self.clients_stopped);
         self.wave.into_iter().fold(options, |options, wave| options.wave(wave - 1))
@@ -263,8 +267,8 @@ fn first_step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<StepR
 const COMMAND: &str = "plan run";
 
 /// The requests that a dry run prints by default.
-const CHANGING: [StepKind; 4] =
-    [StepKind::Copy, StepKind::SetPeers, StepKind::Link, StepKind::Remove];
+const CHANGING: [StepKind; 5] =
+    [StepKind::Copy, StepKind::Fetch, StepKind::SetPeers, StepKind::Link, StepKind::Remove];
 
 /// Prints the preview, the errors and the result of a run.
 struct Reporter<'a> {
@@ -362,6 +366,7 @@ impl Reporter<'_> {
             "restored" | "starting_empty" | "returning" | "single" => {
                 Some(Note::new(LAST_COPIES, text))
             }
+            "only_file" => Some(Note::with_hint(LAST_COPIES, text, ONLY_FILE)),
             "hanging" => Some(Note::with_hint(
                 field,
                 text,
@@ -374,7 +379,8 @@ impl Reporter<'_> {
         };
         let mut notes: Vec<_> = preview.risks().into_iter().filter_map(note).collect();
         notes.extend(conf_note(self.namespace));
-        let no_sites = "the list of services can't be read, so copies are sent from any site";
+        let no_sites =
+            "the list of services can't be read, so lost replicas are copied from any site";
         notes.extend((!self.has_sites).then(|| Note::new("sites", no_sites)));
         let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
         notes.extend(self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept)));
@@ -472,7 +478,7 @@ impl Reporter<'_> {
         let failure = report.failure.as_ref().map(|it| format!("the run gave up: {it}"));
         let hint = "correct this, and repeat the command";
         let mut notes = Vec::from_iter(failure.map(|text| Note::with_hint("failure", text, hint)));
-        notes.extend(stuck_notes(report));
+        notes.extend(stuck_notes(&report.stuck));
         let half: Vec<_> =
             report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
         let half = some_bases(&half, "base is half changed", "bases are half changed");
