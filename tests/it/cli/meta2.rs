@@ -17,7 +17,7 @@ use tempfile::TempDir;
 use super::terminal::{read_until, terminal};
 use super::{complaint, meta0};
 use crate::namespace::{
-    Deletion, Fate, Namespace, RDIRS, Request, Sequel, Server, Settings, container_name,
+    Damage, Deletion, Fate, Namespace, RDIRS, Request, Sequel, Server, Settings, container_name,
 };
 use crate::notation::{digits, filled};
 
@@ -370,4 +370,24 @@ fn a_volume_is_empty_only_if_its_service_finds_no_container() {
     let path = format!("d/300/{id}.1.meta2");
     assert_eq!(lab.json("index d", 1)["containers"][0]["path"], path);
     assert!(lab.stdout("index d", 1).ends_with(&format!("\nstray: {path}\n")));
+}
+
+#[test]
+fn a_renamed_file_is_named_and_counts_while_its_container_names_the_service() {
+    let lab = Lab::new();
+    lab.volume("a", ["NS", "meta2", "a:1"], [1]);
+    for id in [1, 2].map(|index| base(index).cid()) {
+        lab.write(&format!("a/{}/{id}.1.meta2.corrupted", &id[..3]), "data");
+    }
+    let report = lab.json("index a", 0);
+    assert_eq!(
+        (&report["done"], &report["volumes"][0]["renamed"]["count"]),
+        (&json!(2), &json!(2))
+    );
+    let service = lab.server.namespace().id("a:1");
+    lab.server.namespace().damage_file(base(2), service, Damage::Visible);
+    let report = lab.json(&format!("move --from a:1 {}", base(2).cid()), 0);
+    assert_eq!(report["containers"][0]["renamed"], json!(["a:1"]));
+    let report = lab.json("index a", 0);
+    assert_eq!((&report["done"], &report["left"]), (&json!(1), &json!(0)));
 }

@@ -167,7 +167,7 @@ impl VolumeJson<'_> {
     }
 
     fn notes(&self) -> impl Iterator<Item = Note> {
-        let Leftovers { other_files, set_aside, .. } = &self.leftovers;
+        let Leftovers { other_files, set_aside, renamed, .. } = &self.leftovers;
         let others =
             self.has(other_files, "file that is no container", "files that are no containers");
         let aside =
@@ -175,6 +175,10 @@ impl VolumeJson<'_> {
         let hint = "no service uses these files, so they don't count. Save those that you need \
                     before you wipe the disk";
         let aside = aside.map(|text| Note::with_hint("set_aside", text, hint));
-        aside.into_iter().chain(others.map(|text| Note::new("other_files", text)))
+        let renamed = self.has(renamed, "damaged file", "damaged files");
+        let hint = "their containers count while the directory names this service. `meta0 meta2 rebuild` \
+                    fetches whole files. Save the damaged files of containers that it calls lost";
+        let renamed = renamed.map(|text| Note::with_hint("renamed", text, hint));
+        renamed.into_iter().chain(aside).chain(others.map(|text| Note::new("other_files", text)))
     }
 }
