@@ -57,12 +57,14 @@ fn required(
     lead: &Lead<'_>,
 ) -> Result<Option<Succession>, Hindrance> {
     if let Some(leaver) = goal.surplus(row) {
+        // After a rename, both files of a pair are the same. A further check could rename both.
+        if let Some(service) = facts.memory.renamed.first().filter(|_| row.len() == 2).cloned() {
+            return Err(Hindrance::MayBeDamaged { service });
+        }
         // The last service to leave keeps its file. Only a fully checked file may replace that, and
         // only if no service that left before could serve as the heir.
         let is_first = !goal.course.rows[0].difference(row).any(|it| facts.is_up(it));
-        // After a rename, both files of a pair are the same, so no further check can help.
-        let may_replace = goal.has_check_types && is_first && facts.memory.renamed.is_empty();
-        if !is_fit(facts, leaver) || row.len() == 2 && !may_replace {
+        if !is_fit(facts, leaver) || row.len() == 2 && !(goal.has_check_types && is_first) {
             return Ok(None);
         }
         let source = source(facts, goal, row)?;

@@ -84,7 +84,8 @@ impl Defect {
             Self::OrphanNode(service) => (service, &["no_master"]),
             Self::LostLeaves(service) => (service, &["failed"]),
             Self::NoFlush => return kind == "unflushed",
-            Self::ZeroedPages(_) | Self::WipedSlaves => return false,
+            Self::ZeroedPages(service) => (service, &["may_be_damaged"]),
+            Self::WipedSlaves => return false,
         };
         kinds.contains(&kind) && text.contains(ADDRESSES[service])
     }

@@ -63,8 +63,11 @@ impl Operator<'_> {
 
     /// Removes the faults that a report names. Returns whether it has a problem.
     fn remove_named(&mut self, told: &Told) -> Verdict<bool> {
+        // Only a pair has no third file that could end the doubt about a damaged one.
+        let is_pair = self.player.stage.subjects.iter().all(|it| it.old.len() == 2);
         let names = |problem: &Value, defect: &Defect| {
-            defect.is_named(problem["reason"]["kind"].as_str().unwrap_or(""), &problem.to_string())
+            let kind = problem["reason"]["kind"].as_str().unwrap_or("");
+            defect.is_named(kind, &problem.to_string()) && (is_pair || kind != "may_be_damaged")
         };
         let defects = &mut self.player.defects;
         if let Some(problem) =
@@ -77,6 +80,8 @@ impl Operator<'_> {
         {
             defect.end(&mut self.player.stage);
         }
+        self.has_checked_files |=
+            told.problems.iter().any(|it| it["reason"]["kind"] == "may_be_damaged");
         Ok(!told.problems.is_empty())
     }
 

@@ -25,6 +25,8 @@ pub(super) struct Operator<'a> {
     pub(super) dead: Set,
     /// The requests of the last leg that was played.
     pub(super) routes: Vec<String>,
+    /// Whether a hint has asked for a check of the files, and then for `--repaired`.
+    pub(super) has_checked_files: bool,
 }
 
 impl<'a> Operator<'a> {
@@ -32,7 +34,7 @@ impl<'a> Operator<'a> {
         let mut player = Player::new(Stage::new(schedule, has_trace), schedule.seed);
         player.writes = schedule.writes;
         let dead = player.stage.dead;
-        Self { player, schedule, dead, routes: Vec::new() }
+        Self { player, schedule, dead, routes: Vec::new(), has_checked_files: false }
     }
 
     /// Plays the schedule. A loss is reported before a request that only broke its condition.
@@ -144,7 +146,8 @@ impl<'a> Operator<'a> {
         let proxies = if self.schedule.has_unnamed_proxy { 1 } else { PROXIES };
         let options = RunOptions::new("NS").proxies(proxies).jobs(jobs).batch(batch);
         let mark = RunMark::new("plan", "here", self.player.stage.namespace.now().as_secs());
-        let options = options.back(is_back).allow_changed(allows_changed);
+        let options =
+            options.back(is_back).allow_changed(allows_changed).repaired(self.has_checked_files);
         let options =
             if self.schedule.seed.is_multiple_of(4) { options.mark(mark) } else { options };
         options.clients_stopped(self.player.stage.namespace.has_stopped_clients)
