@@ -210,6 +210,16 @@ impl Answer {
         }
     }
 
+    /// Whether a service has ended its work on a file with an error.
+    pub(crate) fn is_refusal(&self) -> bool {
+        match self {
+            Self::Peers(peers) => {
+                peers.values().any(|it| Cause::of(it.status, &it.message).is_refusal())
+            }
+            _ => self.cause().is_some_and(Cause::is_refusal),
+        }
+    }
+
     /// Reads an answer from its HTTP status and its body. `form` is that of a success.
     pub(super) fn read(form: Form, http_status: u16, body: &[u8]) -> Self {
         if (200..300).contains(&http_status) {

@@ -11,8 +11,7 @@ use crate::plan::Peers;
 use crate::proxy::status::NO_CONTAINER;
 use crate::proxy::{Answer, DatabaseId, Request};
 use crate::run::database::permit::Link;
-use crate::run::database::{Effect, Late};
-use crate::run::engine::{Retry, Sent, Wait, flush};
+use crate::run::engine::{Retry, flush};
 use crate::run::report::Hindrance;
 
 /// The time after which a link without an answer has usually ended. Links that overlap lose
@@ -112,30 +111,15 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
     let request = Link::request(handle.with(|state| state.own.mapping.digits()), links);
     let request = request.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
     let may_overlap = handle.lock(|exchange, state| state.late.has_link(exchange.now));
-    let Sent { request, answer, wait } = handle.send_permitted(request).await;
+    let (request, answer) = handle.change(request).await;
     handle.lock(|exchange, state| {
-        let late =
-            |row: &Peers| Late { request: request.action(), effect: Effect::Peers(row.clone()) };
         for (base, link) in links {
+            let old = link.old_row();
             // A missing base has no replicas to look at.
-            state.own.jobs.made.entry(*base).or_insert(if link.old_row().is_empty() {
-                usize::MAX
-            } else {
-                0
-            });
-        }
-        // A missing base has only this one row.
-        for (base, link) in links.iter().filter(|(_, link)| !link.old_row().is_empty()) {
-            let id = DatabaseId::Base(*base);
-            if let Some(wait) = wait {
-                state.late.add(id, late(link.new_row()), wait);
+            state.own.jobs.made.entry(*base).or_insert(if old.is_empty() { usize::MAX } else { 0 });
+            if may_overlap && !old.is_empty() {
+                state.late.add_overlap(DatabaseId::Base(*base), old.clone(), exchange.now);
             }
-            if may_overlap {
-                state.late.add(id, late(link.old_row()), Wait::after_overlap(exchange.now));
-            }
-        }
-        if let Some(wait) = wait {
-            state.late.add_link(wait);
         }
     });
     Ok((request, answer))

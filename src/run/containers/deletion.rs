@@ -12,9 +12,9 @@ use super::state::{Containers, Handle, Known};
 use super::system::is_live;
 use crate::plan::Peers;
 use crate::proxy::{Answer, ContainerId, DatabaseId, mark_in};
+use crate::run::database::only;
 use crate::run::database::permit::{Link, Remains, Unlink};
-use crate::run::database::{Effect, Late, only};
-use crate::run::engine::{Retry, Sent, WaitFor, persist};
+use crate::run::engine::{Retry, WaitFor, persist};
 use crate::run::job::{Properties, Replicas};
 use crate::run::report::Hindrance;
 
@@ -115,15 +115,8 @@ impl Deletion<'_> {
     }
 
     async fn unlink(&self, permit: Unlink) -> Result<(), Hindrance> {
-        let Sent { request, answer, wait } =
-            self.handle.send_permitted(permit.request(self.id)).await;
-        self.handle.with(|state| {
-            state.needs_flush = true;
-            if let Some(wait) = wait {
-                let late = Late { request: request.action(), effect: Effect::Peers(Peers::new()) };
-                state.late.add(DatabaseId::Container(self.id), late, wait);
-            }
-        });
+        let (request, answer) = self.handle.change(permit.request(self.id)).await;
+        self.handle.with(|state| state.needs_flush = true);
         if answer != Answer::Done {
             return Err(Hindrance::failed(&request, answer));
         }
@@ -161,7 +154,7 @@ impl Deletion<'_> {
         Ok(found)
     }
 
-    /// Whether a late request can give the container a row or a file. Stored peers can't.
+    /// Whether a late request can give the container a row, a file or a claim. Stored peers can't.
     pub(super) fn may_return(&self) -> bool {
         let late = self.handle.with(|state| state.late.of(DatabaseId::Container(self.id)));
         late.iter().any(|it| it.request != "admin/set_properties")

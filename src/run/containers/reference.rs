@@ -15,9 +15,9 @@ use crate::proxy::{
     Answer, ContainerId, DatabaseId, DirectoryRequest, LinkedService, MARK_PREFIX, Reference,
     Request, mark_in,
 };
-use crate::run::database::permit::Link;
-use crate::run::database::{Effect, Late, only};
-use crate::run::engine::{Retry, Sent, hanging};
+use crate::run::database::only;
+use crate::run::database::permit::{Link, Permitted};
+use crate::run::engine::{Retry, hanging};
 use crate::run::job::{Files, Properties, Replicas};
 use crate::run::report::Hindrance;
 
@@ -41,9 +41,17 @@ async fn ask<T>(
     read: impl FnOnce(&Answer) -> Option<T>,
 ) -> Result<Option<T>, Hindrance> {
     let request = Request::from(request);
-    match handle.send(request.clone()).await {
+    read_answer(&request, handle.send(request.clone()).await, read)
+}
+
+fn read_answer<T>(
+    request: &Request,
+    answer: Answer,
+    read: impl FnOnce(&Answer) -> Option<T>,
+) -> Result<Option<T>, Hindrance> {
+    match answer {
         answer if answer.error() == Some(NO_CONTAINER) && answer.is_from_proxy() => Ok(None),
-        answer => read(&answer).map(Some).ok_or_else(|| Hindrance::failed(&request, answer)),
+        answer => read(&answer).map(Some).ok_or_else(|| Hindrance::failed(request, answer)),
     }
 }
 
@@ -230,16 +238,11 @@ pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Resu
         return Err(failure("the services of the container have changed before a link"));
     };
     let (new, drops) = (permit.new_row().clone(), !permit.old_row().is_subset(permit.new_row()));
-    let Sent { request, answer, wait } =
-        handle.send_permitted(permit.container_request(id, old.clone())).await;
+    let (request, answer) = handle.change(permit.container_request(id, old.clone())).await;
     handle.with(|state| {
         // After a link that only adds a service, the old row in a proxy still works.
         state.needs_flush |= drops;
         state.own.reference(id).unchecked_links.insert(new.clone(), shown.row());
-        if let Some(wait) = wait {
-            let late = Late { request: request.action(), effect: Effect::Peers(new.clone()) };
-            state.late.add(DatabaseId::Container(id), late, wait);
-        }
         if answer != Answer::Done {
             return Err(Hindrance::failed(&request, answer));
         }
@@ -273,10 +276,13 @@ pub(super) async fn store(
     value: &str,
 ) -> Result<(), Hindrance> {
     let (reference, properties) = (id.reference(), [(key.to_owned(), value.to_owned())].into());
-    change(handle, DirectoryRequest::SetProperties { reference, properties, flush: false }).await
+    let request = DirectoryRequest::SetProperties { reference, properties, flush: false }.into();
+    let (request, answer) =
+        handle.change(Permitted::property(DatabaseId::Container(id), request)).await;
+    read_answer(&request, answer, done).map(drop)
 }
 
-/// Deletes properties of a reference.
+/// Deletes properties of a reference. If this arrives late, it can only stop a later move.
 pub(super) async fn delete(
     handle: &Handle,
     id: ContainerId,
@@ -286,11 +292,13 @@ pub(super) async fn delete(
     if keys.is_empty() {
         return Ok(());
     }
-    change(handle, DirectoryRequest::DelProperties { reference: id.reference(), keys }).await
+    ask(handle, DirectoryRequest::DelProperties { reference: id.reference(), keys }, done)
+        .await
+        .map(drop)
 }
 
-async fn change(handle: &Handle, request: DirectoryRequest) -> Result<(), Hindrance> {
-    ask(handle, request, |answer| (*answer == Answer::Done).then_some(())).await.map(drop)
+fn done(answer: &Answer) -> Option<()> {
+    (*answer == Answer::Done).then_some(())
 }
 
 /// Names the copies of more services as kept.

@@ -103,7 +103,7 @@ fn end_unused(view: &View<'_>) -> Decision {
     Ok(Step::end(Vec::new(), Vec::new()))
 }
 
-/// A database has not arrived while a late request can give it other peers.
+/// A database has not arrived while a late request can give it other peers or a property.
 fn wait_for_late_peers(facts: &Facts) -> Check<()> {
     permit::refuse_late(facts, |effect| !matches!(effect, Effect::File(_)))
 }

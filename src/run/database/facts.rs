@@ -115,6 +115,8 @@ pub(in crate::run) enum Effect {
     Peers(Peers),
     /// It overwrites or removes the file of this service.
     File(String),
+    /// It stores a property of the run, which would outlive the run.
+    Property,
     /// The request comes from an earlier run, and can have any effect.
     Unknown,
 }

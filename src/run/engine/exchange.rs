@@ -10,9 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::task::Poll;
 use std::time::Duration;
 
-use super::late::{RESEND_TIME, Wait};
 use crate::proxy::{Answer, Request};
-use crate::run::database::permit::Permitted;
 
 pub(in crate::run) type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
@@ -90,14 +88,6 @@ enum Urgency {
     /// Between a flush and a leave, clients can read from a replica that gets no writes.
     Leave,
     Other,
-}
-
-/// A request with a permit, after its answer.
-pub(in crate::run) struct Sent {
-    pub(in crate::run) request: Request,
-    pub(in crate::run) answer: Answer,
-    /// `None` if the request has ended for sure.
-    pub(in crate::run) wait: Option<Wait>,
 }
 
 struct Unsent {
@@ -357,20 +347,9 @@ impl<S: Send> Handle<S> {
         answers
     }
 
-    /// The only way to send a request that can destroy data.
-    pub(in crate::run) async fn send_permitted(&self, request: Permitted) -> Sent {
-        let (request, start) = (request.into_request(), self.now());
-        if self.time_left().is_zero() {
-            return Sent { request, answer: Answer::none(TIME_IS_UP), wait: None };
-        }
-        let (proxy, answer) = self.receive(self.post(None, request.clone())).await;
-        let now = self.now();
-        // The time in the queue counts too, which can only make a run wait longer.
-        let is_resent = request.is_link() && now >= start.saturating_add(RESEND_TIME);
-        // A load balancer also answers for a proxy that hangs with the request in its socket.
-        let proxy = (!answer.is_from_proxy()).then_some(proxy);
-        let wait = (!answer.is_final() || is_resent).then(|| Wait::after_failure(proxy, now));
-        Sent { request, answer, wait }
+    /// Also returns the proxy that got the request. Only [`Self::change`] may call this.
+    pub(super) async fn send_unguarded(&self, request: Request) -> (usize, Answer) {
+        self.receive(self.post(None, request)).await
     }
 
     fn post_harmless(&self, proxy: Option<usize>, request: Request) -> u64 {

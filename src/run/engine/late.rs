@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::plan::Peers;
 use crate::proxy::DatabaseId;
 use crate::run::database::{Effect, Late};
 use crate::run::options::LATE_TIME;
@@ -30,7 +31,7 @@ pub(in crate::run) struct LateRequests {
 
 /// How long a request can take effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::run) struct Wait {
+pub(super) struct Wait {
     /// The proxy that got it, until this proxy answers again.
     proxy: Option<usize>,
     since: Duration,
@@ -39,13 +40,8 @@ pub(in crate::run) struct Wait {
 
 impl Wait {
     /// For a request that has failed at this time. `proxy` is its proxy, if that has not answered.
-    pub(in crate::run) const fn after_failure(proxy: Option<usize>, since: Duration) -> Self {
+    pub(super) const fn after_failure(proxy: Option<usize>, since: Duration) -> Self {
         Self { proxy, since, lasts: LATE_TIME }
-    }
-
-    /// For the old row of a base, which a late link may have read before this time.
-    pub(in crate::run) const fn after_overlap(since: Duration) -> Self {
-        Self { proxy: None, since, lasts: RESEND_TIME }
     }
 
     fn end(self) -> Option<Duration> {
@@ -54,7 +50,7 @@ impl Wait {
 }
 
 impl LateRequests {
-    pub(in crate::run) fn add(&mut self, id: DatabaseId, late: Late, wait: Wait) {
+    pub(super) fn add(&mut self, id: DatabaseId, late: Late, wait: Wait) {
         let entry = (late, wait);
         let read = self.read.get(&id).copied().unwrap_or(self.listed);
         if self.is_open(&entry, read) && !self.entries(id).any(|other| *other == entry) {
@@ -76,11 +72,17 @@ impl LateRequests {
         self.add(id, late, Wait::after_failure(None, until));
     }
 
+    /// Records that a late link may have read the old row of a base by now, and will write it back.
+    pub(in crate::run) fn add_overlap(&mut self, id: DatabaseId, row: Peers, now: Duration) {
+        let late = Late { request: "admin/meta0_force", effect: Effect::Peers(row) };
+        self.add(id, late, Wait { proxy: None, since: now, lasts: RESEND_TIME });
+    }
+
     pub(in crate::run) fn add_earlier_link(&mut self) {
         self.add_link(Wait::after_failure(None, self.start));
     }
 
-    pub(in crate::run) fn add_link(&mut self, wait: Wait) {
+    pub(super) fn add_link(&mut self, wait: Wait) {
         if !self.links.contains(&wait) {
             self.silent_proxies.extend(wait.proxy);
             self.links.push(wait);
@@ -123,7 +125,7 @@ impl LateRequests {
     fn end(&self, (late, wait): &(Late, Wait)) -> Option<Duration> {
         let returned = match &late.effect {
             Effect::File(service) => self.returns.get(service).copied(),
-            Effect::Peers(_) | Effect::Unknown => None,
+            Effect::Peers(_) | Effect::Property | Effect::Unknown => None,
         };
         Wait { since: wait.since.max(returned.unwrap_or(Some(Duration::ZERO))?), ..*wait }.end()
     }

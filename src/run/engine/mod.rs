@@ -1,6 +1,7 @@
 //! What every run needs, on bases as on containers: tasks that send requests and wait, the services
 //! that don't answer, and the requests that may still take effect.
 
+mod change;
 pub(super) mod checks;
 mod deadline;
 mod diagnosis;
@@ -14,7 +15,6 @@ mod state;
 pub(super) use deadline::{POLL, Retry, persist};
 pub(super) use diagnosis::diagnose;
 pub use exchange::Call;
-pub(super) use exchange::{MAIN, Sent, Task};
-pub(super) use late::Wait;
+pub(super) use exchange::{MAIN, Task};
 pub(super) use machine::{Ending, Machine};
 pub(super) use state::{GRACE, Handle, State, WaitFor};

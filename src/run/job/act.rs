@@ -6,8 +6,7 @@ use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Cause, PeerAnswer, Request};
 use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers};
-use crate::run::database::{Action, Copied, Effect, Fact, Late, Memory, only};
-use crate::run::engine::Sent;
+use crate::run::database::{Action, Copied, Fact, Memory, only};
 use crate::run::report::{Damage, Hindrance};
 
 /// `up` are the services that answered in the look behind the action.
@@ -17,7 +16,7 @@ pub(super) async fn act(
     action: Action,
     up: &Peers,
 ) -> Result<(), Hindrance> {
-    let replicas @ Replicas { handle, .. } = directory.replicas();
+    let replicas @ Replicas { handle, id } = directory.replicas();
     match action {
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
         Action::Link(permit) => link(directory, memory, permit).await?,
@@ -35,7 +34,8 @@ pub(super) async fn act(
             let is_named = !receiver.is_empty();
             memory.has_announced &= is_named;
             let request = replicas.request(|base| Request::Announce { base, receiver });
-            expect_done(&request, handle.send(request.clone()).await)?;
+            let (request, answer) = handle.change(Permitted::property(*id, request)).await;
+            expect_done(&request, answer)?;
             memory.has_announced = is_named;
         }
         Action::Raise(master) => {
@@ -74,22 +74,6 @@ fn expect_done(request: &Request, answer: Answer) -> Result<(), Hindrance> {
     if answer == Answer::Done { Ok(()) } else { Err(Hindrance::failed(request, answer)) }
 }
 
-/// Sends a request that has a permit. Without a clear answer, its effect may still come. `has_ended`
-/// knows the errors that end this kind of request.
-async fn send(
-    replicas: &Replicas<impl Send + 'static>,
-    request: Permitted,
-    effect: Effect,
-    has_ended: fn(&Answer) -> bool,
-) -> (Request, Answer) {
-    let Sent { request, answer, wait } = replicas.handle.send_permitted(request).await;
-    if let Some(wait) = wait.filter(|_| !has_ended(&answer)) {
-        let late = Late { request: request.action(), effect };
-        replicas.handle.with(|state| state.late.add(replicas.id, late, wait));
-    }
-    (request, answer)
-}
-
 async fn store_peers(
     replicas: &Replicas<impl Send + 'static>,
     memory: &mut Memory,
@@ -99,9 +83,7 @@ async fn store_peers(
     if permit.changes_peers() {
         memory.lists.values_mut().for_each(|lists| _ = lists.insert(permit.peers()));
     }
-    // Even the present peers would undo a later change, if they arrived late.
-    let effect = Effect::Peers(permit.peers());
-    let (request, answer) = send(replicas, permit.request(replicas.id), effect, |_| false).await;
+    let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
     expect_done(&request, answer).inspect(|()| memory.kept.clear())
 }
 
@@ -134,9 +116,7 @@ async fn copy(
     let (sender, receiver) = (permit.sender().clone(), permit.receiver().clone());
     let (overwrites, is_only_file) = (permit.overwrites(), permit.is_only_file());
     forget_raise(memory);
-    let effect = Effect::File(receiver.clone());
-    let is_refusal = |answer: &Answer| answer.cause().is_some_and(Cause::is_refusal);
-    let (request, answer) = send(replicas, permit.request(replicas.id), effect, is_refusal).await;
+    let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
     let failed = Hindrance::Failed {
         message: format!("admin/copy from {sender} to {receiver} failed: {answer}"),
     };
@@ -177,12 +157,9 @@ async fn fetch(
     memory: &mut Memory,
     permit: FetchFile,
 ) -> Result<(), Hindrance> {
-    let (source, heir, peers) =
-        (permit.source().clone(), permit.heir().clone(), permit.peers().clone());
+    let (source, heir) = (permit.source().clone(), permit.heir().clone());
     (memory.fetching, memory.checked) = (Some((source.clone(), heir)), None);
-    // A late fetch is harmless only while the heir and its master are peers.
-    let (request, answer) =
-        send(replicas, permit.request(replicas.id), Effect::Peers(peers), |_| false).await;
+    let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
     expect_status(&request, &answer, &[status::OK]).map(|()| memory.checked = Some(source))
 }
 
@@ -208,12 +185,8 @@ async fn remove(
     permit: RemoveFile,
 ) -> Result<(), Hindrance> {
     let service = permit.service().clone();
-    let effect = Effect::File(service.clone());
-    let is_refusal = |answer: &Answer| {
-        only_peer(answer).is_some_and(|(_, it)| Cause::of(it.status, &it.message).is_refusal())
-    };
-    let (request, answer) = send(replicas, permit.request(replicas.id), effect, is_refusal).await;
-    if let Some((_, peer)) = only_peer(&answer).filter(|_| is_refusal(&answer)) {
+    let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
+    if let Some((_, peer)) = only_peer(&answer).filter(|_| answer.is_refusal()) {
         let message = format!("admin/remove: status {}, {}", peer.status, peer.message);
         return Err(Hindrance::Refused { service, message });
     }

@@ -188,3 +188,15 @@ fn known_gap_a_run_that_is_killed_right_after_its_removal_leaves_the_claim() {
     outcomes(&mut player, moving("a:1", None));
     assert!(player.stage.namespace.reference(base(0)).properties.is_empty());
 }
+
+#[test]
+fn a_property_without_a_clear_answer_is_awaited_before_it_is_deleted() {
+    for route in ["reference/set_properties", "admin/set_properties"] {
+        let (mut player, lost) = (player(1), [(requests_before(route), Incident::RequestLost)]);
+        let (mut runs, start) =
+            (Runs::of([moving("a:1", Some("d:1"))]), player.stage.namespace.now());
+        player.drive(&mut runs, &lost).unwrap();
+        assert_eq!(runs.handled[0].outcome, moved("d:1"));
+        assert!(player.stage.namespace.now() >= start + Duration::from_secs(65), "{route}");
+    }
+}

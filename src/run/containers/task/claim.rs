@@ -5,7 +5,6 @@
 //! each run stores its own claim, and then reads all claims.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -20,10 +19,6 @@ use crate::run::report::Hindrance;
 
 /// The prefix of the key of a claim. The rest of the key is the source service.
 const MOVE: &str = "move.";
-
-/// If storing a claim takes this long, a proxy that hangs may still hold a request. The deletion
-/// of the claim then waits as long again.
-const HANG: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Claim {
@@ -59,8 +54,6 @@ pub(super) struct Claims<'a> {
     others: BTreeMap<String, Claim>,
     /// The keys of all marks that were read.
     keys: Vec<String>,
-    /// The time until which a late request may store the claim again.
-    late_until: Duration,
 }
 
 impl<'a> Claims<'a> {
@@ -94,13 +87,7 @@ impl<'a> Claims<'a> {
                     .with(|state| state.own.reference(subject.id).kept.extend(names_in(text)));
             }
         }
-        Ok(Self {
-            from,
-            own: others.remove(from),
-            others,
-            keys: marks.into_keys().collect(),
-            late_until: Duration::ZERO,
-        })
+        Ok(Self { from, own: others.remove(from), others, keys: marks.into_keys().collect() })
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -201,8 +188,6 @@ impl<'a> Claims<'a> {
             return Ok(());
         };
         handle.wait(WaitFor::LateRequest, |state, now| state.late.last_end(id, now)).await;
-        let until = self.late_until;
-        handle.wait(WaitFor::LateRequest, |_, now| (now < until).then_some(until)).await;
         // The container itself names an earlier receiver that hangs.
         let counts = |effect: &Effect| !matches!(effect, Effect::File(it) if it != self.from && Some(it) != to.as_ref());
         let has_late =
@@ -216,11 +201,8 @@ impl<'a> Claims<'a> {
     async fn store(&mut self, subject: &Subject<'_>, claim: Claim) -> Attempt<()> {
         let (key, text) = (key(self.from), serde_json::to_string(&claim).unwrap_or_default());
         if !subject.is_dry() {
-            let (handle, start) = (subject.handle, subject.handle.own_time());
-            persist(handle, || reference::store(handle, subject.id, &key, &text)).await?;
-            if handle.own_time() >= start.saturating_add(HANG) {
-                self.late_until = handle.now().saturating_add(HANG);
-            }
+            persist(subject.handle, || reference::store(subject.handle, subject.id, &key, &text))
+                .await?;
         }
         subject.handle.with(|state| state.own.reference(subject.id).claim = Some((key, text)));
         self.own = Some(claim);

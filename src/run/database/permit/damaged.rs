@@ -152,6 +152,7 @@ fn check_leap(facts: &Facts, next: &Peers) -> Check<()> {
     refuse_late(facts, |effect| match effect {
         Effect::Peers(peers) => peers != next,
         Effect::File(service) => next.contains(service),
+        Effect::Property => false,
         Effect::Unknown => true,
     })
 }

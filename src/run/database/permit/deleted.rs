@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use super::request::{Link, Permitted};
 use crate::plan::{Peers, has_quorum};
-use crate::proxy::{ContainerId, DirectoryRequest};
+use crate::proxy::{ContainerId, DatabaseId, DirectoryRequest};
+use crate::run::database::facts::Effect;
 
 /// What was seen after a client had unlinked a container.
 #[derive(Debug, Default)]
@@ -33,7 +34,8 @@ impl Unlink {
     #[expect(clippy::unused_self, reason = "the request needs the permit")]
     pub(in crate::run) fn request(self, id: ContainerId) -> Permitted {
         let (reference, service_type) = (id.reference(), "meta2".to_owned());
-        Permitted(DirectoryRequest::Unlink { reference, service_type }.into())
+        let request = DirectoryRequest::Unlink { reference, service_type };
+        Permitted::new(DatabaseId::Container(id), Effect::Peers(Peers::new()), request)
     }
 }
 

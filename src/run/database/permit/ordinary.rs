@@ -169,6 +169,7 @@ pub(super) fn check_late(facts: &Facts, next: &Peers) -> Check<()> {
         Effect::Peers(peers) if peers.len() == 1 || next.len() == 1 => peers != next,
         Effect::Peers(peers) => !is_adjacent(peers, next),
         Effect::File(service) => next.contains(service),
+        Effect::Property => false,
         Effect::Unknown => true,
     })
 }
@@ -185,6 +186,7 @@ impl CopyFile {
         refuse_late(facts, |effect| match effect {
             Effect::Peers(peers) => peers.contains(receiver),
             Effect::File(service) => service == receiver,
+            Effect::Property => false,
             Effect::Unknown => true,
         })?;
         let is_named =

@@ -4,6 +4,7 @@ use crate::cluster::{Base, Digits};
 use crate::mapping::{AssignError, PrefixMapping};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, DirectoryRequest, LinkedService, Request};
+use crate::run::database::facts::Effect;
 
 /// Makes the master store its peers, and the services with kept copies.
 #[derive(Debug)]
@@ -54,13 +55,27 @@ pub(in crate::run) struct RemoveFile {
     pub(super) service: String,
 }
 
-/// One of the six guarded requests, made from its permit.
+/// A request that changes something. If it can destroy data, only its permit can make it.
 #[derive(Debug)]
-pub(in crate::run) struct Permitted(pub(super) Request);
+pub(in crate::run) struct Permitted {
+    request: Request,
+    /// What it does to each database, also if it arrives late.
+    effects: Vec<(DatabaseId, Effect)>,
+}
 
 impl Permitted {
-    pub(in crate::run) fn into_request(self) -> Request {
-        self.0
+    pub(super) fn new(id: DatabaseId, effect: Effect, request: impl Into<Request>) -> Self {
+        Self { request: request.into(), effects: vec![(id, effect)] }
+    }
+
+    /// A request that stores a property of the run itself. It needs no permit.
+    pub(in crate::run) fn property(id: DatabaseId, request: Request) -> Self {
+        assert!(!request.can_destroy(), "{} needs a permit", request.action());
+        Self::new(id, Effect::Property, request)
+    }
+
+    pub(in crate::run) fn into_parts(self) -> (Request, Vec<(DatabaseId, Effect)>) {
+        (self.request, self.effects)
     }
 }
 
@@ -74,8 +89,14 @@ impl StorePeers {
     }
 
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
+        // Even the present peers would undo a later change, if they arrived late.
+        let effect = Effect::Peers(self.peers());
         let kept = self.kept.map(Vec::from_iter);
-        Permitted(Request::about(id, |base| Request::SetPeers { base, peers: self.peers, kept }))
+        Permitted::new(
+            id,
+            effect,
+            Request::about(id, |base| Request::SetPeers { base, peers: self.peers, kept }),
+        )
     }
 }
 
@@ -103,7 +124,11 @@ impl Link {
     ) -> Result<Permitted, AssignError> {
         let rows =
             PrefixMapping::from_rows(digits, links.iter().map(|(base, it)| (*base, &it.new)));
-        Ok(Permitted(Request::Link { rows: rows? }))
+        // A missing base has only this one row.
+        let changed = links.iter().filter(|(_, it)| !it.old.is_empty());
+        let effects =
+            changed.map(|(base, it)| (DatabaseId::Base(*base), Effect::Peers(it.new.clone())));
+        Ok(Permitted { request: Request::Link { rows: rows? }, effects: effects.collect() })
     }
 
     /// The request for a container. `old` is one of its present links, whose other fields stay.
@@ -112,9 +137,10 @@ impl Link {
         id: ContainerId,
         old: LinkedService,
     ) -> Permitted {
-        let services = LinkedService { host: Vec::from_iter(self.new).join(","), ..old };
+        let services = LinkedService { host: Vec::from_iter(self.new.clone()).join(","), ..old };
         let (reference, replace, autocreate) = (id.reference(), true, false);
-        Permitted(DirectoryRequest::Force { reference, services, replace, autocreate }.into())
+        let request = DirectoryRequest::Force { reference, services, replace, autocreate };
+        Permitted::new(DatabaseId::Container(id), Effect::Peers(self.new), request)
     }
 }
 
@@ -141,7 +167,11 @@ impl CopyFile {
 
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
         let (from, to) = (self.sender, self.receiver);
-        Permitted(Request::about(id, |base| Request::Copy { base, from, to }))
+        Permitted::new(
+            id,
+            Effect::File(to.clone()),
+            Request::about(id, |base| Request::Copy { base, from, to }),
+        )
     }
 }
 
@@ -154,16 +184,11 @@ impl FetchFile {
         &self.heir
     }
 
-    pub(in crate::run) const fn peers(&self) -> &Peers {
-        &self.peers
-    }
-
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
-        Permitted(Request::about(id, |base| Request::Fetch {
-            base,
-            service: self.heir,
-            full_check: self.full_check,
-        }))
+        let Self { heir: service, peers, full_check, .. } = self;
+        let request = Request::about(id, |base| Request::Fetch { base, service, full_check });
+        // A late fetch is harmless only while the heir and its master are peers.
+        Permitted::new(id, Effect::Peers(peers), request)
     }
 }
 
@@ -173,6 +198,7 @@ impl RemoveFile {
     }
 
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
-        Permitted(Request::about(id, |base| Request::Remove { base, service: self.service }))
+        let (service, effect) = (self.service.clone(), Effect::File(self.service));
+        Permitted::new(id, effect, Request::about(id, |base| Request::Remove { base, service }))
     }
 }

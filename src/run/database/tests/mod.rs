@@ -38,7 +38,7 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
         }
         _ => return None,
     };
-    let request = request.into_request();
+    let request = request.into_parts().0;
     let holds = match &request {
         Request::SetPeers { peers, kept, .. } => {
             world.may_store(set(peers), kept.as_ref().map_or(world.also.kept[0], set))
