@@ -112,6 +112,15 @@ pub enum Request {
         /// The services whose old copies must be kept. `None` leaves this list as it is.
         kept: Option<Vec<String>>,
     },
+    /// [`SetPeers`](Self::SetPeers) at the end of a move. It also deletes the
+    /// [name of the receiver](Self::Announce).
+    #[non_exhaustive]
+    SetFinalPeers {
+        /// The base.
+        base: Base,
+        /// All its services.
+        peers: Vec<String>,
+    },
     /// Copy a base. This overwrites the file of the receiver.
     Copy {
         /// The base.
@@ -195,6 +204,9 @@ impl Request {
                 }
                 Some(json!({"system": system}).to_string())
             }
+            Self::SetFinalPeers { peers, .. } => {
+                Some(json!({"system": {RECEIVER_KEY: "", PEERS_KEY: peers.join(",")}}).to_string())
+            }
             Self::Announce { receiver, .. } => {
                 Some(json!({"system": {RECEIVER_KEY: receiver}}).to_string())
             }
@@ -256,6 +268,7 @@ impl Request {
             }
             Self::Meta2(request) => request.can_destroy,
             Self::SetPeers { .. }
+            | Self::SetFinalPeers { .. }
             | Self::Link { .. }
             | Self::Copy { .. }
             | Self::Fetch { .. }
@@ -304,7 +317,7 @@ impl Request {
             Self::Election { .. } => Route::post("admin/debug", Form::Elections),
             Self::Leave { .. } => Route::post("admin/leave", Form::Peers),
             Self::Properties { .. } => Route::post("admin/get_properties", Form::SystemProperties),
-            Self::SetPeers { .. } | Self::Announce { .. } => {
+            Self::SetPeers { .. } | Self::SetFinalPeers { .. } | Self::Announce { .. } => {
                 Route::post("admin/set_properties", Form::Done)
             }
             Self::Copy { .. } => Route::post("admin/copy", Form::Done),
@@ -368,6 +381,7 @@ impl Request {
             | Self::Leave { base, .. }
             | Self::Properties { base, .. }
             | Self::SetPeers { base, .. }
+            | Self::SetFinalPeers { base, .. }
             | Self::Announce { base, .. }
             | Self::Vacuum { base, .. }
             | Self::Copy { base, .. }

@@ -101,7 +101,7 @@ impl StepKind {
             Request::Election { .. } => Self::Election,
             Request::Leave { .. } => Self::Leave,
             Request::Properties { .. } => Self::GetProperties,
-            Request::SetPeers { .. } => Self::SetPeers,
+            Request::SetPeers { .. } | Request::SetFinalPeers { .. } => Self::SetPeers,
             Request::Copy { .. } => Self::Copy,
             Request::Fetch { .. } => Self::Fetch,
             Request::Remove { .. } => Self::Remove,

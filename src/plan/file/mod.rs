@@ -292,7 +292,7 @@ impl Plan {
 
 /// Whether an earlier release wrote these steps.
 fn is_outdated(steps: &[&RawValue]) -> bool {
-    use StepKind::{Announce, Fetch, HasBase, Link, ListMeta0, Remove, Status};
+    use StepKind::{Announce, Fetch, HasBase, Leave, Link, ListMeta0, Remove, Status};
     #[derive(Deserialize)]
     struct Head {
         base: Option<String>,
@@ -316,7 +316,7 @@ fn is_outdated(steps: &[&RawValue]) -> bool {
         .is_some_and(|(unnamed, _)| queries.any(|it| it == unnamed));
     let is_removal_unchecked = from(Remove).is_some_and(|kinds| kinds.get(1) != Some(&HasBase));
     let is_source_unelected = from(Announce).is_some_and(|kinds| {
-        !kinds.contains(&Fetch) && !kinds.windows(2).any(|it| it == [Status, HasBase])
+        !kinds.contains(&Fetch) && !kinds.windows(2).any(|it| it == [Leave, Status])
     });
     is_row_confirmed_late
         || is_removal_unchecked

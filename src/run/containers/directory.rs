@@ -1,6 +1,6 @@
 //! A container, as its job finds it in meta1.
 
-use super::deletion::Deletion;
+use super::deletion::{CLIENT_TIME, Deletion};
 use super::reference::{self, DAMAGE};
 use super::state::{Containers, Handle};
 use crate::plan::Peers;
@@ -8,7 +8,7 @@ use crate::proxy::{ContainerId, DatabaseId, MARK_PREFIX};
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};
 use crate::run::engine::{POLL, persist};
-use crate::run::job::{Directory, Entry, Replicas};
+use crate::run::job::{Directory, Entry, Files, Replicas};
 use crate::run::report::{Damage, Hindrance};
 
 pub(super) struct InMeta1 {
@@ -52,6 +52,19 @@ impl Directory for InMeta1 {
 
     fn row(&self) -> Peers {
         self.replicas.handle.with(|state| state.own.reference(self.id).row())
+    }
+
+    async fn first_files(&self, _: &mut Memory) -> Result<Files, Hindrance> {
+        let (handle, row) = (&self.replicas.handle, self.row());
+        match handle.with(|state| state.own.reference(self.id).files.take()) {
+            Some((files, time))
+                if files.held == files.up
+                    && handle.own_time() < time.saturating_add(CLIENT_TIME) =>
+            {
+                Ok(files)
+            }
+            _ => self.replicas.files(&row).await,
+        }
     }
 
     async fn look(&self, memory: &mut Memory) -> Result<Entry, Hindrance> {

@@ -11,6 +11,7 @@ use crate::cluster::{Base, Digits};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, Index, LinkedService};
 use crate::run::engine;
+use crate::run::job::Files;
 use crate::run::report::{Damage, Hindrance};
 
 pub(super) type State = engine::State<Containers>;
@@ -78,6 +79,8 @@ pub(super) struct Known {
     pub(super) silent_meta1: Option<String>,
     /// The time at which the links were read from a base that was up to date.
     pub(super) read: Option<Duration>,
+    /// The files of the row when the container was admitted, and that time.
+    pub(super) files: Option<(Files, Duration)>,
     pub(super) kept: Peers,
     pub(super) damage: Option<Damage>,
     /// The key and the value of the claim, while a move has stored one.

@@ -188,7 +188,8 @@ fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     actions.extend(view.elect(lead, next));
     // The old copy must never win an election, and the writes of a single replica raise no version.
     actions.extend(single.and_then(raise));
-    Ok(Step::of(actions))
+    let is_elected = matches!(actions.last(), Some(Action::Join(_)));
+    Ok(Step { actions, then: if is_elected { Then::Elected } else { Then::LookAgain } })
 }
 
 /// The step that has to come before the peers change to `next`, if there is one.

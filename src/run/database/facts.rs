@@ -245,7 +245,7 @@ impl Facts {
     }
 
     /// The services that were seen with a file.
-    pub(super) fn holders(&self) -> Peers {
+    pub(in crate::run) fn holders(&self) -> Peers {
         self.services(|replica| replica.presence == Presence::WithFile)
     }
 

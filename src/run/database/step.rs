@@ -39,6 +39,9 @@ pub(in crate::run) enum Action {
 #[derive(Debug)]
 pub(in crate::run) enum Then {
     LookAgain,
+    /// Looks again, but not for the files that this look has seen: an election has just created any
+    /// that were missing.
+    Elected,
     /// Adds more facts to the same look.
     Inspect(Inspection),
     /// Adds to the same look that the copy to this receiver has ended.

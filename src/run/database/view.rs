@@ -71,6 +71,7 @@ impl View<'_> {
         // If the master leaves last, the next master already has the new peers. But a single
         // replica takes writes as soon as it has left, so no other may be master then.
         let last = stale.take(next.first().filter(|_| next.len() == 1).unwrap_or(lead.master));
+        // One request would not do: a proxy shuffles the services that it names.
         let leaves = [stale, last.into_iter().collect()].map(Action::Leave);
         leaves.into_iter().chain(source.map(Action::Join)).collect()
     }

@@ -80,6 +80,7 @@ async fn store_peers(
     permit: StorePeers,
 ) -> Result<(), Hindrance> {
     forget_raise(memory);
+    memory.has_announced &= !permit.is_final();
     if permit.changes_peers() {
         memory.lists.values_mut().for_each(|lists| _ = lists.insert(permit.peers()));
     }

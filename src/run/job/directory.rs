@@ -28,9 +28,10 @@ pub(in crate::run) trait Directory: Send + Sync {
 
     /// The files of the row, at the first look. A proxy repeats its request to all named services
     /// if one lacks the file, so the receiver is asked separately.
-    fn first_files(&self, _: &mut Memory) -> impl Future<Output = Result<Files, Hindrance>> + Send {
-        async { self.replicas().files(&self.row()).await }
-    }
+    fn first_files(
+        &self,
+        memory: &mut Memory,
+    ) -> impl Future<Output = Result<Files, Hindrance>> + Send;
 
     /// The row, if the directory is up to date.
     fn look(&self, memory: &mut Memory) -> impl Future<Output = Result<Entry, Hindrance>> + Send;

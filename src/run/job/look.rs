@@ -10,15 +10,19 @@ use crate::run::database::{
 };
 use crate::run::report::Hindrance;
 
-/// Asks services for their files. This changes nothing.
+/// Asks services for their files. This changes nothing. `seen` are the files that need no question.
+/// It is `None` at the first look, where the directory shows some.
 pub(super) async fn look(
     directory: &impl Directory,
     services: &Peers,
     memory: &mut Memory,
-    is_first: bool,
+    seen: Option<Files>,
 ) -> Result<Facts, Hindrance> {
     let replicas @ Replicas { handle, id } = directory.replicas();
-    let seen = if is_first { directory.first_files(memory).await? } else { Files::default() };
+    let seen = match seen {
+        Some(seen) => seen,
+        None => directory.first_files(memory).await?,
+    };
     let present = presences(replicas, services, seen).await?;
     let Entry { row, silent } = directory.look(memory).await?;
     Ok(handle.with(|state| Facts {

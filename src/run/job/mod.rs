@@ -54,8 +54,8 @@ pub(super) struct Job<D> {
     memory: Memory,
     /// Whether the job has changed the database, so that the signs of a change may be its own.
     has_acted: bool,
-    /// Whether it has looked at the database.
-    has_looked: bool,
+    /// The files that still count for the next look. `None` before the first look.
+    seen: Option<Files>,
     /// The silent services for which the job may wait, by its latest look.
     awaited: Peers,
     /// The service that was behind the master at the latest look.
@@ -126,7 +126,7 @@ impl<D: Directory> Job<D> {
             parts,
             memory: Memory { holders, damage, kept, is_raised, ..Memory::default() },
             has_acted: false,
-            has_looked: false,
+            seen: None,
             awaited: Peers::new(),
             lagging: None,
             outcome: Outcome::default(),
@@ -252,7 +252,7 @@ impl<D: Directory> Job<D> {
     /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.
     async fn pursue(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
         let (mut retry, mut is_idling, mut cause) = (Retry::lasting(patience), false, None);
-        if self.has_looked {
+        if self.seen.is_some() {
             retry = retry.after_failure(self.handle());
         }
         self.milestones = BTreeSet::from([self.milestone()]);
@@ -314,9 +314,10 @@ impl<D: Directory> Job<D> {
     async fn step(&mut self) -> Result<AfterStep, Hindrance> {
         // A job waits for its turn in its first request.
         let services = &self.course.services() | &self.strays;
-        let facts = look(&self.directory, &services, &mut self.memory, !self.has_looked).await;
+        let seen = self.seen.replace(Files::default());
+        let is_first = seen.is_none();
+        let facts = look(&self.directory, &services, &mut self.memory, seen).await;
         let is_joined = self.course.point(&self.row()).is_some_and(|point| point.is_joined);
-        let is_first = !std::mem::replace(&mut self.has_looked, true);
         if is_first && !is_joined && self.handle().with(|state| state.stop.is_some()) {
             return Ok(AfterStep::Skipped);
         }
@@ -358,6 +359,10 @@ impl<D: Directory> Job<D> {
                         .replicas
                         .entry(receiver)
                         .and_modify(|it| it.presence = Presence::WithFile);
+                }
+                Then::Elected => {
+                    self.seen = Some(Files { up: facts.holders(), held: facts.holders() });
+                    return Ok(AfterStep::Again);
                 }
                 Then::LookAgain => return Ok(AfterStep::Again),
                 Then::Hindered(hindrance) => return Err(hindrance),

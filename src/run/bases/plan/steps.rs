@@ -54,9 +54,8 @@ impl Plan {
     ///     r#"{"from":"a","to":"d"}"#,
     ///     r#"{"system":{"sys.peers":"a,b,c,d"}}"#,
     ///     r#"{"00AF":["a","b","c","d"]}"#,
-    ///     r#"{"system":{"sys.peers":"b,c,d"}}"#,
+    ///     r#"{"system":{"sys.meta0.copy":"","sys.peers":"b,c,d"}}"#,
     ///     r#"{"00AF":["b","c","d"]}"#,
-    ///     r#"{"system":{"sys.meta0.copy":""}}"#,
     /// ]));
     /// let copy = steps.iter().find(|step| step.kind() == StepKind::Copy).ok_or("no copy")?;
     /// assert_eq!(copy.route(), "/v3.0/NS/admin/copy");
@@ -289,7 +288,10 @@ impl Rehearsal {
             return Answer::Peers(row.iter().map(peer).collect());
         }
         let answer = database.answer(request, &row, is_up);
-        if matches!(request, Request::Announce { .. })
+        if matches!(request, Request::Announce { .. } | Request::Has { .. })
+            && row == database.last
+            && database.stored == row
+            && database.cached.is_some()
             && database.receiver.is_empty()
             && database.files == row
             && database.kept.is_empty()
@@ -318,6 +320,9 @@ impl Database {
             Request::SetPeers { peers, kept, .. } => {
                 self.stored = peers.iter().cloned().collect();
                 self.kept = kept.as_ref().map_or(std::mem::take(&mut self.kept), |it| it.join(","));
+            }
+            Request::SetFinalPeers { peers, .. } => {
+                (self.stored, self.receiver) = (peers.iter().cloned().collect(), String::new());
             }
             Request::Announce { receiver, .. } => self.receiver.clone_from(receiver),
             Request::Vacuum { .. } => self.version += 1,

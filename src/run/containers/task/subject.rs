@@ -107,6 +107,8 @@ impl Subject<'_> {
         if let Some(hindrance) = damage.filter(|_| !self.handle.with(|it| it.options.repaired)) {
             return Err(hindrance.into());
         }
+        let seen = Some((files.clone(), self.handle.own_time()));
+        self.handle.with(|state| state.own.reference(self.id).files = seen);
         let holders = row & &files.held;
         // Up to OpenIO 7, reading a copy starts the election, which creates the missing files.
         if self.is_dry() && !holders.is_empty() && holders != row & &files.up {

@@ -28,7 +28,13 @@ impl StorePeers {
         {
             kept.extend(&lead.stored - next);
         }
-        Ok(Self::new(&lead, next, kept))
+        // The receiver has inherited, and the file of the dropped service shows a later run the change.
+        // After a rename, only the name tells the database from a new one.
+        let is_final = !lead.stored.is_subset(next)
+            && lead.content.receiver.as_ref().is_some_and(|it| next.contains(it))
+            && kept == lead.content.kept
+            && facts.memory.renamed.is_empty();
+        Ok(Self { is_final, ..Self::new(&lead, next, kept) })
     }
 
     /// Stores the peers that the master has stored already. Storing them in another order is still
@@ -47,6 +53,7 @@ impl StorePeers {
             peers: peers.iter().cloned().collect(),
             kept: Some(kept).filter(|kept| *kept != lead.content.kept),
             changes_peers: *peers != lead.stored,
+            is_final: false,
         }
     }
 }

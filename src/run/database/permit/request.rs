@@ -13,6 +13,8 @@ pub(in crate::run) struct StorePeers {
     /// `None` if they stay as they are.
     pub(super) kept: Option<Peers>,
     pub(super) changes_peers: bool,
+    /// Whether it also deletes the name of the receiver.
+    pub(super) is_final: bool,
 }
 
 /// Replaces a row.
@@ -84,6 +86,10 @@ impl StorePeers {
         self.peers.iter().cloned().collect()
     }
 
+    pub(in crate::run) const fn is_final(&self) -> bool {
+        self.is_final
+    }
+
     pub(in crate::run) const fn changes_peers(&self) -> bool {
         self.changes_peers
     }
@@ -91,12 +97,15 @@ impl StorePeers {
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
         // Even the present peers would undo a later change, if they arrived late.
         let effect = Effect::Peers(self.peers());
-        let kept = self.kept.map(Vec::from_iter);
-        Permitted::new(
-            id,
-            effect,
-            Request::about(id, |base| Request::SetPeers { base, peers: self.peers, kept }),
-        )
+        let (peers, kept) = (self.peers, self.kept.map(Vec::from_iter));
+        let request = Request::about(id, |base| {
+            if self.is_final {
+                Request::SetFinalPeers { base, peers }
+            } else {
+                Request::SetPeers { base, peers, kept }
+            }
+        });
+        Permitted::new(id, effect, request)
     }
 }
 

@@ -43,6 +43,7 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
         Request::SetPeers { peers, kept, .. } => {
             world.may_store(set(peers), kept.as_ref().map_or(world.also.kept[0], set))
         }
+        Request::SetFinalPeers { peers, .. } => world.may_store(set(peers), world.also.kept[0]),
         Request::Copy { from, to, .. } => world.may_copy(set([from]), set([to])),
         Request::Fetch { service, .. } => world.may_fetch(set([service])),
         Request::Remove { service, .. } => world.may_remove(set([service])),
