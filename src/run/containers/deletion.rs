@@ -39,6 +39,9 @@ impl Deletion<'_> {
     pub(super) async fn detect(&self) -> Result<Option<Hindrance>, Hindrance> {
         let Self { handle, id } = *self;
         let Some((key, claim)) = self.known(|it| it.claim.clone()) else { return Ok(None) };
+        if self.known(|it| it.is_released) {
+            return self.claim_again(&key, &claim).await;
+        }
         let mut marks = reference::marks(handle, id).await?;
         if !marks.contains_key(&key) {
             // The answer may have come from a replica of the base that is behind.
@@ -62,6 +65,17 @@ impl Deletion<'_> {
         reference::keep(handle, id, &Peers::new()).await?;
         reference::store(handle, id, &key, &claim).await?;
         Ok(Some(Hindrance::Undeleted))
+    }
+
+    /// Stores the claim of a move whose last request has failed. Another run may have begun meanwhile.
+    async fn claim_again(&self, key: &str, claim: &str) -> Result<Option<Hindrance>, Hindrance> {
+        let Self { handle, id } = *self;
+        reference::store(handle, id, key, claim).await?;
+        reference::read_again(handle, id).await?;
+        let marks = reference::marks(handle, id).await?;
+        self.known(|it| it.is_released = false);
+        let is_foreign = |other: &String| ![Some(KEPT), mark_in(key)].contains(&mark_in(other));
+        Ok(marks.keys().any(is_foreign).then_some(Hindrance::Foreign))
     }
 
     /// If the row comes from a link that may have followed the deletion: the row before that link.

@@ -1,12 +1,14 @@
 //! A container, as its job finds it in meta1.
 
+use std::time::Duration;
+
 use super::deletion::{CLIENT_TIME, Deletion};
 use super::reference::{self, DAMAGE};
 use super::state::{Containers, Handle};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, MARK_PREFIX};
 use crate::run::database::permit::Link;
-use crate::run::database::{Fact, Memory};
+use crate::run::database::{Effect, Fact, Memory};
 use crate::run::engine::{POLL, persist};
 use crate::run::job::{Directory, Entry, Files, Replicas};
 use crate::run::report::{Damage, Hindrance};
@@ -14,11 +16,14 @@ use crate::run::report::{Damage, Hindrance};
 pub(super) struct InMeta1 {
     replicas: Replicas<Containers>,
     id: ContainerId,
+    /// The start of the job, which follows its claim.
+    start: Duration,
 }
 
 impl InMeta1 {
     pub(super) fn new(handle: &Handle, id: ContainerId) -> Self {
-        Self { replicas: Replicas { handle: handle.copy(), id: DatabaseId::Container(id) }, id }
+        let replicas = Replicas { handle: handle.copy(), id: DatabaseId::Container(id) };
+        Self { replicas, id, start: handle.now() }
     }
 
     /// Waits for a flush of the proxies if the row is new and has one service. Returns whether it did.
@@ -96,6 +101,28 @@ impl Directory for InMeta1 {
 
     async fn refuse_deleted(&self) -> Result<(), Hindrance> {
         Deletion { handle: &self.replicas.handle, id: self.id }.detect().await?.map_or(Ok(()), Err)
+    }
+
+    /// OpenIO deletes the index entry with the file. After that, no later run would find the claim.
+    async fn release(&self) -> Result<(), Hindrance> {
+        let (handle, id) = (&self.replicas.handle, self.id);
+        let key = handle.with(|state| {
+            let has_late = !state.late.of(self.replicas.id).is_empty();
+            let known = state.own.reference(id);
+            let key = known.claim.clone().filter(|_| !has_late).map(|(key, _)| key);
+            known.is_released = key.is_some();
+            key
+        });
+        persist(handle, || reference::delete(handle, id, Vec::from_iter(key.clone()))).await
+    }
+
+    /// A move from such a service may have released its claim, and be about to remove the file.
+    fn see_strays(&self, receivers: &Peers) {
+        for effect in receivers.iter().cloned().map(Effect::File) {
+            self.replicas
+                .handle
+                .with(|it| it.late.add_foreign(self.replicas.id, effect, self.start));
+        }
     }
 
     fn damage(&self) -> Option<Damage> {

@@ -85,6 +85,8 @@ pub(super) struct Known {
     pub(super) damage: Option<Damage>,
     /// The key and the value of the claim, while a move has stored one.
     pub(super) claim: Option<(String, String)>,
+    /// Whether the move has deleted that claim before its last request.
+    pub(super) is_released: bool,
     /// The rows that links may have stored since the claim was last seen, each with the row before.
     pub(super) unchecked_links: BTreeMap<Peers, Peers>,
     /// The row after which the proxies were last flushed for this container.

@@ -44,6 +44,11 @@ pub(in crate::run) trait Directory: Send + Sync {
         async { Ok(()) }
     }
 
+    /// Called before a removal that is the last request of the job.
+    fn release(&self) -> impl Future<Output = Result<(), Hindrance>> + Send {
+        async { Ok(()) }
+    }
+
     /// The services whose copies the directory names as kept.
     fn kept(&self) -> Peers;
 
@@ -57,6 +62,9 @@ pub(in crate::run) trait Directory: Send + Sync {
     fn announced(&self) -> Peers {
         Peers::new()
     }
+
+    /// Called with the receivers that have a file before their copy.
+    fn see_strays(&self, _: &Peers) {}
 
     /// What the directory records of damaged files.
     fn damage(&self) -> Option<Damage>;

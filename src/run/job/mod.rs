@@ -338,6 +338,11 @@ impl<D: Directory> Job<D> {
                 self.memory.watch_files(&facts)?;
             }
             let Step { actions, then } = self.decide(&mut facts, is_joined);
+            if let ([Action::Remove(_)], Then::End(_), Aim::Forward(_)) =
+                (&*actions, &then, self.aim)
+            {
+                self.directory.release().await?;
+            }
             let up = facts.services(Replica::is_up);
             for action in actions {
                 let is_link = matches!(action, Action::Link(_));
@@ -396,6 +401,7 @@ impl<D: Directory> Job<D> {
         facts.memory.clone_from(&self.memory);
         if !self.has_acted {
             let announced = self.directory.announced();
+            self.directory.see_strays(&(&(&goal.target & &facts.holders()) - &self.row()));
             facts.late = handle.with(|state| {
                 for effect in earlier_effects(facts, &goal, &announced) {
                     state.late.add_earlier(*id, effect);

@@ -178,8 +178,7 @@ fn known_gap_a_run_that_is_killed_right_after_its_link_leaves_the_row() {
 }
 
 #[test]
-#[ignore = "the entry in the index goes with the file, so only a list or a rebuild finds the claim"]
-fn known_gap_a_run_that_is_killed_right_after_its_removal_leaves_the_claim() {
+fn a_run_that_is_killed_right_after_its_removal_leaves_no_claim() {
     let (mut player, kill) = (player(1), [(requests_before("admin/remove") + 1, Incident::Kill)]);
     player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &kill).unwrap();
     for rdir in &mut player.stage.namespace.rdirs {

@@ -49,7 +49,7 @@ impl Claim {
 /// The claims of a container, as a move from one service sees them.
 pub(super) struct Claims<'a> {
     from: &'a str,
-    pub(super) own: Option<Claim>,
+    own: Option<Claim>,
     /// By the service that the container leaves.
     others: BTreeMap<String, Claim>,
     /// The keys of all marks that were read.
@@ -118,9 +118,7 @@ impl<'a> Claims<'a> {
     /// Fails if a move from another service may be under way.
     pub(super) async fn refuse_others(&self, subject: &Subject<'_>) -> Attempt<()> {
         for from in self.others.iter().filter(|(_, it)| !it.has_ended).map(|(from, _)| from) {
-            // A move whose old file is gone has ended. If its run was killed at that point, the
-            // claim stays: OpenIO deletes the index entry with the file, so a later run doesn't
-            // find the container.
+            // A move whose old file is gone has ended, even if a kill has left its claim.
             let files = subject.files(&only(from)).await?;
             if subject.known().row().contains(from) || files.up.is_empty() || !files.held.is_empty()
             {
@@ -198,13 +196,25 @@ impl<'a> Claims<'a> {
         if has_late() { self.end(subject).await } else { self.delete(subject).await }
     }
 
+    /// Like [`Self::release`], after a complete move. Its job has usually deleted the claim.
+    pub(super) async fn finish(&mut self, subject: &Subject<'_>) -> Attempt<()> {
+        if subject.known().is_released && self.keys.is_empty() {
+            return Ok(());
+        }
+        self.release(subject).await?;
+        if self.own.is_some() { subject.refuse_late() } else { Ok(()) }
+    }
+
     async fn store(&mut self, subject: &Subject<'_>, claim: Claim) -> Attempt<()> {
         let (key, text) = (key(self.from), serde_json::to_string(&claim).unwrap_or_default());
         if !subject.is_dry() {
             persist(subject.handle, || reference::store(subject.handle, subject.id, &key, &text))
                 .await?;
         }
-        subject.handle.with(|state| state.own.reference(subject.id).claim = Some((key, text)));
+        subject.handle.with(|state| {
+            let known = state.own.reference(subject.id);
+            (known.claim, known.is_released) = (Some((key, text)), false);
+        });
         self.own = Some(claim);
         Ok(())
     }

@@ -162,20 +162,16 @@ impl Move<'_, '_> {
         }
         let is_moved = result.is_settled && row == *course.last();
         let half_changed = !result.is_settled && (is_begun || result.is_half_changed);
-        if is_moved {
-            // Until the entries are added, the claim tells the next move that an index lacks the container.
-            self.enter_indexes(&if self.is_new { &row - &claim.peers } else { row.clone() }).await;
-        }
         // Without a receiver, only the claim says that the row has a replica too many.
         // And after the last link, only the claim brings a later run back to clean up.
         let is_open = half_changed || claim.to.is_none() || row == *course.last();
-        if !is_moved && course.point(&row).is_some() && is_open {
+        if is_moved {
+            self.enter_indexes(&if self.is_new { &row - &claim.peers } else { row.clone() }).await;
+            self.claims.finish(self.subject).await?;
+        } else if course.point(&row).is_some() && is_open {
             self.claims.end(self.subject).await?;
         } else {
             self.claims.release(self.subject).await?;
-            if is_moved && self.claims.own.is_some() {
-                self.subject.refuse_late()?;
-            }
         }
         if is_moved && moved == Outcome::Cleared && self.subject.old_copies.contains_key(self.from)
         {
