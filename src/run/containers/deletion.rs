@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::reference::{self, KEPT};
 use super::state::{Containers, Handle, Known};
 use super::system::is_live;
-use crate::plan::Peers;
+use crate::plan::{Peers, has_quorum};
 use crate::proxy::{Answer, ContainerId, DatabaseId, mark_in};
 use crate::run::database::only;
 use crate::run::database::permit::{Link, Remains, Unlink};
@@ -58,6 +58,7 @@ impl Deletion<'_> {
             // Another run has claimed the container.
             return Ok(Some(Hindrance::Foreign));
         }
+        self.known(|it| it.was_deleted = true);
         self.take_link_back().await?;
         if self.known(|it| it.links.is_empty()) {
             return Ok(Some(Hindrance::Foreign));
@@ -128,7 +129,7 @@ impl Deletion<'_> {
         Ok(remains)
     }
 
-    async fn unlink(&self, permit: Unlink) -> Result<(), Hindrance> {
+    pub(super) async fn unlink(&self, permit: Unlink) -> Result<(), Hindrance> {
         let (request, answer) = self.handle.change(permit.request(self.id)).await;
         self.handle.with(|state| state.needs_flush = true);
         if answer != Answer::Done {
@@ -149,6 +150,13 @@ impl Deletion<'_> {
         // A late link can still arrive, and a deletion that fails restores the row.
         let mut retry = Retry::new(handle);
         while self.known(|it| it.links.is_empty()) {
+            // OpenIO restores the row only if it has removed no file.
+            let files = self.replicas().files(peers).await.unwrap_or_default();
+            if !self.may_return()
+                && has_quorum(peers, |it| files.up.contains(it) && !files.held.contains(it))
+            {
+                return persist(handle, look).await.inspect(|_| handle.end_wait());
+            }
             handle.sleep(CLIENT_TIME).await;
             let late = handle.lock(|exchange, state| {
                 state.late.last_end(DatabaseId::Container(id), exchange.now)

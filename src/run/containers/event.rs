@@ -186,7 +186,7 @@ pub enum ContainerOutcome {
     Unknown,
     /// The service has a file of it, but the directory doesn't name the service.
     Stray,
-    /// The service has a file of it, but the directory doesn't have it. No operation removes that file.
+    /// The service has a file of it, but the directory doesn't have it. No deletion is proven.
     Orphan,
     /// No service has a file of it.
     Lost,

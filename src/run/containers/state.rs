@@ -87,6 +87,8 @@ pub(super) struct Known {
     pub(super) claim: Option<(String, String)>,
     /// Whether the move has deleted that claim before its last request.
     pub(super) is_released: bool,
+    /// Whether a deletion has removed that claim.
+    pub(super) was_deleted: bool,
     /// The rows that links may have stored since the claim was last seen, each with the row before.
     pub(super) unchecked_links: BTreeMap<Peers, Peers>,
     /// The row after which the proxies were last flushed for this container.

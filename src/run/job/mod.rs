@@ -79,6 +79,9 @@ pub(super) struct Outcome {
     pub(super) old_copies: Vec<(String, Retention)>,
     /// The services that have renamed their files.
     pub(super) renamed: Peers,
+    /// The peers of the last master that matched the row, and the services that have got a copy.
+    pub(super) peers: Option<Peers>,
+    pub(super) copied: Peers,
     /// The services of the base that did not answer.
     pub(super) lacked: Peers,
     /// See [`StuckBase::restart`](super::StuckBase::restart).
@@ -200,6 +203,7 @@ impl<D: Directory> Job<D> {
         let done = self.course.point(&row).unwrap_or_default().done;
         self.diagnose(done, self.has_reached(aim)).await;
         self.outcome.done = done;
+        self.outcome.copied = self.memory.copies.keys().cloned().collect();
         self.outcome.lacked = self.handle().with(|state| {
             state.progress.begun += usize::from(self.parts == PARTS);
             state.progress.done += usize::from(is_change && is_done);
@@ -389,7 +393,10 @@ impl<D: Directory> Job<D> {
         if let Fact::Known(is_changing) = facts.is_changing() {
             self.outcome.is_half_changed = is_changing || is_joined;
             let elected = facts.row.known().cloned().zip(facts.master.known().cloned());
-            self.elected.extend(elected.filter(|_| !is_changing));
+            if let Some(elected) = elected.filter(|_| !is_changing) {
+                self.outcome.peers = Some(elected.0.clone());
+                self.elected.insert(elected);
+            }
         }
         self.lagging = facts.lagging().cloned();
         self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));

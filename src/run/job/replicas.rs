@@ -230,16 +230,25 @@ impl<O: Send + 'static> Replicas<O> {
         let Some((service, message)) = failing.find(|(it, _)| peers.contains(it)) else {
             return Ok(());
         };
-        // Later releases report the same version, but their proxies reject two names here.
-        let request = self
-            .request(|base| Request::Properties { base, service: format!("{service},{service}") });
-        match self.handle.send(request.clone()).await {
-            answer if answer.cause() == Some(Cause::DiskFails) => {
+        match self.read_twice(&service).await {
+            Err((_, answer)) if answer.cause() == Some(Cause::DiskFails) => {
                 Err(Hindrance::DiskFails { service, message })
             }
-            answer if answer.error() == Some(status::BAD_REQUEST) => Ok(()),
-            answer => Err(Hindrance::failed(&request, answer)),
+            result => result.map_err(|(request, answer)| Hindrance::failed(&request, answer)),
         }
+    }
+
+    /// Whether a copy can be read without an election, as after OpenIO 7. `service` is a peer.
+    pub(in crate::run) async fn has_local_reads(&self, service: &str) -> bool {
+        self.read_twice(service).await.is_ok()
+    }
+
+    /// Succeeds after OpenIO 7. Later releases report the same version, but reject two names here.
+    async fn read_twice(&self, service: &str) -> Result<(), (Request, Answer)> {
+        let service = format!("{service},{service}");
+        let request = self.request(|base| Request::Properties { base, service });
+        let answer = self.handle.send(request.clone()).await;
+        if answer.error() == Some(status::BAD_REQUEST) { Ok(()) } else { Err((request, answer)) }
     }
 
     /// The system properties of one copy. There are none if its service can't open it.

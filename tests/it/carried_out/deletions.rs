@@ -44,12 +44,11 @@ fn assert_stays_deleted((mut player, handled): (Player, Handled)) {
     let story = format!("{}{handled:?}", namespace.trace.take().unwrap());
     assert_eq!(namespace.row(base(0)), Set::EMPTY, "{story}");
     assert!(namespace.reference(base(0)).properties.is_empty() && !handled.is_problem(), "{story}");
-    let named = namespace.set(handled.old_copies.keys().map(String::as_str));
-    assert_eq!(named, namespace.holders(base(0)), "{story}");
+    assert!(handled.old_copies.is_empty() && namespace.holders(base(0)).is_empty(), "{story}");
 }
 
 #[test]
-fn a_deleted_container_stays_deleted_and_its_files_are_named() {
+fn a_deleted_container_stays_deleted_and_leaves_no_file() {
     for (requests, time, release) in iproduct!(moments(), [0, 400], [Release::Master, Release::V6])
     {
         let takes = Duration::from_millis(time);
@@ -165,8 +164,7 @@ fn no_claim_outlives_its_container() {
 }
 
 #[test]
-#[ignore = "the claim has gone with the container, so nothing tells the next run of the link"]
-fn known_gap_a_run_that_is_killed_right_after_its_link_leaves_the_row() {
+fn the_next_run_takes_back_the_link_of_a_killed_run() {
     let (mut player, link) = (player(1), requests_before("reference/force"));
     let deletion =
         Deletion::Planned { requests: link, takes: Duration::ZERO, sequel: Sequel::Deleted };
@@ -174,7 +172,24 @@ fn known_gap_a_run_that_is_killed_right_after_its_link_leaves_the_row() {
     for incidents in [&[(link + 1, Incident::Kill)][..], &[]] {
         player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), incidents).unwrap();
     }
-    assert_eq!(player.stage.namespace.row(base(0)), Set::EMPTY);
+    let namespace = &player.stage.namespace;
+    assert_eq!([namespace.row(base(0)), namespace.holders(base(0))], [Set::EMPTY; 2]);
+}
+
+#[test]
+fn the_old_file_of_a_killed_run_is_removed_only_if_the_other_files_are_gone() {
+    for (seconds, outcome, files) in [(0, Outcome::Deleted, 0), (9999, Outcome::Orphan, 4)] {
+        let (mut player, kill) =
+            (player(1), [(requests_before("admin/remove") - 2, Incident::Kill)]);
+        player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &kill).unwrap();
+        let takes = Duration::from_secs(seconds);
+        let deletion = Deletion::Planned { requests: 0, takes, sequel: Sequel::Deleted };
+        player.stage.namespace.reference(base(0)).deletion = Some(deletion);
+        let mut runs = Runs::of([moving("a:1", None)]);
+        player.drive(&mut runs, &[]).unwrap();
+        assert_eq!(runs.handled[0].outcome, outcome);
+        assert_eq!(player.stage.namespace.holders(base(0)).len(), files);
+    }
 }
 
 #[test]

@@ -244,7 +244,7 @@ fn a_container_that_a_client_deletes_during_its_move_is_not_linked_again() {
     });
     let report = lab.json(&format!("move --from a:1 --to d:1 {}", base(1).cid()), 0);
     assert_eq!(report["containers"][0]["outcome"], "deleted");
-    assert_eq!(report["containers"][0]["old_copies"], json!({"d:1": "kept"}));
+    assert!(lab.server.namespace().holders(base(1)).is_empty());
     assert_eq!(lab.server.requests("reference/force"), 0);
 }
 

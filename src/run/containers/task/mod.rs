@@ -1,6 +1,7 @@
 //! The task for one container: it reads the directory, and applies the operation.
 
 mod claim;
+mod leftovers;
 mod moving;
 mod rebuild;
 mod receiver;

@@ -1,16 +1,17 @@
 //! Moves one container off a service. The move itself is a [`Job`], as that of a base.
 
 use super::claim::{self, Claim, Claims};
-use super::receiver;
 use super::subject::{Attempt, Subject};
+use super::{leftovers, receiver};
 use crate::plan::{Method, Peers};
 use crate::run::containers::deletion::{CLIENT_TIME, Deletion};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
 use crate::run::containers::reference::{self, KEPT};
+use crate::run::database::permit::Leftovers;
 use crate::run::database::{Kind, only};
-use crate::run::job::Job;
-use crate::run::report::Hindrance;
+use crate::run::job::{self, Job};
+use crate::run::report::{Hindrance, Retention};
 
 struct Move<'a, 'b> {
     subject: &'a mut Subject<'b>,
@@ -75,12 +76,15 @@ impl Move<'_, '_> {
         let to = self.to.filter(|_| !has_surplus);
         let (handle, from) = (self.subject.handle, self.from);
         let mut services = row.clone();
+        // A proxy repeats a request that names a service without a file.
+        services.extend(to.filter(|to| handle.with(|state| state.is_silent(to))).cloned());
+        let files = self.subject.files(&services).await?;
+        if self.is_new {
+            leftovers::unlink(self.subject, row, &files).await?;
+        }
         if let Some(to) = to {
             handle.with(|state| receiver::check(state, row, from, to))?;
-            // A proxy repeats a request that names a service without a file.
-            services.extend(handle.with(|state| state.is_silent(to)).then(|| to.clone()));
         }
-        let files = self.subject.files(&services).await?;
         self.subject.admit(row, &files).await?;
         let to = match to {
             None if !has_surplus => {
@@ -131,23 +135,15 @@ impl Move<'_, '_> {
         self.claims.take(self.subject, claim).await?;
         let job = Job::new(self.subject.directory(), course.clone(), Kind::Move, 1, 0);
         let mut result = job.carry_out().await.unwrap_or_default();
-        self.subject.old_copies.extend(result.old_copies);
-        self.subject.renamed.extend(result.renamed);
+        self.subject.old_copies.extend(result.old_copies.drain(..));
+        self.subject.renamed.append(&mut result.renamed);
         if let Some(reason) = result.hindrance.take_if(|_| !self.subject.handle.has_time()) {
             // The claim stays, as after a kill.
             return Err(Outcome::Stuck { reason, half_changed: true });
         }
         let deletion = Deletion { handle: self.subject.handle, id: self.subject.id };
         if !result.is_settled {
-            match deletion.conclude(&claim.peers).await {
-                Ok(found) => result.hindrance = found.or(result.hindrance),
-                // The row may have returned since it was read.
-                Err(reason) if self.subject.known().links.is_empty() => return Err(reason.into()),
-                Err(_) => {}
-            }
-            if course.point(&self.subject.known().row()).is_none() {
-                self.subject.name_files(&course.services()).await?;
-            }
+            self.examine(claim, &mut result).await?;
         } else if !self.subject.known().kept.is_empty() {
             // The container names its kept copies itself.
             self.claims.delete_marks(self.subject, vec![KEPT.to_owned()]).await?;
@@ -181,6 +177,32 @@ impl Move<'_, '_> {
         Ok(is_moved.then_some(moved).or(stuck))
     }
 
+    /// Finds out whether a deletion has ended a job, and takes care of the files outside the row.
+    async fn examine(&mut self, claim: &Claim, result: &mut job::Outcome) -> Attempt<()> {
+        match (Deletion { handle: self.subject.handle, id: self.subject.id })
+            .conclude(&claim.peers)
+            .await
+        {
+            Ok(found) => result.hindrance = found.or(result.hindrance.take()),
+            // The row may have returned since it was read.
+            Err(reason) if self.subject.known().links.is_empty() => return Err(reason.into()),
+            Err(_) => {}
+        }
+        let (course, known) = (claim.course(self.from), self.subject.known());
+        if course.point(&known.row()).is_some() {
+            return Ok(());
+        }
+        if !known.was_deleted && !known.links.is_empty() {
+            return self.subject.name_files(&course.services()).await;
+        }
+        let left = Leftovers {
+            peers: result.peers.take().unwrap_or_else(|| claim.peers.clone()),
+            movers: &claim.peers ^ course.last(),
+            copied: result.copied.clone(),
+        };
+        leftovers::remove(self.subject, &left).await
+    }
+
     /// Whether the source has a file. A dead source counts as empty.
     async fn has_file(&self) -> Attempt<bool> {
         let files = self.subject.files(&only(self.from)).await?;
@@ -191,9 +213,14 @@ impl Move<'_, '_> {
     }
 
     /// Ends the work on a container without a row. `gone` is the outcome if the source has no file.
-    async fn clear_deleted(&self, gone: Outcome) -> Attempt<Option<Outcome>> {
+    async fn clear_deleted(&mut self, gone: Outcome) -> Attempt<Option<Outcome>> {
         claim::sweep(self.subject).await?;
-        if !self.has_file().await? {
+        let source = only(self.from);
+        let files = self.subject.files(&source).await?;
+        if files.up.is_empty() && !self.is_dead() {
+            self.subject.old_copies.insert(self.from.to_owned(), Retention::Down);
+        }
+        if files.held.is_empty() {
             return Ok(Some(gone));
         }
         // A deletion removes the files after the row.
@@ -201,6 +228,11 @@ impl Move<'_, '_> {
         self.subject.read_again().await?;
         if !self.subject.known().links.is_empty() {
             return Err(Hindrance::Undeleted.into());
+        }
+        if let Some(left) = leftovers::behind(self.subject, self.from).await {
+            // This run has not seen the deletion, so a copy needs its proof too.
+            leftovers::remove(self.subject, &Leftovers { copied: Peers::new(), ..left }).await?;
+            self.subject.old_copies.remove(self.from);
         }
         Ok(Some(if self.has_file().await? { Outcome::Orphan } else { Outcome::Deleted }))
     }

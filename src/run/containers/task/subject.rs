@@ -33,7 +33,7 @@ impl Subject<'_> {
         InMeta1::new(self.handle, self.id)
     }
 
-    fn replicas(&self) -> Replicas<Containers> {
+    pub(super) fn replicas(&self) -> Replicas<Containers> {
         Replicas { handle: self.handle.copy(), id: DatabaseId::Container(self.id) }
     }
 

@@ -1,8 +1,8 @@
-//! The conditions for taking back a link that has followed the deletion of its container.
+//! The conditions for clearing up after a client has deleted a container during its move.
 
 use std::collections::BTreeMap;
 
-use super::request::{Link, Permitted};
+use super::request::{Link, Permitted, RemoveFile};
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::{ContainerId, DatabaseId, DirectoryRequest};
 use crate::run::database::facts::Effect;
@@ -14,6 +14,17 @@ pub(in crate::run) struct Remains {
     pub(in crate::run) dead: Peers,
     /// The services that were seen with a file that takes writes, each with its stored peers.
     pub(in crate::run) live: BTreeMap<String, Peers>,
+}
+
+/// What a move knows of the files of its deleted container.
+#[derive(Debug, Default)]
+pub(in crate::run) struct Leftovers {
+    /// The last peers of the container.
+    pub(in crate::run) peers: Peers,
+    /// The source and the receiver, which a deletion can miss.
+    pub(in crate::run) movers: Peers,
+    /// The services that have got a copy from this run.
+    pub(in crate::run) copied: Peers,
 }
 
 /// Removes the row of a container. It removes no file.
@@ -59,5 +70,25 @@ impl Link {
             old_master: None,
             kept: Peers::new(),
         })
+    }
+}
+
+impl RemoveFile {
+    /// `row` is up to date. `gone` are the services that were seen without a file, or with an empty one.
+    pub(in crate::run) fn of_deleted(
+        service: &String,
+        left: &Leftovers,
+        row: &Peers,
+        gone: &Peers,
+    ) -> Option<Self> {
+        let is_own_copy = left.copied.contains(service) && !left.peers.contains(service);
+        // A lost row looks like a deletion. Only the files of the other peers tell the two apart.
+        let mut others = &left.peers - &left.movers;
+        if others.is_empty() {
+            others.extend(left.peers.iter().filter(|it| *it != service).cloned());
+        }
+        let is_proven = row.is_empty() && !others.is_empty() && others.is_subset(gone);
+        (is_proven || is_own_copy && !row.contains(service))
+            .then(|| Self { service: service.clone() })
     }
 }

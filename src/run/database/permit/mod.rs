@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `ordinary.rs` | the condition of each request |
 //! | `damaged.rs` | the conditions where no master can change the peers one by one |
-//! | `deleted.rs` | the condition for taking back the link of a deleted container |
+//! | `deleted.rs` | the conditions for removing the row and the files of a deleted container |
 //! | `request.rs` | the permits, and their requests |
 
 mod damaged;
@@ -17,7 +17,7 @@ mod ordinary;
 mod request;
 
 pub(super) use self::damaged::{check_dead, check_old_data};
-pub(in crate::run) use self::deleted::{Remains, Unlink};
+pub(in crate::run) use self::deleted::{Leftovers, Remains, Unlink};
 pub(super) use self::ordinary::{Check, check_lists, is_kept, refuse_late, row};
 pub(in crate::run) use self::request::{
     CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers,

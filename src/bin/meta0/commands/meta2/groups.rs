@@ -67,7 +67,8 @@ pub(super) struct Groups {
     half_changed: Group,
     /// With the first failure.
     unindexed: Option<(String, Group)>,
-    old_copies: BTreeMap<(String, Retention), Group>,
+    /// By service, reason, and whether the container is deleted.
+    old_copies: BTreeMap<(String, Retention, bool), Group>,
     renamed: BTreeMap<String, Group>,
 }
 
@@ -107,7 +108,8 @@ impl Groups {
             self.renamed.entry(service.clone()).or_default().add(handled);
         }
         for (service, reason) in &handled.old_copies {
-            self.old_copies.entry((service.clone(), *reason)).or_default().add(handled);
+            let key = (service.clone(), *reason, handled.outcome == Outcome::Deleted);
+            self.old_copies.entry(key).or_default().add(handled);
         }
     }
 
@@ -146,8 +148,11 @@ impl Groups {
     }
 
     pub(super) fn old_copy_notes(&self) -> impl Iterator<Item = Note> {
-        self.old_copies.iter().take(PROBLEMS).map(|((service, reason), group)| {
-            let hint = if *reason == Retention::Kept {
+        self.old_copies.iter().take(PROBLEMS).map(|((service, reason, is_deleted), group)| {
+            let hint = if *is_deleted {
+                "these containers are deleted. If a name is used again on this service, the deleted \
+                 objects return. So delete the files: `meta0 meta2 index VOLUME` prints their paths"
+            } else if *reason == Retention::Kept {
                 "the files may have data that exists nowhere else, so save them before you delete \
                  them. `meta0 meta2 index VOLUME` prints their paths"
             } else {
@@ -184,9 +189,9 @@ impl Groups {
                  another namespace, a comment or a further column becomes a part of a name"
             }
             Outcome::Orphan => {
-                "no command removes these files, since they may be the only data. Delete them, or \
-                 move them to the folder orphans of their volume. `meta0 meta2 index VOLUME` prints \
-                 their paths"
+                "the files may be the only data. If the containers were deleted, a new container with such \
+                 a name can get the deleted objects. Delete the files, or move them to the folder \
+                 orphans of their volume. `meta0 meta2 index VOLUME` prints their paths"
             }
             Outcome::Lost => "restore the files from a backup. --format json lists all",
             Outcome::Sharded => "repeat the command later, when the sharding has ended",
