@@ -1,7 +1,7 @@
 //! Why a request has failed. OpenIO tells some causes apart only by its message, and this is the only
 //! file that reads messages.
 
-use super::status::{BAD_REQUEST, READ_TIMEOUT};
+use super::status::{BAD_REQUEST, NO_BASE, READ_TIMEOUT};
 
 /// The start of the message of an error that isn't in the format of OpenIO.
 pub(super) const FOREIGN: &str = "not an answer of OpenIO";
@@ -18,6 +18,8 @@ pub(crate) enum Cause {
     Timeout,
     /// The volume of a service fails its probe. The service rejects all requests about databases.
     DiskFails,
+    /// A service can't tell whether it has a file.
+    Inaccessible,
     /// A file has failed its check, and its service has renamed the file.
     Corrupt,
     /// The receiver of a copy can't write the file.
@@ -41,6 +43,10 @@ impl Cause {
             // The receiver of a copy has the same deadline as the proxy, and can notice it first.
             _ if has("Timeout (") || has("Deadline reached") => Self::Timeout,
             _ if has("partially") => Self::PartialMapping,
+            // The `errno` of `stat` follows. Only "no such file" and "not a directory" show an absence.
+            NO_BASE if has("not found : (") && !has(": (2)") && !has(": (20)") => {
+                Self::Inaccessible
+            }
             511 => Self::Corrupt,
             500 if message == "Handler error" => Self::CannotWrite,
             // The status of this error is an `errno`.
@@ -81,6 +87,8 @@ mod tests {
             (500, "Handler error", Cause::CannotWrite),
             (500, "failed to check base", Cause::Internal),
             (30, "mkdir(/srv/11) error : 30", Cause::CannotWrite),
+            (431, "Container not found : (5) Input/output error", Cause::Inaccessible),
+            (431, "Container not found : (2) No such file or directory", Cause::Other),
             (2, "Connection refused", Cause::Unreachable),
         ] {
             assert_eq!(Cause::of(status, message), cause, "{message}");

@@ -108,7 +108,7 @@ impl Deletion<'_> {
         }
         match Unlink::check(&replaced, &remains) {
             Some(permit) => self.unlink(permit).await,
-            None if remains.live.is_empty() => Err(Hindrance::NoQuorum),
+            None if remains.live.is_empty() => Err(Hindrance::Undeleted),
             None => Ok(()),
         }
     }

@@ -180,7 +180,7 @@ pub enum ContainerOutcome {
     Indexed,
     /// The directory doesn't name the service, so there is nothing to do.
     Elsewhere,
-    /// A client has deleted it, after an index had listed it or during the operation.
+    /// A client has deleted it: it has no services, but an index or the directory still has its name.
     Deleted,
     /// The directory doesn't have it. This and all further outcomes are problems.
     Unknown,
@@ -225,6 +225,8 @@ pub enum ContainerOutcome {
     /// The names of its services and of the receiver are longer than meta1 can store. The container is
     /// left alone.
     LinkTooLong,
+    /// A sharding of the container has made no progress for an hour. The container is left alone.
+    ShardingStalled,
 }
 
 impl ContainerOutcome {
@@ -272,6 +274,7 @@ impl fmt::Display for ContainerOutcome {
             Self::Orphan => "the service has a file, but the directory has no such container",
             Self::Lost => "no service has a file",
             Self::Sharded => "a sharding is in progress",
+            Self::ShardingStalled => "a sharding has made no progress for over an hour",
             Self::OtherSequence => "sequence numbers other than 1 are not supported",
             Self::Uninitialized => "the creation has not ended",
             Self::OnReceiver => "the receiver has a replica already",

@@ -104,7 +104,7 @@ pub(super) async fn find(
 }
 
 /// Reads the links of a container. A deleted container has none.
-async fn show_links(handle: &Handle, id: ContainerId) -> Result<Known, Hindrance> {
+pub(super) async fn show_links(handle: &Handle, id: ContainerId) -> Result<Known, Hindrance> {
     Ok(show(handle, id.reference(), "meta2").await?.map(|(_, it)| it).unwrap_or_default())
 }
 

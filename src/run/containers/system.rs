@@ -1,6 +1,12 @@
 //! What the system properties of a file say about its container.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::event::ContainerOutcome as Outcome;
+
+/// The highest time-out that OpenIO allows for a sharding.
+const SHARDING_TIME: Duration = Duration::from_hours(1);
 
 pub(super) type System = BTreeMap<String, String>;
 
@@ -9,11 +15,16 @@ pub(super) fn is_initialized(system: &System) -> bool {
     system.get("sys.m2.init").is_some_and(|value| value != "0")
 }
 
-/// Whether a sharding is in progress, which a new master would abort.
-pub(super) fn is_sharding(system: &System) -> bool {
+/// The outcome for a container whose sharding has not ended: a new master would abort the sharding.
+/// `time` is in seconds since 1970.
+pub(super) fn sharding(system: &System, time: u64) -> Option<Outcome> {
     // Never sharded, sharded, aborted, and a shard that is cleaned up.
     let at_rest = ["0", "3", "4", "130"];
-    system.get("sys.m2.sharding.state").is_some_and(|state| !at_rest.contains(&state.as_str()))
+    system.get("sys.m2.sharding.state").filter(|state| !at_rest.contains(&state.as_str()))?;
+    let micros = system.get("sys.m2.sharding.timestamp").and_then(|it| it.parse::<u64>().ok());
+    let is_stalled =
+        micros.is_some_and(|it| time.saturating_sub(it / 1_000_000) > SHARDING_TIME.as_secs());
+    Some(if is_stalled { Outcome::ShardingStalled } else { Outcome::Sharded })
 }
 
 /// Whether the file takes writes. A deletion begins by freezing the container.

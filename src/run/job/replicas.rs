@@ -23,12 +23,20 @@ pub(in crate::run) struct Files {
 }
 
 impl Files {
-    fn new(peers: &BTreeMap<String, PeerAnswer>) -> Self {
+    fn new(peers: &BTreeMap<String, PeerAnswer>) -> Result<Self, Hindrance> {
+        for (service, PeerAnswer { status, message, .. }) in peers {
+            if Cause::of(*status, message) == Cause::Inaccessible {
+                return Err(Hindrance::DiskFails {
+                    service: service.clone(),
+                    message: message.clone(),
+                });
+            }
+        }
         let with = |statuses: &[u16]| {
             let peers = peers.iter().filter(|(_, peer)| statuses.contains(&peer.status));
             peers.map(|(name, _)| name.clone()).collect()
         };
-        Self { up: with(&[status::OK, status::NO_BASE]), held: with(&[status::OK]) }
+        Ok(Self { up: with(&[status::OK, status::NO_BASE]), held: with(&[status::OK]) })
     }
 
     pub(super) fn extend(&mut self, other: Self) {
@@ -137,7 +145,7 @@ impl<O: Send + 'static> Replicas<O> {
 
     pub(in crate::run) async fn files(&self, services: &Peers) -> Result<Files, Hindrance> {
         let request = self.request(|base| Request::Has { base, services: self.askable(services) });
-        Ok(Files::new(&self.ask_for(request, &[status::OK, status::NO_BASE]).await?))
+        Files::new(&self.ask_for(request, &[status::OK, status::NO_BASE]).await?)
     }
 
     /// The same for any number of services.
@@ -167,7 +175,7 @@ impl<O: Send + 'static> Replicas<O> {
                 state.heard(service, peer.status, exchange.now);
             }
         });
-        let files = Files::new(&peers);
+        let files = Files::new(&peers)?;
         Ok((peers.into_keys().collect(), files))
     }
 

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use meta0::meta2::{Container, ContainerOutcome as Outcome, Handled, Maintenance, Operation};
-use meta0::{Base, Hindrance, RunError, RunReport};
+use meta0::{Answer, Base, Call, Hindrance, Next, RunError, RunReport};
 use serde_json::json;
 
 use super::draining::Runs;
 use super::examples::options;
-use super::player::Player;
+use super::player::{Player, Procedure};
 use super::schedule::{Drain, Incident, Schedule, Shape};
 use super::stage::{Stage, Subject};
 use crate::depth;
@@ -433,4 +433,50 @@ fn containers_can_be_kept_in_sets_and_in_json() {
     let all: Vec<Container> = serde_json::from_value(json!(texts)).unwrap();
     assert_eq!(json!(all.iter().unique().sorted().collect_vec()), json!([texts[2], texts[0]]));
     assert!(serde_json::from_value::<Container>(json!("a")).is_err());
+}
+
+#[test]
+fn a_sharding_counts_as_stalled_after_an_hour() {
+    let mut player = player(1);
+    let body =
+        r#"{"system":{"sys.m2.sharding.state":"2","sys.m2.sharding.timestamp":"1000000000"}}"#;
+    send(&mut player.stage.namespace, "set_properties", base(0), body);
+    for (time, outcome) in [(4600, Outcome::Sharded), (4601, Outcome::ShardingStalled)] {
+        let operation = Operation::Move { from: "a:1".to_owned(), to: None };
+        assert_eq!(outcomes(&mut player, Maintenance::new(operation, &options(), time)), [outcome]);
+    }
+}
+
+/// A run to which each missing file looks like an I/O error.
+struct WithIoErrors(Runs);
+
+impl Procedure for WithIoErrors {
+    fn next(&mut self, now: Duration) -> Next {
+        self.0.next(now)
+    }
+
+    fn answer(&mut self, call: &Call, mut answer: Answer) {
+        if let Answer::Peers(peers) = &mut answer {
+            for peer in peers.values_mut() {
+                peer.message =
+                    peer.message.replace("(2) No such file or directory", "(5) Input/output error");
+            }
+        }
+        self.0.answer(call, answer);
+    }
+
+    fn stop(&mut self) {
+        self.0.stop();
+    }
+}
+
+#[test]
+fn an_io_error_is_no_missing_file() {
+    let mut runs = WithIoErrors(Runs::of([of(moving("d:1", None), [0])]));
+    player(1).drive(&mut runs, &[]).unwrap();
+    let outcome = &runs.0.handled[0].outcome;
+    assert!(
+        matches!(outcome, Outcome::Stuck { reason: Hindrance::DiskFails { .. }, .. }),
+        "{outcome}"
+    );
 }

@@ -214,3 +214,17 @@ fn a_property_without_a_clear_answer_is_awaited_before_it_is_deleted() {
         assert!(player.stage.namespace.now() >= start + Duration::from_secs(65), "{route}");
     }
 }
+
+#[test]
+fn a_deleted_container_of_a_list_is_no_problem_beside_a_dead_source() {
+    for (requests, time) in iproduct!((0..70).step_by(depth::pick(7, 1)), [0, 400]) {
+        let (mut player, takes) = (player(1), Duration::from_millis(time));
+        let namespace = &mut player.stage.namespace;
+        namespace.stop("a:1");
+        namespace.reference(base(0)).deletion =
+            Some(Deletion::Planned { requests, takes, sequel: Sequel::Deleted });
+        let mut runs = Runs::of([of(moving("a:1", Some("d:1")), [0])]);
+        player.drive(&mut runs, &[]).unwrap();
+        assert!(!runs.handled[0].is_problem(), "{requests}, {time}: {:?}", runs.handled);
+    }
+}

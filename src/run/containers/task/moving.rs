@@ -39,15 +39,15 @@ pub(super) async fn move_away(
     let mut task = Move { subject, from, to, claims, is_new, failed_receivers: Peers::new() };
     let outcome = match begun {
         Some(claim) => task.carry_out(claim, true).await?,
-        None if row.contains(from) => match task.prepare(&row).await {
-            Ok(claim) => task.carry_out(claim, false).await?,
-            Err(_) if task.subject.known().links.is_empty() => {
+        None if row.is_empty() => task.clear_deleted(task.subject.gone()).await?,
+        None => match task.begin(&row).await {
+            Ok(Some(claim)) => task.carry_out(claim, false).await?,
+            Ok(None) => Some(Outcome::Elsewhere),
+            Err(outcome) if task.subject.is_deleted(&outcome).await => {
                 task.clear_deleted(Outcome::Deleted).await?
             }
             Err(outcome) => return Err(outcome),
         },
-        None if row.is_empty() => task.clear_deleted(task.subject.gone()).await?,
-        None => task.clear(&row).await?,
     };
     match &outcome {
         Some(Outcome::Moved { .. } | Outcome::Deleted) => task.leave_index().await,
@@ -195,6 +195,7 @@ impl Move<'_, '_> {
         if !known.was_deleted && !known.links.is_empty() {
             return self.subject.name_files(&course.services()).await;
         }
+        result.hindrance = Some(Hindrance::Undeleted);
         let left = Leftovers {
             peers: result.peers.take().unwrap_or_else(|| claim.peers.clone()),
             movers: &claim.peers ^ course.last(),
@@ -237,12 +238,15 @@ impl Move<'_, '_> {
         Ok(Some(if self.has_file().await? { Outcome::Orphan } else { Outcome::Deleted }))
     }
 
-    /// Removes the file of a service that the directory doesn't name.
-    async fn clear(&mut self, row: &Peers) -> Attempt<Option<Outcome>> {
+    /// The claim for a new move. If the row doesn't name the source, the move only removes its file.
+    async fn begin(&mut self, row: &Peers) -> Attempt<Option<Claim>> {
+        if row.contains(self.from) {
+            return self.prepare(row).await.map(Some);
+        }
         let service = only(self.from);
         if !self.has_file().await? {
             self.claims.release(self.subject).await?;
-            return Ok(Some(Outcome::Elsewhere));
+            return Ok(None);
         }
         // The service may be the receiver of another move. A new claim would replace the claim of that move.
         if let Some(from) = self.claims.other_on(row) {
@@ -251,7 +255,7 @@ impl Move<'_, '_> {
         let files = self.subject.files(row).await?;
         self.subject.admit(row, &files).await?;
         // This is the end of a move, so the job also drops the service from lists that still have it.
-        self.attempt(&Claim::new(row | &service, None), false).await
+        Ok(Some(Claim::new(row | &service, None)))
     }
 
     async fn enter_indexes(&mut self, services: &Peers) {

@@ -36,7 +36,10 @@ pub(super) async fn rebuild(
         return Ok(Some(Outcome::Elsewhere));
     }
     let files = subject.files(&row).await?;
-    repair(subject, &row, &files).await
+    match repair(subject, &row, &files).await {
+        Err(outcome) if subject.is_deleted(&outcome).await => Ok(Some(Outcome::Deleted)),
+        result => result,
+    }
 }
 
 async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attempt<Option<Outcome>> {
@@ -56,8 +59,7 @@ async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attemp
         subject.old_copies.extend(result.old_copies);
         subject.renamed.extend(result.renamed);
         if let Some(hindrance) = result.hindrance {
-            let is_deleted = subject.read_again().await.is_ok() && subject.known().links.is_empty();
-            return if is_deleted { Ok(Some(Outcome::Deleted)) } else { Err(hindrance.into()) };
+            return Err(hindrance.into());
         }
     }
     Ok(Some(Outcome::Rebuilt { services: Vec::from_iter(lacking) }))

@@ -11,7 +11,7 @@ use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
 use crate::run::containers::reference;
 use crate::run::containers::state::{Containers, Handle, Known};
-use crate::run::containers::system::{System, is_initialized, is_sharding};
+use crate::run::containers::system::{System, is_initialized, sharding};
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Damage, Hindrance, Retention};
@@ -45,9 +45,22 @@ impl Subject<'_> {
         self.handle.with(|state| state.own.is_dry)
     }
 
-    /// The outcome if the directory has no services for the container.
-    pub(super) const fn gone(&self) -> Outcome {
-        if self.container.url.is_some() { Outcome::Deleted } else { Outcome::Unknown }
+    /// The outcome if the directory has no services for the container. A deletion leaves its reference.
+    pub(super) fn gone(&self) -> Outcome {
+        let has_existed = self.container.url.is_some() || self.known().name.is_some();
+        if has_existed { Outcome::Deleted } else { Outcome::Unknown }
+    }
+
+    /// Whether a deletion is the cause behind an outcome.
+    pub(super) async fn is_deleted(&self, outcome: &Outcome) -> bool {
+        if let Outcome::Stuck { .. } = outcome {
+            // Only a row that seems gone needs a base that is up to date.
+            let shown = reference::show_links(self.handle, self.id).await;
+            if !shown.is_ok_and(|it| it.links.is_empty()) || self.read_again().await.is_err() {
+                return false;
+            }
+        }
+        self.known().links.is_empty()
     }
 
     /// Reads the links from a base that is up to date. A dry run skips this, since it can start an
@@ -116,7 +129,8 @@ impl Subject<'_> {
         }
         for service in &holders {
             if let Some(system) = self.content(service).await? {
-                return if is_sharding(&system) { Err(Outcome::Sharded) } else { Ok(()) };
+                let time = self.handle.with(|state| state.own.time);
+                return sharding(&system, time).map_or(Ok(()), Err);
             }
         }
         Err(match row.difference(&files.up).next() {

@@ -195,6 +195,10 @@ impl Groups {
             }
             Outcome::Lost => "restore the files from a backup. --format json lists all",
             Outcome::Sharded => "repeat the command later, when the sharding has ended",
+            Outcome::ShardingStalled => {
+                "run `openio container-sharding abort --cid ID` for each, and `clean` if it says so. \
+                 Then repeat the command. --format json lists the IDs"
+            }
             Outcome::OtherSequence => "use the tools of OpenIO for these",
             Outcome::Uninitialized => {
                 "repeat the command. If the result is the same, the container has no data"
