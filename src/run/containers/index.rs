@@ -123,8 +123,8 @@ pub(super) async fn update(
 ) -> Result<(), Hindrance> {
     let mut replicas = find(handle, service).await?;
     let mut failures = write(handle, &replicas, entry, is_held).await;
-    if !failures.is_empty() && failures.len() == replicas.len() {
-        // The index may have got other rdir services.
+    if !failures.is_empty() || is_held && replicas.is_empty() {
+        // The index may have got a new replica, which must not miss this change.
         let old = std::mem::replace(&mut replicas, find_again(handle, service).await?);
         if old != replicas {
             failures = write(handle, &replicas, entry, is_held).await;

@@ -98,6 +98,20 @@ fn a_long_run_follows_a_new_assignment() {
 }
 
 #[test]
+fn the_successor_of_a_failed_replica_gets_the_next_entry() {
+    let mut player = player(2);
+    let rdirs = &mut player.stage.namespace.rdirs;
+    let mut successor = rdirs[0].clone();
+    (successor.address, successor.assigned_at) = ("r2:1".to_owned(), Duration::from_secs(5));
+    successor.indexes.get_mut("a:1").unwrap().clear();
+    rdirs.push(successor);
+    rdirs[0].is_down = true;
+    let containers = [0; 8].into_iter().chain([1]);
+    outcomes(&mut player, of(indexing("a:1"), containers).rate(NonZeroU32::MIN));
+    assert!(player.stage.namespace.indexed(2, base(1)).has(0));
+}
+
+#[test]
 fn a_dead_service_is_emptied_from_a_list_without_its_index_or_the_conscience() {
     for is_listed in [true, false] {
         let mut player = player(2);
