@@ -176,7 +176,7 @@ pub enum ContainerOutcome {
     },
     /// Each of its services has a file, with the same versions and the right peers.
     Intact,
-    /// The service holds it.
+    /// The service holds it, and its index has an entry for it.
     Indexed,
     /// The directory doesn't name the service, so there is nothing to do.
     Elsewhere,
@@ -227,6 +227,9 @@ pub enum ContainerOutcome {
     LinkTooLong,
     /// A sharding of the container has made no progress for an hour. The container is left alone.
     ShardingStalled,
+    /// The service holds it, but no replica of its index has taken the entry.
+    /// [`Handled::index_failure`] has the reason.
+    Unindexed,
 }
 
 impl ContainerOutcome {
@@ -267,6 +270,7 @@ impl fmt::Display for ContainerOutcome {
             }
             Self::Intact => "intact",
             Self::Indexed => "indexed",
+            Self::Unindexed => "not indexed",
             Self::Elsewhere => "not on the service",
             Self::Deleted => "deleted",
             Self::Unknown => "not found in the directory",

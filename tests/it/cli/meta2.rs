@@ -391,3 +391,12 @@ fn a_renamed_file_is_named_and_counts_while_its_container_names_the_service() {
     let report = lab.json("index a", 0);
     assert_eq!((&report["done"], &report["left"]), (&json!(1), &json!(0)));
 }
+
+#[test]
+fn a_container_that_no_index_takes_is_not_counted_as_indexed() {
+    let lab = Lab::new();
+    lab.volume("a", ["NS", "meta2", "a:1"], 0..2);
+    lab.server.namespace().rdirs.iter_mut().for_each(|rdir| rdir.is_down = true);
+    let report = lab.json("index a", 1);
+    assert_eq!((&report["outcomes"], &report["left"]), (&json!({"unindexed": 2}), &json!(2)));
+}

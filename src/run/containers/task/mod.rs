@@ -128,7 +128,7 @@ async fn index(subject: &mut Subject<'_>, service: &str, remove_stray: bool) -> 
     }
     if is_held(subject) {
         subject.index(service, true).await;
-        return Ok(Outcome::Indexed);
+        return Ok(subject.index_failure.as_ref().map_or(Outcome::Indexed, |_| Outcome::Unindexed));
     }
     // The files of all sequence numbers share one entry.
     if remove_stray && !subject.is_dry() && !subject.known().row().contains(service) {

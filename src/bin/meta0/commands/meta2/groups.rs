@@ -86,7 +86,8 @@ impl Groups {
             *half_changed = false;
             self.half_changed.add(handled);
         }
-        if outcome.is_problem() {
+        // The failures of indexes have a group of their own.
+        if outcome.is_problem() && outcome != Outcome::Unindexed {
             let key = match (outcome, volume) {
                 (Outcome::Stray, Some(it)) => {
                     Problem::Stray { volume: it.name.clone(), service: it.service.clone() }
