@@ -129,8 +129,8 @@ pub mod meta2 {
     //! mapping.
 
     pub use crate::run::containers::{
-        Container, ContainerError, ContainerOutcome, Event, Handled, Maintenance, Operation,
-        Workload,
+        Container, ContainerError, ContainerOutcome, Event, Handled, IndexFault, Maintenance,
+        Operation, Workload,
     };
 }
 

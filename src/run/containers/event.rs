@@ -120,6 +120,18 @@ impl fmt::Display for Workload {
     }
 }
 
+/// A reason why a run could not use an index, or one of its replicas.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum IndexFault {
+    /// An rdir service doesn't answer, or answers with an error.
+    Failing,
+    /// The directory assigns no rdir service to the meta2 service.
+    Unassigned,
+    /// An rdir service answers that it doesn't have the index.
+    Lost,
+}
+
 /// The result for one container. Serializes as an object with its fields, and those of its outcome.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]

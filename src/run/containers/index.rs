@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use super::event::IndexFault;
 use super::reference;
 use super::state::{Assignment, Handle};
 use crate::proxy::{Answer, Index, IndexEntry, Meta2Request, Reference, Request};
@@ -78,6 +79,7 @@ pub(super) async fn ask(
     };
     let start = handle.own_time();
     Retry::brief().run(handle, attempt).await.map_err(|answer| {
+        record(handle, IndexFault::Failing);
         let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
         if !answer.is_from_proxy() && handle.has_time() {
             // A service that hangs takes at most a tenth of the time of the run.
@@ -89,8 +91,20 @@ pub(super) async fn ask(
     })
 }
 
-pub(super) fn lost(Index { service, rdir }: &Index) -> Hindrance {
+fn record(handle: &Handle, fault: IndexFault) {
+    handle.with(|state| state.own.index_faults.insert(fault));
+}
+
+/// Records that the run needs a replica which is lost, and returns the failure.
+pub(super) fn lost(handle: &Handle, Index { service, rdir }: &Index) -> Hindrance {
+    record(handle, IndexFault::Lost);
     Hindrance::Failed { message: format!("{rdir} has lost its replica of the index of {service}") }
+}
+
+/// Records that the run needs the index of a service which has none, and returns the failure.
+pub(super) fn unassigned(handle: &Handle, service: &str) -> Hindrance {
+    record(handle, IndexFault::Unassigned);
+    Hindrance::Failed { message: format!("no rdir service is assigned to {service}") }
 }
 
 /// Whether each replica answers that it is lost.
@@ -133,10 +147,7 @@ pub(super) async fn update(
     match failures.first() {
         Some(failure) if failures.len() == replicas.len() => return Err(failure.clone()),
         Some(failure) => skip(handle, service, failure),
-        None if is_held && replicas.is_empty() => {
-            let message = format!("no rdir service is assigned to {service}");
-            return Err(Hindrance::Failed { message });
-        }
+        None if is_held && replicas.is_empty() => return Err(unassigned(handle, service)),
         None => {}
     }
     Ok(())
@@ -154,7 +165,7 @@ async fn write(
     for index in replicas {
         let request = if is_held { index.push(entry, time, creates) } else { index.delete(entry) };
         match ask(handle, index, request).await {
-            Ok(None) if is_held => failures.push(lost(index)),
+            Ok(None) if is_held => failures.push(lost(handle, index)),
             result => failures.extend(result.err()),
         }
     }

@@ -37,7 +37,7 @@ impl Cursor {
             let Some(Answer::Records { mut entries, truncated }) =
                 index::ask(handle, &self.index, request).await?
             else {
-                return Err(index::lost(&self.index));
+                return Err(index::lost(handle, &self.index));
             };
             let reserve = (entries.len() / 4).max(2);
             entries.retain(|url, _| self.entries.back().is_none_or(|(last, _)| url > last));

@@ -15,6 +15,7 @@ mod state;
 mod system;
 mod task;
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -25,7 +26,7 @@ use super::options::RunOptions;
 use super::report::RunProgress;
 use crate::proxy::Answer;
 pub use container::{Container, ContainerError};
-pub use event::{ContainerOutcome, Event, Handled, Workload};
+pub use event::{ContainerOutcome, Event, Handled, IndexFault, Workload};
 pub use operation::Operation;
 
 /// A run that applies an [`Operation`] to containers, as a state machine.
@@ -139,6 +140,13 @@ impl Maintenance {
     #[doc(alias = "report")]
     pub fn progress(&self) -> RunProgress {
         self.0.progress()
+    }
+
+    /// The faults of indexes that the run has met so far. They tell the remedy for a
+    /// [`RunError::NoIndex`](crate::run::RunError::NoIndex) or a [`Handled::index_failure`].
+    #[must_use]
+    pub fn index_faults(&self) -> BTreeSet<IndexFault> {
+        self.0.handle.with(|state| state.own.index_faults.clone())
     }
 }
 

@@ -162,7 +162,7 @@ async fn find_index(
         }
         _ if !is_needed => return Ok(Vec::new()),
         _ if workload.unknown_service => return Err(RunError::NoSuchService { service }),
-        Ok(_) => "no rdir service is assigned to it".to_owned(),
+        Ok(_) => index::unassigned(handle, &service).to_string(),
         Err(failure) => failure.to_string(),
     };
     Err(RunError::NoIndex { service, reason })

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use super::container::Container;
-use super::event::Event;
+use super::event::{Event, IndexFault};
 use super::services::Listed;
 use crate::cluster::{Base, Digits};
 use crate::plan::Peers;
@@ -46,6 +46,7 @@ pub(super) struct Containers {
     pub(super) rdirs: Listed,
     /// The replicas of the index of each meta2 service that was looked up.
     pub(super) indexes: BTreeMap<String, Assignment>,
+    pub(super) index_faults: BTreeSet<IndexFault>,
     /// Whether the run fills an index whose replicas are all lost.
     pub(super) creates_index: bool,
     /// The rdir services that have failed, each with the time until which it isn't asked.

@@ -400,3 +400,25 @@ fn a_container_that_no_index_takes_is_not_counted_as_indexed() {
     let report = lab.json("index a", 1);
     assert_eq!((&report["outcomes"], &report["left"]), (&json!({"unindexed": 2}), &json!(2)));
 }
+
+#[test]
+fn each_fault_of_an_index_gets_only_its_own_remedy() {
+    let remedies = ["start or repair", "rdir bootstrap", "create the lost index"];
+    for (fault, remedy) in remedies.into_iter().enumerate() {
+        let lab = Lab::new();
+        for rdir in &mut lab.server.namespace().rdirs {
+            match fault {
+                0 => rdir.is_down = true,
+                1 => rdir.assigned_at = Duration::MAX,
+                _ => rdir.indexes.clear(),
+            }
+        }
+        let refusal = complaint(&mut lab.meta2("move --from a:1"), 2);
+        // Named containers move without a problem in a namespace that has no indexes.
+        let named = format!("move --from a:1 {}", base(1).cid());
+        let report = (fault != 1).then(|| lab.stdout(&named, 1));
+        for text in report.into_iter().chain([refusal]) {
+            assert!(remedies.into_iter().filter(|it| text.contains(it)).eq([remedy]), "{text}");
+        }
+    }
+}

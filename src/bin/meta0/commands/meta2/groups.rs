@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::path::Path;
 
 use meta0::Retention;
-use meta0::meta2::{ContainerOutcome as Outcome, Handled};
+use meta0::meta2::{ContainerOutcome as Outcome, Handled, IndexFault};
 
 use crate::input::volume::Volume;
 use crate::live::{Namespace, RENAMED, Stuck, stuck_hint};
@@ -69,6 +69,7 @@ pub(super) struct Groups {
     unindexed: Option<(String, Group)>,
     /// By service, reason, and whether the container is deleted.
     old_copies: BTreeMap<(String, Retention, bool), Group>,
+    pub(super) index_faults: BTreeSet<IndexFault>,
     renamed: BTreeMap<String, Group>,
 }
 
@@ -134,9 +135,7 @@ impl Groups {
         }
         if let Some((failure, group)) = &self.unindexed {
             let text = group.text(format!("an index was not corrected: {failure}"));
-            let hint = "start the rdir services, or assign some with `openio rdir bootstrap meta2`. If \
-                        the index is lost, `meta0 meta2 index VOLUME` creates it. Then repeat the command";
-            notes.push(Note::with_hint("index", text, hint));
+            notes.push(Note::with_hint("index", text, index_hint(&self.index_faults)));
         }
         notes
     }
@@ -225,4 +224,20 @@ impl Groups {
         };
         hint.to_owned()
     }
+}
+
+/// The remedies for the faults of indexes that a run has met.
+pub(super) fn index_hint(faults: &BTreeSet<IndexFault>) -> String {
+    let remedies = faults.iter().filter_map(|fault| match fault {
+        IndexFault::Failing => Some(
+            "start or repair the rdir service, or replace it with `openio rdir reassign meta2 RDIR`",
+        ),
+        IndexFault::Unassigned => Some(
+            "assign rdir services with `openio rdir bootstrap meta2`, and fill the index with \
+             `meta0 meta2 index VOLUME`",
+        ),
+        IndexFault::Lost => Some("create the lost index with `meta0 meta2 index VOLUME`"),
+        _ => None,
+    });
+    remedies.chain(["repeat the command"]).collect::<Vec<_>>().join(". Then ")
 }

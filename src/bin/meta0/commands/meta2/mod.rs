@@ -163,7 +163,7 @@ impl CommonArgs {
         let list_error = containers.as_ref().map(|it| Arc::clone(&it.error)).unwrap_or_default();
         let mut driver =
             Driver::new(containers.into_iter().fold(run, Maintenance::of), namespace, self.jobs);
-        let workload = driver.check().map_err(|error| refusal(&error, namespace))?;
+        let workload = driver.check().map_err(|error| refusal(&error, &driver.run, namespace))?;
         Ok(Checked { driver, workload, list_error })
     }
 
@@ -191,7 +191,11 @@ fn warnings(workload: &Workload) -> Vec<Note> {
 }
 
 /// The failure for a run that did not begin.
-fn refusal(error: &RunError, Namespace { name, proxies, .. }: &Namespace) -> Failure {
+fn refusal(
+    error: &RunError,
+    run: &Maintenance,
+    Namespace { name, proxies, .. }: &Namespace,
+) -> Failure {
     let (text, hint) = match error {
         RunError::Proxy { proxy, message } => (
             format!("{}: {message}", proxies[*proxy]),
@@ -207,9 +211,9 @@ fn refusal(error: &RunError, Namespace { name, proxies, .. }: &Namespace) -> Fai
         RunError::InvalidOperation { .. } => (error.to_string(), Some(SERVICES.to_owned())),
         RunError::NoIndex { .. } => {
             let hint = format!(
-                "`openio rdir bootstrap meta2` assigns rdir services, and `meta0 meta2 index VOLUME` \
-                 fills an index. With `--list all.txt`, a move or a rebuild needs no index and no \
-                 volume: {ALL_CONTAINERS}"
+                "{}. With `--list all.txt`, a move or a rebuild reads no index and no volume: \
+                 {ALL_CONTAINERS}",
+                groups::index_hint(&run.index_faults())
             );
             (error.to_string(), Some(hint))
         }

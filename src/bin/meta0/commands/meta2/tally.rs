@@ -115,7 +115,8 @@ impl<'a> Tally<'a> {
             unwritten = unwritten.take().or(self.add(handled, volume).err());
             unwritten.is_none()
         });
-        let report = report.map_err(|error| refusal(&error, self.namespace))?;
+        let report = report.map_err(|error| refusal(&error, &driver.run, self.namespace))?;
+        self.groups.index_faults.extend(driver.run.index_faults());
         self.troubles.extend(unflushed_notes(self.namespace, &report));
         self.troubles.extend(self.unknown_service(&workload).filter(|_| !report.stopped));
         self.advice.extend(skipped_note(&report.skipped_indexes));
