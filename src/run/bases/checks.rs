@@ -99,7 +99,8 @@ pub(super) async fn check_meta0(handle: &Handle) -> (Option<meta0::Comparison>, 
     let stale_meta0 = result.iter().flat_map(|comparison| comparison.stale.clone()).collect();
     let meta0_failure = result.as_ref().err().map(ToString::to_string);
     let mark = handle.with(|state| state.own.meta0.mark.clone());
-    (result.ok(), Preview { stale_meta0, meta0_failure, mark, ..Preview::default() })
+    let down_meta0 = handle.with(|state| Vec::from_iter(state.own.meta0.down.clone()));
+    (result.ok(), Preview { stale_meta0, down_meta0, meta0_failure, mark, ..Preview::default() })
 }
 
 async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(), RunError> {

@@ -119,6 +119,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
         |it: &Answer| it.error().is_some_and(is_silence) || it.cause() == Some(Cause::DiskFails);
     let silent = services.iter().zip(answers).filter(|(_, it)| is_down(it));
     let silent: Peers = silent.map(|(service, _)| service.clone()).collect();
+    handle.with(|state| state.own.meta0.down.clone_from(&silent));
     let up = &services - &silent;
     let read = |service| (None, AdminRequest::GetProperties(database([service])).into());
     let answers = handle.send_all(up.iter().map(read).collect()).await;

@@ -157,7 +157,7 @@ impl Run {
     }
 
     /// Prepares a run that only compares the meta0 services of a namespace, since one of them can
-    /// keep serving an old mapping. The result is in [`Preview::stale_meta0`],
+    /// keep serving an old mapping. The result is in [`Preview::stale_meta0`], [`Preview::down_meta0`],
     /// [`Preview::meta0_failure`] and [`Preview::mark`]. The run then ends, and has changed nothing. Drive it as the
     /// example of [`Run::audit`] does.
     #[must_use]

@@ -51,6 +51,9 @@ pub struct Preview {
     /// date too. If you go on, the run first brings them up to date, or gives up.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stale_meta0: Vec<String>,
+    /// The meta0 services that don't answer, or report errors of their disks. A run needs a majority.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub down_meta0: Vec<String>,
     /// The reason why the meta0 services could not be compared. If you go on, the run tries again,
     /// and changes nothing until it has succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]

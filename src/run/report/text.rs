@@ -32,7 +32,7 @@ impl Preview {
         #[rustfmt::skip]
         let Self {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
-            foreign, single, stale_meta0, meta0_failure, mark, audit, failing, only_file,
+            foreign, single, stale_meta0, down_meta0, meta0_failure, mark, audit, failing, only_file,
         } = self;
         let way_back = "returning to old copies, without the writes since the empty start. A client's \
                         request can overwrite these copies";
@@ -57,6 +57,7 @@ impl Preview {
                 "stale_meta0",
                 services(stale_meta0, "meta0 is out of date, and the run updates it first"),
             ),
+            ("down_meta0", services(down_meta0, "meta0 is down")),
             (
                 "meta0_failure",
                 meta0_failure

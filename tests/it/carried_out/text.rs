@@ -33,7 +33,7 @@ fn a_receiver_that_is_down_is_in_the_preview_and_the_report() {
 
 #[test]
 fn each_risk_of_a_preview_has_a_line() {
-    let changes: [fn(&mut Preview); 12] = [
+    let changes: [fn(&mut Preview); 13] = [
         |it| it.restored.push(base(digits(1), "A")),
         |it| it.starting_empty.push(base(digits(1), "A")),
         |it| it.returning.push(base(digits(1), "A")),
@@ -43,6 +43,7 @@ fn each_risk_of_a_preview_has_a_line() {
         |it| it.down.push("a\nb".into()),
         |it| it.hanging.push("a".into()),
         |it| it.stale_meta0.push("a".into()),
+        |it| it.down_meta0.push("a".into()),
         |it| it.meta0_failure = Some("a\nb".into()),
         |it| it.mark = Some(RunMark::new("plan.json", "admin", 0)),
         |it| it.audit.insert(Audit::default()).endangered.push(base(digits(1), "A")),

@@ -14,6 +14,15 @@ pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
     (!services.is_empty()).then(|| Note::with_hint("stale_meta0", text, hint))
 }
 
+/// A note if meta0 services are down.
+pub(crate) fn down_meta0_note(services: &[String]) -> Option<Note> {
+    let are = agree(services.len(), "meta0 service is", "meta0 services are");
+    let text = format!("{are} down: {}", first_names(services));
+    let hint =
+        "restart or replace each such meta0 service: no plan runs without a majority of them";
+    (!services.is_empty()).then(|| Note::with_hint("down_meta0", text, hint))
+}
+
 /// A note if the meta0 services could not be compared.
 pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
     let text = format!("the mapping may be out of date: {}", preview.meta0_failure.as_ref()?);

@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
 use crate::cluster::topology::has_level;
-use crate::live::stale::stale_meta0_note;
+use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::report::cluster::{ClusterView, Details, Snapshot};
 use crate::report::copies::Copies;
 use crate::report::outage::Outage;
@@ -55,8 +55,9 @@ pub(crate) struct Assessment<'a> {
     /// What looks like a mistake in the input.
     pub(crate) warnings: &'a [Note],
     pub(crate) notes: Vec<Note>,
-    /// The meta0 services that are out of date.
+    /// The meta0 services that are out of date, and those that are down.
     pub(crate) stale_meta0: &'a [String],
+    pub(crate) down_meta0: &'a [String],
     /// The notes about proxies that fail, and about a run that is under way or was interrupted.
     pub(crate) proxies: Vec<Note>,
     pub(crate) run: Option<Note>,
@@ -90,6 +91,7 @@ impl<'a> Assessment<'a> {
             warnings: &[],
             notes: Vec::new(),
             stale_meta0: &[],
+            down_meta0: &[],
             proxies: Vec::new(),
             run: None,
         }
@@ -143,6 +145,7 @@ impl<'a> Assessment<'a> {
             losses: self.losses,
             crowding: self.crowding,
             stale_meta0: self.stale_meta0,
+            down_meta0: self.down_meta0,
         }
     }
 
@@ -155,7 +158,7 @@ impl<'a> Assessment<'a> {
         let Self { verdict, plan, .. } = *self;
         let state = self.checks().state;
         let mut lines =
-            if state.is_clean() && self.stale_meta0.is_empty() && self.proxies.is_empty() {
+            if state.is_clean() && self.meta0_notes().next().is_none() && self.proxies.is_empty() {
                 vec!["every base is valid, every load is in its band".to_owned()]
             } else {
                 self.problems()
@@ -234,6 +237,10 @@ impl<'a> Assessment<'a> {
         Some("--min-dist 2 requires different hosts for the replicas of a base".to_owned())
     }
 
+    fn meta0_notes(&self) -> impl Iterator<Item = Note> {
+        stale_meta0_note(self.stale_meta0).into_iter().chain(down_meta0_note(self.down_meta0))
+    }
+
     /// The note with a subject.
     fn note(&self, about: &str) -> Option<&Note> {
         self.notes.iter().find(|note| note.about == about)
@@ -255,7 +262,7 @@ impl<'a> Assessment<'a> {
         let mut hints: Vec<_> =
             notes.filter_map(|note| note.hint.as_deref().map(escaped)).collect();
         hints.dedup();
-        hints.extend(stale_meta0_note(self.stale_meta0).and_then(|note| note.hint));
+        hints.extend(self.meta0_notes().filter_map(|note| note.hint));
         hints.extend(self.outage().map(|outage| outage.hint(self.checks().state, self.warnings)));
         hints.extend(self.losses.into_iter().flat_map(Losses::hints));
         hints.extend(self.crowding.map(|crowding| crowding.hint().to_owned()));
@@ -281,7 +288,9 @@ impl<'a> Assessment<'a> {
         let groups = [running, self.invalid(state), loads.into_iter().collect()];
         let lines = groups.iter().filter(|group| !group.is_empty()).map(|group| group.join(", "));
         let mut lines: Vec<_> = lines.collect();
-        lines.splice(0..0, stale_meta0_note(self.stale_meta0).map(|note| escaped(&note.text)));
+        // Bases without a quorum are worse than a meta0 service that is down.
+        let place = usize::from(!has_quorum && self.stale_meta0.is_empty());
+        lines.splice(place..place, self.meta0_notes().map(|note| escaped(&note.text)));
         lines.splice(0..0, self.proxies.iter().map(|note| escaped(&note.text)));
         if lines.is_empty() {
             lines.push(plural(state.breaches(), "problem"));
@@ -439,4 +448,6 @@ struct Json<'a> {
     crowding: Option<&'a Crowding>,
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     stale_meta0: &'a [String],
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    down_meta0: &'a [String],
 }

@@ -15,7 +15,7 @@ use crate::run::report::{Preview, RunError};
 
 /// The main task of a run with a plan.
 pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
-    let Preview { stale_meta0, meta0_failure, mark, hanging, .. } =
+    let Preview { stale_meta0, down_meta0, meta0_failure, mark, hanging, .. } =
         checks::check(handle, &plan).await?;
     running::check(handle)?;
     let prepare = |state: &mut State| {
@@ -32,7 +32,8 @@ pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     abandoned.sort_unstable();
     handle.with(|state| state.own.abandoned = Some(abandoned));
     let was_stale = !stale_meta0.is_empty();
-    confirm(handle, Preview { hanging, stale_meta0, meta0_failure, mark, ..preview }).await;
+    confirm(handle, Preview { hanging, stale_meta0, down_meta0, meta0_failure, mark, ..preview })
+        .await;
     if !handle.with(|state| state.own.meta0.is_known || state.stop.is_some())
         && meta0::list(handle).await.is_ok()
     {

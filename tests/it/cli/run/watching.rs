@@ -236,3 +236,18 @@ fn labels_have_no_control_characters() {
         metrics.contains("meta0_ok{") && metrics.chars().all(|it| it == '\n' || !it.is_control())
     );
 }
+
+#[test]
+fn monitors_name_dead_meta0_services_with_or_without_a_majority() {
+    let lab = Lab::new();
+    for dead in [&["m1:1"][..], &["m1:1", "m2:1"]] {
+        lab.server.before_request(move |_, request| match request.parameter("id") {
+            Some(id) if dead.contains(&&*id) => Fate::Answered(Reply::error(503, 2, "refused")),
+            _ => Fate::Served,
+        });
+        for command in ["check --cron --fail-on rules,proxy,stale_meta0", "audit --cron"] {
+            assert_eq!(lab.json(command, 1)["down_meta0"], Value::from(dead));
+            assert!(lab.stdout(command, 1).contains("m1:1"));
+        }
+    }
+}

@@ -10,7 +10,7 @@ use crate::args::{Format, Hidden, LocationArgs, RuleArgs, order, up_to};
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
-use crate::live::stale::{stale_meta0_note, unseen_meta0_note};
+use crate::live::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
 use crate::live::{
     Driver, Event, Namespace, ProgressBar, REPAIRED, confirm, leftover_notes, stuck_notes,
     unix_time,
@@ -27,7 +27,7 @@ Without --repair, nothing is changed.
 Exit status:
   0  all files are where the mapping says, or were repaired
   1  files are missing or stray, a base is destroyed or stuck as damaged, a meta0 service is out
-     of date, a disk fails, or some services or proxies did not answer
+     of date or down, a disk fails, or some services or proxies did not answer
   2  the namespace can't be read
 --format nagios and prometheus have the statuses of `meta0 check`.";
 
@@ -89,6 +89,8 @@ struct Json<'a> {
     down: &'a [String],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     stale_meta0: &'a [String],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    down_meta0: &'a [String],
     #[serde(flatten)]
     audit: &'a Audit,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -120,12 +122,12 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     let preview = survey(&mut driver, &namespace)?;
     let meta0 = stale_meta0_note(&preview.stale_meta0).or_else(|| unseen_meta0_note(&preview));
     let disks = failing_note(&preview);
-    let Preview { audit, down, changes, stale_meta0, mark, .. } = preview;
+    let Preview { audit, down, changes, stale_meta0, down_meta0, mark, .. } = preview;
     let audit = audit.unwrap_or_default();
     let is_running = mark.as_ref().is_some_and(|it| it.is_running(unix_time()));
     let mut findings = [
         findings(&audit, &down),
-        disks.into_iter().chain(meta0).collect(),
+        disks.into_iter().chain(meta0).chain(down_meta0_note(&down_meta0)).collect(),
         proxy_notes(&namespace),
     ]
     .concat();
@@ -138,6 +140,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
         namespace: &namespace.name,
         down: &down,
         stale_meta0: &stale_meta0,
+        down_meta0: &down_meta0,
         audit: &audit,
         repair: None,
     };

@@ -43,9 +43,9 @@ Example: a line for cron, which prints nothing while all replicas are up and val
     --cron --fail-on rules
 
 The exit status is 1 if a base is invalid, a load is outside its band, a meta0 service of a
-running namespace is out of date, or a proxy fails. --fail-on chooses other conditions. With
---format nagios, it is 2 if a base has no quorum, and 3 after any error. With --format prometheus,
-it is 0 unless there is an error.";
+running namespace is out of date or down, or a proxy fails. --fail-on chooses other conditions.
+With --format nagios, it is 2 if a base has no quorum, and 3 after any error. With --format
+prometheus, it is 0 unless there is an error.";
 
 /// Check whether a mapping is valid and balanced.
 ///
@@ -121,7 +121,7 @@ enum Finding {
     Rules,
     /// Loads outside their bands
     Loads,
-    /// A meta0 service that is out of date
+    /// A meta0 service that is out of date or down
     #[value(name = "stale_meta0", alias = "stale-meta0")]
     StaleMeta0,
     /// A proxy that doesn't answer
@@ -178,7 +178,8 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let all = || mapping.check(topology, &options.examples(usize::MAX));
     let is_running = meta0.mark.as_ref().is_some_and(|mark| mark.is_running(unix_time()));
     let mut found = findings(&state, is_running && are_moving(&all(), &mapping, rules.replicas()));
-    found.extend((!meta0.stale_meta0.is_empty()).then_some(Finding::StaleMeta0));
+    let is_current = meta0.stale_meta0.is_empty() && meta0.down_meta0.is_empty();
+    found.extend((!is_current).then_some(Finding::StaleMeta0));
     found.extend((!proxies.is_empty()).then_some(Finding::Proxy));
     let verdict = match state.is_clean() && found.is_empty() {
         false if !args.is_failed(&found) => Verdict::OK_BUT,
@@ -201,6 +202,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
             .chain(unseen_meta0_note(&meta0))
             .collect(),
         stale_meta0: &meta0.stale_meta0,
+        down_meta0: &meta0.down_meta0,
         proxies,
         run: run_note(meta0.mark.as_ref(), &mapping, rules.replicas()),
         ..Assessment::new("check", verdict, subject, rule_args, rules)
