@@ -35,13 +35,23 @@ pub struct RunMark {
     pub time: u64,
     /// Whether the run has ended, and may have left bases half changed.
     pub has_ended: bool,
+    /// Any text that tells this plan from others with the same name and machine, such as a hash of its
+    /// file. Two containers can have the same host name and the same paths.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fingerprint: Option<String>,
 }
 
 impl RunMark {
     /// The mark of a run that begins at this time, in seconds since 1970.
     #[must_use]
     pub fn new(plan: impl Into<String>, machine: impl Into<String>, time: u64) -> Self {
-        Self { plan: plan.into(), machine: machine.into(), time, has_ended: false }
+        Self {
+            plan: plan.into(),
+            machine: machine.into(),
+            time,
+            has_ended: false,
+            fingerprint: None,
+        }
     }
 
     /// Whether the run has not ended, and renewed its mark within five minutes of this time. If not,
@@ -51,10 +61,11 @@ impl RunMark {
         !self.has_ended && self.time.abs_diff(now) <= LIFETIME
     }
 
-    /// Whether both are marks of one plan on one machine.
+    /// Whether both are marks of one plan on one machine. The fingerprints count if both marks have one.
     #[must_use]
     pub fn is_same_plan(&self, other: &Self) -> bool {
         (&self.plan, &self.machine) == (&other.plan, &other.machine)
+            && self.fingerprint.iter().zip(&other.fingerprint).all(|(own, other)| own == other)
     }
 }
 

@@ -147,8 +147,8 @@ impl RunOptions {
     }
 
     /// Leaves this mark in the namespace while a plan runs, and refuses to begin beside the mark of
-    /// another run. A mark with the same plan and machine counts as an interrupted run, so lock the
-    /// plan on its machine.
+    /// another run. A mark of the [same plan](RunMark::is_same_plan) counts as an interrupted run, so
+    /// lock the plan on its machine.
     #[must_use]
     pub fn mark(self, mark: RunMark) -> Self {
         Self { mark: Some(mark), ..self }

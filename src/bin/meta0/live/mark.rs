@@ -1,21 +1,52 @@
 //! The marks of runs on this machine. A run locks its journal, so a free lock shows that it has ended.
 
+use std::fmt::Write as _;
 use std::fs::File;
+use std::io::{self, Read};
 use std::path::Path;
 
 use gethostname::gethostname;
+use hmac_sha256::Hash;
 use meta0::RunMark;
 
 /// The mark of a run that begins at this time. Like its journal, it is the same for all links to the plan.
 pub(crate) fn own_mark(plan: &Path, time: u64) -> RunMark {
     let plan = plan.canonicalize().unwrap_or_else(|_| plan.to_owned());
-    RunMark::new(plan.to_string_lossy(), gethostname().to_string_lossy(), time)
+    let mut mark = RunMark::new(plan.to_string_lossy(), gethostname().to_string_lossy(), time);
+    let folder = plan.parent().and_then(folder_id).unwrap_or_default();
+    mark.fingerprint = Some(format!("{} {folder}", digest(&plan).unwrap_or_default()));
+    mark
+}
+
+/// The device and the inode of a folder. Equal paths lead to one journal only in the same folder.
+#[cfg(unix)]
+fn folder_id(folder: &Path) -> Option<String> {
+    use std::os::unix::fs::MetadataExt;
+    folder.metadata().ok().map(|it| format!("{}:{}", it.dev(), it.ino()))
+}
+
+#[cfg(not(unix))]
+fn folder_id(_: &Path) -> Option<String> {
+    None
+}
+
+/// The SHA-256 hash of a file, in hex.
+pub(crate) fn digest(path: &Path) -> io::Result<String> {
+    let (mut file, mut hash, mut piece) = (File::open(path)?, Hash::new(), vec![0; 64 << 10]);
+    while let size @ 1.. = file.read(&mut piece)? {
+        hash.update(&piece[..size]);
+    }
+    Ok(hash.finalize().iter().fold(String::new(), |mut text, byte| {
+        _ = write!(text, "{byte:02x}");
+        text
+    }))
 }
 
 /// Whether a run was on this machine, and its process is gone. A journal that can't be opened shows nothing.
 pub(crate) fn is_killed(mark: &RunMark) -> bool {
-    let journal = Path::new(&mark.plan).with_added_extension("journal");
-    mark.machine == gethostname().to_string_lossy()
-        && journal.is_file()
+    let plan = Path::new(&mark.plan);
+    let journal = plan.with_added_extension("journal");
+    journal.is_file()
         && File::open(journal).is_ok_and(|file| file.try_lock_shared().is_ok())
+        && mark.is_same_plan(&own_mark(plan, mark.time))
 }

@@ -8,18 +8,17 @@
 //! wrote it beside the link. A run takes such a journal over.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read, Seek, Write};
 use std::iter;
 use std::path::{Path, PathBuf};
 
-use hmac_sha256::Hash;
 use same_file::is_same_file;
 use serde::Deserialize;
 
 use crate::failure::Failure;
 use crate::input::Input;
+use crate::live::digest;
 use crate::output::{Output, sync, sync_name};
 use crate::text::note::Note;
 use crate::text::words::quoted_path;
@@ -149,18 +148,6 @@ fn journal_paths(plan: &Path) -> Vec<PathBuf> {
     let target = |link: &PathBuf| Some(link.parent()?.join(fs::read_link(link).ok()?));
     let paths = iter::successors(Some(plan.to_owned()), target).take(LINKS + 1);
     paths.map(|path| path.with_added_extension("journal")).collect()
-}
-
-/// The SHA-256 hash of a file, in hex.
-fn digest(path: &Path) -> io::Result<String> {
-    let (mut file, mut hash, mut piece) = (File::open(path)?, Hash::new(), vec![0; 64 << 10]);
-    while let size @ 1.. = file.read(&mut piece)? {
-        hash.update(&piece[..size]);
-    }
-    Ok(hash.finalize().iter().fold(String::new(), |mut text, byte| {
-        _ = write!(text, "{byte:02x}");
-        text
-    }))
 }
 
 /// A note if the plan of a file was interrupted, or is being carried out.

@@ -1,5 +1,6 @@
 //! What commands say about runs, failing proxies and destroyed bases.
 
+use std::fs;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -250,4 +251,28 @@ fn monitors_name_dead_meta0_services_with_or_without_a_majority() {
             assert!(lab.stdout(command, 1).contains("m1:1"));
         }
     }
+}
+
+/// Two containers can have the same host name, and different folders at the same path.
+#[test]
+fn a_run_with_the_same_path_in_another_folder_is_refused() {
+    let (lab, aside) = (Lab::growing(), tempfile::tempdir().unwrap());
+    let _run = lab.hang_at("admin/copy");
+    fs::rename(lab.path(), &aside).unwrap();
+    fs::create_dir(lab.path()).unwrap();
+    // The copy of the journal has no lock.
+    for name in ["plan.json", "plan.json.journal"] {
+        fs::copy(aside.path().join(name), lab.path().join(name)).unwrap();
+        assert!(complaint(&mut lab.run(""), 2).contains("under way"));
+    }
+}
+
+#[test]
+fn another_plan_with_the_path_of_a_running_one_is_refused() {
+    let lab = Lab::growing();
+    lab.stdout("decommission a:1 --plan other.json", 0);
+    let _run = lab.hang_at("admin/copy");
+    lab.write("plan.json", &lab.read("other.json"));
+    fs::remove_file(lab.path().join("plan.json.journal")).unwrap();
+    assert!(complaint(&mut lab.run(""), 2).contains("under way"));
 }

@@ -318,7 +318,7 @@ impl Reporter<'_> {
                     .hint(format!("check that this is a proxy of the namespace {name}{without}"))
             }
             RunError::Running { mark } => failure(error).hint(format!(
-                "{}. The mark of a run on another machine expires after 5 minutes",
+                "{}. The mark of a killed run expires after 5 minutes",
                 mark_note(mark).hint.unwrap_or_default()
             )),
             RunError::OtherDigits { namespace, .. } => {
