@@ -422,3 +422,11 @@ fn each_fault_of_an_index_gets_only_its_own_remedy() {
         }
     }
 }
+
+#[test]
+fn the_spaces_around_a_name_in_a_list_belong_to_the_name() {
+    let (lab, name) = (Lab::new(), container_name(base(1)));
+    lab.write("list", format!("shop/{name} \r\n shop/{name}\nshop/{name}\u{A0}\n"));
+    assert_eq!(lab.json("move --from a:1 --list list", 1)["outcomes"], json!({"unknown": 3}));
+    assert_eq!(lab.count_on("a:1"), 16);
+}

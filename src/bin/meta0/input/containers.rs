@@ -155,15 +155,17 @@ fn open(list: &Input) -> Result<Box<dyn Iterator<Item = io::Result<u8>>>, Failur
 
 /// `None` for a comment or an empty line. A name can contain `#`, so only an ID can have a comment.
 fn parse_line(line: &str, namespace: &str) -> Result<Option<Container>, String> {
-    let line = line.trim_start_matches(BYTE_ORDER_MARK).trim();
-    let before_comment = line.split_once('#').map(|(before, _)| before.trim());
-    match before_comment.filter(|it| !it.contains('/')).unwrap_or(line) {
+    let line = line.trim_start_matches(BYTE_ORDER_MARK);
+    let before_comment = line.split_once('#').map_or(line, |(before, _)| before);
+    match before_comment.trim() {
         "" => Ok(None),
         // These lines would parse as the names of containers that don't exist.
         text if text.starts_with(['"', '\'', '“', '‘']) => Err("remove the quotes".to_owned()),
         text if text.starts_with("| ") || text.starts_with("+--") => {
             Err("this is a table, so add `-f value` to the command that printed it".to_owned())
         }
+        // Without its spaces, a name is that of another container.
+        text if text.contains('/') => parse(line, namespace).map(Some),
         text => parse(text, namespace).map(Some),
     }
 }
