@@ -430,3 +430,21 @@ fn the_spaces_around_a_name_in_a_list_belong_to_the_name() {
     assert_eq!(lab.json("move --from a:1 --list list", 1)["outcomes"], json!({"unknown": 3}));
     assert_eq!(lab.count_on("a:1"), 16);
 }
+
+#[test]
+fn the_hint_for_an_unknown_container_has_only_the_guesses_that_fit() {
+    let lab = Lab::new();
+    let guesses = ["spaces", "letter case", "another namespace", "further column"];
+    for (line, wanted) in [
+        (&*"AB".repeat(32), None),
+        ("1/2 ", Some("spaces")),
+        ("Shop/2", Some("letter case")),
+        ("1/2/3", Some("another namespace")),
+        ("1/2,3", Some("further column")),
+    ] {
+        let output = lab.meta2("rebuild --list -").write_stdin(line).output().unwrap();
+        let text = String::from_utf8(output.stdout).unwrap();
+        assert!(text.contains("deleted"), "{text}");
+        assert!(guesses.into_iter().filter(|it| text.contains(it)).eq(wanted), "{text}");
+    }
+}

@@ -43,6 +43,24 @@ impl Group {
         format!("{} ({}{more}): {fact}", plural(self.count, "container"), named.join(", "))
     }
 
+    /// The hint for containers that the directory lacks. It names only the mistakes that fit a name.
+    fn unknown_hint(&self) -> String {
+        let any = |fits: fn(&str) -> bool| self.first.iter().any(|it| it.contains('/') && fits(it));
+        let guesses = [
+            (any(|it| it != it.trim()), "spaces before and after a name count"),
+            (any(|it| it.to_lowercase() != it.to_uppercase()), "the letter case counts"),
+            (any(|it| it.matches('/').count() > 1), "another namespace is read as an account"),
+            (
+                any(|it| it.trim().contains(['#', ' ', '\t', ',', ';', '|'])),
+                "a comment or a further column becomes a part of a name",
+            ),
+        ];
+        let guesses: Vec<_> =
+            guesses.into_iter().filter_map(|(fits, it)| fits.then_some(it)).collect();
+        let check = |_| format!(". Otherwise check the names: {}", guesses.join("; "));
+        format!("they may have been deleted{}", if_any(guesses.len(), check))
+    }
+
     fn arguments(&self) -> String {
         self.first.iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
@@ -184,10 +202,7 @@ impl Groups {
 
     fn hint(&self, outcome: &Outcome, group: &Group) -> String {
         let hint = match outcome {
-            Outcome::Unknown => {
-                "they may have been deleted. Otherwise check the names: the letter case counts, and \
-                 another namespace, a comment or a further column becomes a part of a name"
-            }
+            Outcome::Unknown => return group.unknown_hint(),
             Outcome::Orphan => {
                 "the files may be the only data. If the containers were deleted, a new container with such \
                  a name can get the deleted objects. Delete the files, or move them to the folder \
