@@ -448,3 +448,20 @@ fn the_hint_for_an_unknown_container_has_only_the_guesses_that_fit() {
         assert!(guesses.into_iter().filter(|it| text.contains(it)).eq(wanted), "{text}");
     }
 }
+
+#[test]
+fn an_error_in_a_volume_is_no_missing_file() {
+    let lab = Lab::new();
+    lab.volume("a", ["NS", "meta2", "a:1"], [1]);
+    let volume = lab.folder.path().join("a");
+    // Unlike a permission, this error stops the superuser too.
+    symlink("x".repeat(300), volume.join("300")).unwrap();
+    let error = complaint(&mut lab.meta2("index a"), 2);
+    assert!(error.contains("can't read") && error.contains("a/300"), "{error}");
+    fs::remove_file(volume.join("300")).unwrap();
+    lab.server.before_request(move |_, _| {
+        _ = fs::remove_dir_all(&volume);
+        Fate::Served
+    });
+    assert!(lab.json("index a", 1)["failure"].is_string());
+}

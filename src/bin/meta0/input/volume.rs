@@ -96,15 +96,13 @@ impl Volume {
             Ok(entry) => File::of(&entry, &orphans).map(Ok),
             // The target of such a link is a folder that is being listed.
             Err(error) if error.loop_ancestor().is_some() => None,
-            Err(ref error)
-                if let Some(path) = error.path().filter(|it| it.is_symlink() && !it.exists()) =>
-            {
-                Some(Ok(File::BrokenLink(path.to_string_lossy().into_owned())))
+            // A file that can't be read may be a container, and a volume that is gone is not empty.
+            Err(error) if error.depth() == 0 || !is_not_found(&error) => Some(Err(error.into())),
+            // Unless this is a link, a client has just deleted the file.
+            Err(error) => {
+                let link = error.path().filter(|it| it.is_symlink())?;
+                Some(Ok(File::BrokenLink(link.to_string_lossy().into_owned())))
             }
-            // A client may have just deleted the file.
-            Err(error) => Some(io::Error::from(error))
-                .filter(|it| it.kind() != io::ErrorKind::NotFound)
-                .map(Err),
         })
     }
 
@@ -183,6 +181,10 @@ fn container_of(entry: &DirEntry) -> Option<Container> {
         .filter(|it| it.contains('.'))?
         .parse()
         .ok()
+}
+
+fn is_not_found(error: &walkdir::Error) -> bool {
+    error.io_error().is_some_and(|it| it.kind() == io::ErrorKind::NotFound)
 }
 
 fn unreadable(name: &str, error: &io::Error) -> Failure {
