@@ -64,6 +64,7 @@ fn main() -> ExitCode {
     };
     if quiet {
         be_quiet();
+        terminal::hide_progress();
     } else {
         terminal::start_progress();
     }

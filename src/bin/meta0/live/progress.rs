@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use meta0::RunProgress;
 use terminal_size::terminal_size_of;
 
-use crate::output::is_quiet;
 use crate::system::signals::interrupt;
+use crate::system::terminal::is_progress_hidden;
 
 const BAR: usize = 20;
 
@@ -72,7 +72,7 @@ impl ProgressBar {
 
     /// The run doesn't depend on this output, so errors are ignored.
     fn write(&self, text: &str) {
-        if !is_quiet() {
+        if !is_progress_hidden() {
             _ = write!(io::stderr(), "{}{text}", if self.is_terminal { ERASE } else { "" });
         }
     }

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
@@ -29,6 +30,18 @@ static PROGRESS: Mutex<Progress> = Mutex::new(Progress::NotShown);
 
 fn progress() -> MutexGuard<'static, Progress> {
     PROGRESS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+static IS_PROGRESS_HIDDEN: AtomicBool = AtomicBool::new(false);
+
+/// Suppresses all progress from now on. Cron mails any output, and a monitor can take it for the result.
+pub(crate) fn hide_progress() {
+    IS_PROGRESS_HIDDEN.store(true, Ordering::Relaxed);
+    end_progress();
+}
+
+pub(crate) fn is_progress_hidden() -> bool {
+    IS_PROGRESS_HIDDEN.load(Ordering::Relaxed)
 }
 
 /// Shows a progress line from the first second on, if standard error is a terminal.

@@ -1,11 +1,15 @@
 //! What commands say about runs, failing proxies and destroyed bases.
 
 use std::fs;
+use std::io::Write;
+use std::process::{Command, Stdio};
+use std::thread;
 use std::time::Duration;
 
 use serde_json::Value;
 
 use super::Lab;
+use crate::cli::terminal::{read_until, terminal};
 use crate::cli::{complaint, names_in};
 use crate::namespace::{Fate, Reply};
 use crate::notation::{base, digits, filled};
@@ -275,4 +279,33 @@ fn another_plan_with_the_path_of_a_running_one_is_refused() {
     lab.write("plan.json", &lab.read("other.json"));
     fs::remove_file(lab.path().join("plan.json.journal")).unwrap();
     assert!(complaint(&mut lab.run(""), 2).contains("under way"));
+}
+
+/// What a slow command prints on standard error, if that is a terminal of this type.
+fn progress_of(arguments: &str, term: &str) -> String {
+    let (lab, mut delay) = (Lab::new(), Duration::from_millis(1200));
+    lab.server.before_request(move |_, _| {
+        thread::sleep(std::mem::take(&mut delay));
+        Fate::Served
+    });
+    let (mut person, program) = terminal();
+    let mut run = Command::new(env!("CARGO_BIN_EXE_meta0"))
+        .args(arguments.split(' '))
+        .args(["--namespace", "NS", "--proxy", &lab.server.address(0)])
+        .env_remove("META0_RULES")
+        .env("TERM", term)
+        .stdout(Stdio::null())
+        .stderr(program.try_clone().unwrap())
+        .spawn()
+        .unwrap();
+    assert!(run.wait().unwrap().success());
+    (&program).write_all(b"\0").unwrap();
+    read_until(&mut person, "\0").replace('\0', "")
+}
+
+#[test]
+fn cron_and_monitors_get_no_progress() {
+    for arguments in ["audit --cron", "audit --format nagios", "check --cron --fail-on rules"] {
+        assert_eq!(progress_of(arguments, "xterm"), "", "{arguments}");
+    }
 }

@@ -100,6 +100,7 @@ struct Json<'a> {
 const OK: Gauge = Gauge("audit_ok", "1 if the audit finds no problem.");
 
 pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
+    args.format.prepare(args.cron);
     let result = audit(&mut args);
     result.or_else(|it| args.format.fail(it, (OK, args.rules.live.namespace.as_deref())))
 }

@@ -155,6 +155,7 @@ fn are_moving(all: &CheckReport, mapping: &PrefixMapping, replicas: u16) -> bool
 const OK: Gauge = Gauge("ok", "1 if the check passes.");
 
 pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
+    args.format.prepare(args.cron);
     let result = check(&mut args);
     result.or_else(|it| args.format.fail(it, (OK, args.input.rules.live.namespace.as_deref())))
 }

@@ -9,6 +9,7 @@ use crate::args::Format;
 use crate::failure::Failure;
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
+use crate::system::terminal::hide_progress;
 use crate::text::words::{escaped, if_any};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
@@ -28,6 +29,13 @@ impl MonitorFormat {
     /// The format of all other output.
     pub(crate) fn plain(self) -> Format {
         if self == Self::Json { Format::Json } else { Format::Text }
+    }
+
+    /// Hides the progress if cron or a monitor reads the output.
+    pub(crate) fn prepare(self, is_cron: bool) {
+        if is_cron || matches!(self, Self::Nagios | Self::Prometheus) {
+            hide_progress();
+        }
     }
 
     /// Tells the monitor that a command has failed. `gauge` is the one that says whether all is well.
