@@ -45,6 +45,7 @@ fn a_long_run_says_that_it_goes_on() {
                 .split(' '),
         )
         .env("NO_COLOR", "1")
+        .env("TERM", "xterm")
         .current_dir(&folder)
         .stdin(Stdio::piped())
         .stdout(program.try_clone().unwrap())

@@ -1,23 +1,20 @@
 //! Shows the progress of a run, and tells when it has to stop.
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
 use meta0::RunProgress;
 use terminal_size::terminal_size_of;
 
 use crate::system::signals::interrupt;
-use crate::system::terminal::is_progress_hidden;
+use crate::system::terminal::{ERASE, can_erase, is_progress_hidden};
 
 const BAR: usize = 20;
-
-/// Erases the line of a terminal.
-const ERASE: &str = "\r\x1B[K";
 
 pub(crate) struct ProgressBar {
     start: Instant,
     shown: Instant,
-    is_terminal: bool,
+    can_erase: bool,
     is_stopping: bool,
     /// What is counted, such as `change`.
     unit: &'static str,
@@ -25,19 +22,19 @@ pub(crate) struct ProgressBar {
 
 impl ProgressBar {
     pub(crate) fn new(unit: &'static str) -> Self {
-        let (start, is_terminal) = (Instant::now(), io::stderr().is_terminal());
-        Self { start, shown: start, is_terminal, is_stopping: false, unit }
+        let (start, can_erase) = (Instant::now(), can_erase());
+        Self { start, shown: start, can_erase, is_stopping: false, unit }
     }
 
     pub(crate) fn show(&mut self, progress: RunProgress) {
-        let interval = Duration::from_millis(if self.is_terminal { 250 } else { 10_000 });
+        let interval = Duration::from_millis(if self.can_erase { 250 } else { 10_000 });
         if self.shown.elapsed() < interval {
             return;
         }
         self.shown = Instant::now();
         let text =
             line(progress, self.unit, Some(self.start.elapsed()).filter(|_| !self.is_stopping));
-        if self.is_terminal {
+        if self.can_erase {
             let width = terminal_size_of(io::stderr()).map_or(80, |(width, _)| width.0.into());
             self.write(&fitted(progress, &text, width));
         } else {
@@ -73,7 +70,7 @@ impl ProgressBar {
     /// The run doesn't depend on this output, so errors are ignored.
     fn write(&self, text: &str) {
         if !is_progress_hidden() {
-            _ = write!(io::stderr(), "{}{text}", if self.is_terminal { ERASE } else { "" });
+            _ = write!(io::stderr(), "{}{text}", if self.can_erase { ERASE } else { "" });
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Output for terminals: styles, a progress line for long runs, and lines wrapped between words.
 
 use std::borrow::Cow;
+use std::env;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -44,9 +45,17 @@ pub(crate) fn is_progress_hidden() -> bool {
     IS_PROGRESS_HIDDEN.load(Ordering::Relaxed)
 }
 
-/// Shows a progress line from the first second on, if standard error is a terminal.
+/// Erases the line of a terminal.
+pub(crate) const ERASE: &str = "\r\x1B[K";
+
+/// Whether standard error is a terminal that understands [`ERASE`].
+pub(crate) fn can_erase() -> bool {
+    io::stderr().is_terminal() && env::var_os("TERM").is_none_or(|term| term != "dumb")
+}
+
+/// Shows a progress line from the first second on, if it can be erased.
 pub(crate) fn start_progress() {
-    if !io::stderr().is_terminal() {
+    if !can_erase() {
         return;
     }
     thread::spawn(|| {
@@ -67,7 +76,7 @@ pub(crate) fn start_progress() {
 pub(crate) fn end_progress() {
     let before = std::mem::replace(&mut *progress(), Progress::Ended);
     if before == Progress::Shown {
-        let _ = write!(io::stderr(), "\r\x1B[K");
+        let _ = write!(io::stderr(), "{ERASE}");
     }
 }
 

@@ -309,3 +309,9 @@ fn cron_and_monitors_get_no_progress() {
         assert_eq!(progress_of(arguments, "xterm"), "", "{arguments}");
     }
 }
+
+#[test]
+fn a_dumb_terminal_gets_no_escape_sequences() {
+    assert!(progress_of("audit", "xterm").contains('\x1B'));
+    assert!(!progress_of("audit", "dumb").contains('\x1B'));
+}
