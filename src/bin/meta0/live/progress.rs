@@ -8,8 +8,10 @@ use terminal_size::terminal_size_of;
 
 use crate::system::signals::interrupt;
 use crate::system::terminal::{ERASE, can_erase, is_progress_hidden};
+use crate::text::words::{grouped, if_any, plural};
 
-const BAR: usize = 20;
+/// The columns of the bar. With a wait and its countdown, the line has to fit into 80 columns.
+const BAR: usize = 12;
 
 pub(crate) struct ProgressBar {
     start: Instant,
@@ -32,13 +34,13 @@ impl ProgressBar {
             return;
         }
         self.shown = Instant::now();
-        let text =
-            line(progress, self.unit, Some(self.start.elapsed()).filter(|_| !self.is_stopping));
+        let elapsed = Some(self.start.elapsed()).filter(|_| !self.is_stopping);
+        let texts = texts(progress, self.unit, elapsed);
         if self.can_erase {
             let width = terminal_size_of(io::stderr()).map_or(80, |(width, _)| width.0.into());
-            self.write(&fitted(progress, &text, width));
+            self.write(&fitted(progress, &texts, width));
         } else {
-            self.write(&format!("{text}\n"));
+            self.write(&format!("{}\n", texts[0]));
         }
     }
 
@@ -89,33 +91,45 @@ fn bar(RunProgress { changes, done, parts, parts_done, .. }: RunProgress) -> Str
     "#".repeat(done) + &"+".repeat(begun - done) + &"-".repeat(BAR - begun)
 }
 
-/// The line for a terminal, with the bar if there is room. A line that wraps can't be erased.
-fn fitted(progress: RunProgress, text: &str, width: usize) -> String {
-    let with_bar = format!("[{}] {text}", bar(progress));
-    if with_bar.len() < width {
-        with_bar
-    } else {
-        text.chars().take(width.saturating_sub(1)).collect()
-    }
+/// The line for a terminal: the bar, and the longest text that fits. A line that wraps can't be erased.
+fn fitted(progress: RunProgress, texts: &[String; 4], width: usize) -> String {
+    let [longer @ .., shortest] = texts.each_ref().map(|it| format!("[{}] {it}", bar(progress)));
+    let line = longer.into_iter().find(|line| line.len() < width);
+    line.unwrap_or_else(|| shortest.chars().take(width.saturating_sub(1)).collect())
 }
 
-/// The progress in words. If `elapsed` is given, the remaining time is estimated too.
-fn line(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> String {
-    let RunProgress { parts, parts_done, waiting, waiting_for_services, retrying, .. } = progress;
+/// The progress in words, with fewer and fewer details.
+fn texts(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> [String; 4] {
+    let RunProgress { changes, begun, done, parts, parts_done, .. } = progress;
     // The changes of a batch end together, so only the parts show that the work advances.
     let percent = (100 * parts_done / parts.max(1)).min(100);
-    let done = format!("{percent} %: {}", progress.to_string().replacen("change", unit, 1));
-    if waiting + waiting_for_services + retrying > 0 {
-        return done;
-    }
-    let left = elapsed.and_then(|elapsed| {
-        let parts_left = parts.saturating_sub(parts_done) as u128;
-        (elapsed.as_millis() * parts_left).checked_div(parts_done as u128)?.try_into().ok()
-    });
-    match left {
-        Some(left) => format!("{done}, about {} left", rounded(Duration::from_millis(left))),
-        None => done,
-    }
+    let all = format!(" of {}", plural(changes, unit));
+    let active = if_any(begun.saturating_sub(done), |it| format!(", {} under way", grouped(it)));
+    let done = if_any(done.min(changes), |it| format!(", {} done", grouped(it)));
+    let end = wait(progress).or_else(|| estimate(progress, elapsed?)).unwrap_or_default();
+    let details = [all, done, active];
+    [3, 2, 1, 0].map(|count| format!("{percent} %{}{end}", details[..count].concat()))
+}
+
+/// The end of the line while the run waits.
+fn wait(progress: RunProgress) -> Option<String> {
+    let waits = [
+        (progress.waiting, "waiting for late requests"),
+        (progress.waiting_for_services, "waiting for a service"),
+        (progress.retrying, "retrying after a failure"),
+    ];
+    let (count, reason) = waits.into_iter().find(|(count, _)| *count > 0)?;
+    Some(format!("; {} {reason}, {} s left", grouped(count), progress.wait_seconds))
+}
+
+/// The end of the line with the remaining time, once a part is done.
+fn estimate(
+    RunProgress { parts, parts_done, .. }: RunProgress,
+    elapsed: Duration,
+) -> Option<String> {
+    let parts_left = parts.saturating_sub(parts_done) as u128;
+    let left = (elapsed.as_millis() * parts_left).checked_div(parts_done as u128)?;
+    Some(format!(", about {} left", rounded(Duration::from_millis(left.try_into().ok()?))))
 }
 
 /// A time in its two largest units: `1 h 5 min`, `2 min 10 s`, `7 s`.
@@ -136,11 +150,11 @@ mod tests {
         let mut progress = RunProgress::default();
         (progress.changes, progress.parts) = (2000, 6000);
         let minute = Some(Duration::from_mins(1));
-        assert_eq!(line(progress, "change", minute), "0 %: 0 of 2,000 changes done");
+        assert_eq!(texts(progress, "change", minute)[0], "0 % of 2,000 changes");
         (progress.done, progress.parts_done) = (10, 80);
         assert_eq!(
-            line(progress, "change", minute),
-            "1 %: 10 of 2,000 changes done, about 1 h 14 min left"
+            texts(progress, "change", minute)[0],
+            "1 % of 2,000 changes, 10 done, about 1 h 14 min left"
         );
     }
 
@@ -149,15 +163,35 @@ mod tests {
         let mut progress = RunProgress::default();
         (progress.changes, progress.begun, progress.done) = (100, 80, 10);
         (progress.parts, progress.parts_done) = (300, 150);
-        assert_eq!(bar(progress), "##++++++++----------");
-        assert_eq!(line(progress, "change", None), "50 %: 10 of 100 changes done, 70 more begun");
+        assert_eq!(bar(progress), "#+++++------");
+        assert_eq!(
+            texts(progress, "change", None)[0],
+            "50 % of 100 changes, 10 done, 70 under way"
+        );
+    }
+
+    #[test]
+    fn eighty_columns_have_the_bar_the_work_and_the_remaining_time() {
+        let mut progress = RunProgress::default();
+        let line = |it| fitted(it, &texts(it, "change", Some(Duration::from_secs(70))), 80);
+        (progress.changes, progress.begun, progress.parts, progress.parts_done) =
+            (128, 128, 384, 192);
+        assert_eq!(
+            line(progress),
+            "[++++++------] 50 % of 128 changes, 128 under way, about 1 min 10 s left"
+        );
+        (progress.changes, progress.waiting, progress.wait_seconds) = (1_000_000, 1000, 65);
+        assert_eq!(
+            line(progress),
+            "[++++++------] 50 %; 1,000 waiting for late requests, 65 s left"
+        );
     }
 
     #[test]
     fn a_wait_with_its_countdown_fits_the_terminal() {
         let mut progress = RunProgress::default();
         (progress.changes, progress.waiting, progress.wait_seconds) = (4000, 600, 42);
-        let text = line(progress, "change", None);
+        let text = texts(progress, "change", None);
         assert!((1..130).all(|width| fitted(progress, &text, width).len() < width));
         assert!(fitted(progress, &text, 80).ends_with("600 waiting for late requests, 42 s left"));
     }
