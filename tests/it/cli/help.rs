@@ -266,3 +266,11 @@ fn every_command_has_a_manual_page() {
         assert!(text.contains(".SH SYNOPSIS"), "{page}");
     }
 }
+
+#[test]
+fn each_command_that_asks_says_that_it_needs_a_terminal_for_that() {
+    for command in ["plan run", "audit", "meta2 move", "meta2 rebuild", "meta2 index"] {
+        let help = answer(&mut meta0(&format!("{command} -h")), 0);
+        assert!(help.split_whitespace().join(" ").contains("Without a terminal"), "{help}");
+    }
+}

@@ -129,6 +129,10 @@ impl Driver<Maintenance> {
     }
 }
 
+/// The help of `--yes`.
+pub(crate) const YES: &str = "Don't ask before the first change. Without a terminal, as under cron or \
+    with a pipe as input, the command never asks";
+
 /// Shows what a run will do. On a terminal, then asks the user, unless `yes` is set. `show` is told
 /// whether this question follows.
 pub(crate) fn confirm(

@@ -18,7 +18,7 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use meta0::{Answer, Digits, PrefixMapping, Preview, Request, Run, RunOptions};
 
-pub(crate) use self::driver::{Driver, Event, confirm};
+pub(crate) use self::driver::{Driver, Event, YES, confirm};
 pub(crate) use self::mark::{digest, is_killed, own_mark};
 pub(crate) use self::progress::{ProgressBar, rounded};
 pub(crate) use self::proxies::Proxy;

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
 use crate::live::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
 use crate::live::{
-    Driver, Event, Namespace, ProgressBar, REPAIRED, confirm, leftover_notes, stuck_notes,
+    Driver, Event, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes, stuck_notes,
     unix_time,
 };
 use crate::output::{is_quiet, print_text};
@@ -53,8 +53,7 @@ pub(crate) struct AuditArgs {
     #[arg(long, help_heading = "Repair")]
     repair: bool,
 
-    /// Don't ask before the repair
-    #[arg(short, long, requires = "repair", help_heading = "Repair")]
+    #[arg(short, long, help = YES, requires = "repair", help_heading = "Repair")]
     yes: bool,
 
     /// Also remove the stray files that may have the only copy of some writes: the files of bases

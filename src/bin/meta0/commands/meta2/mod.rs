@@ -18,7 +18,7 @@ use crate::args::{FormatArgs, TargetArgs, up_to, whole};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::input::containers::{ALL_CONTAINERS, Containers};
-use crate::live::{Driver, Namespace, ONLY_FILE, REPAIRED, confirm, duration, unix_time};
+use crate::live::{Driver, Namespace, ONLY_FILE, REPAIRED, YES, confirm, duration, unix_time};
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::system::terminal::wrap;
@@ -107,8 +107,7 @@ struct CommonArgs {
     #[arg(long)]
     dry_run: bool,
 
-    /// Don't ask before the first change
-    #[arg(short, long)]
+    #[arg(short, long, help = YES)]
     yes: bool,
 
     /// Start no more containers after this time, such as 2h or 30m

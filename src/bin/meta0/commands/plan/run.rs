@@ -16,8 +16,8 @@ use crate::input::Input;
 use crate::live::running::{conf_note, mark_note, unflushed_notes};
 use crate::live::stale::{stale_meta0_note, unseen_meta0_note};
 use crate::live::{
-    Driver, Event, Namespace, ONLY_FILE, REPAIRED, confirm, duration, is_killed, leftover_notes,
-    own_mark, rounded, stuck_notes, unix_time,
+    Driver, Event, Namespace, ONLY_FILE, REPAIRED, YES, confirm, duration, is_killed,
+    leftover_notes, own_mark, rounded, stuck_notes, unix_time,
 };
 use crate::output::{is_quiet, print_text, print_with};
 use crate::planning::Journal;
@@ -67,8 +67,7 @@ pub(crate) struct RunArgs {
     #[arg(long, requires = "dry_run", hide_short_help = true)]
     all: bool,
 
-    /// Don't ask before the first change
-    #[arg(short, long)]
+    #[arg(short, long, help = YES)]
     yes: bool,
 
     /// Begin no change after this time, such as 2h or 30m
