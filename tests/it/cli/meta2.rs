@@ -208,7 +208,8 @@ fn a_dry_run_prints_a_list_and_a_terminal_gets_a_question() {
         let (mut person, program) = terminal();
         let mut command = lab.process("move --from a:1 --list list");
         let mut run = command.stdin(program.try_clone().unwrap()).stderr(program).spawn().unwrap();
-        assert!(read_until(&mut person, "[y/N]").contains("16 containers"));
+        let seen = read_until(&mut person, "[y/N]");
+        assert!(seen.contains("16 containers") && seen.contains("will delete"), "{seen}");
         person.write_all(answer.as_bytes()).unwrap();
         assert_eq!((run.wait().unwrap().code(), lab.count_on("a:1")), (Some(status), left));
     }

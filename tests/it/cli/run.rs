@@ -337,6 +337,7 @@ fn on_a_terminal_a_run_asks_first() {
             lab.process().stdin(program.try_clone().unwrap()).stderr(program).spawn().unwrap();
         let seen = read_until(&mut person, "[y/N] ");
         assert!(seen.contains("18 changes") && seen.ends_with("[y/N] "), "{seen}");
+        assert!(seen.contains("will delete"), "{seen}");
         lab.assert_no_changing_request();
         writeln!(person, "{reply}").unwrap();
         read_until(&mut person, "\0");

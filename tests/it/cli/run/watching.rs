@@ -315,3 +315,24 @@ fn a_dumb_terminal_gets_no_escape_sequences() {
     assert!(progress_of("audit", "xterm").contains('\x1B'));
     assert!(!progress_of("audit", "dumb").contains('\x1B'));
 }
+
+#[test]
+fn a_repair_says_how_many_files_it_deletes_before_it_asks() {
+    let lab = Lab::new();
+    for name in ["3", "4"] {
+        let route = format!("admin/copy?type=meta1&cid={}", base(digits(1), name).cid());
+        lab.send("POST", &route, r#"{"from":"a:1","to":"d:1"}"#);
+    }
+    let (mut person, program) = terminal();
+    let mut run = Command::new(env!("CARGO_BIN_EXE_meta0"))
+        .args(["audit", "--repair", "--namespace", "NS", "--proxy", &lab.server.address(0)])
+        .env_remove("META0_RULES")
+        .stdin(program.try_clone().unwrap())
+        .stderr(program)
+        .spawn()
+        .unwrap();
+    let seen = read_until(&mut person, "[y/N]");
+    writeln!(person, "n").unwrap();
+    assert_eq!(run.wait().unwrap().code(), Some(2));
+    assert!(seen.contains("will delete 2 stray files"), "{seen}");
+}

@@ -19,7 +19,9 @@ use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
 use crate::system::terminal::{self, wrap};
 use crate::text::note::{Note, to_text};
-use crate::text::words::{agree, escaped, first_bases, first_names, grouped, plural, some_bases};
+use crate::text::words::{
+    agree, escaped, first_bases, first_names, grouped, if_any, plural, some_bases,
+};
 
 const HELP: &str = "\
 Without --repair, nothing is changed.
@@ -169,11 +171,25 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
         );
     }
     confirm(args.yes, |asks| {
-        let text = format!("{summary}\n{problems}");
+        let text = format!("{summary}\n{problems}{}", effects(&json, args.remove_kept));
         if asks || !is_quiet() { print_text(&wrap(text, true), true) } else { Ok(()) }
     })?;
     let report = driver.carry_out(None).map_err(|error| refusal(&error, &namespace))?;
     print_repair(&Json { repair: Some(&report), ..json }, &report, changes, args.format.plain())
+}
+
+/// A line for each kind of change that a repair makes. The deletions are next to the question.
+fn effects(Json { audit, stale_meta0, .. }: &Json<'_>, remove_kept: bool) -> String {
+    let stray = audit.stray.values().flatten();
+    let stray = stray.filter(|base| audit.stranded.binary_search(base).is_err()).count();
+    let kept = if remove_kept { "even" } else { "except" };
+    let kept = format!(", {kept} those that may have the only copy of some writes");
+    let line = |verb, count: usize, noun, end: &str| {
+        if_any(count, |_| format!("the repair will {verb} {}{end}\n", plural(count, noun)))
+    };
+    line("update", stale_meta0.len(), "meta0 service", "")
+        + &line("fetch", file_count(&audit.missing), "missing file", "")
+        + &line("delete", stray, "stray file", &kept)
 }
 
 /// Prints the result of a repair that was to change this number of bases.

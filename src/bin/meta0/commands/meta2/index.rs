@@ -109,7 +109,8 @@ impl IndexArgs {
                 plural(total, "container"),
                 plural(volumes.len(), "volume")
             );
-            common.confirm(&what, &namespace, &[])?;
+            let entries = self.remove_stray.then_some("the index entries of stray files");
+            common.confirm(&what, entries, &namespace, &[])?;
         }
         let mut tally = Tally::new(COMMAND, common, &namespace, Vec::new());
         if !is_first {

@@ -166,14 +166,23 @@ impl CommonArgs {
         Ok(Checked { driver, workload, list_error })
     }
 
-    /// Says what is about to happen, such as `3 containers to index`. On a terminal, then asks.
-    fn confirm(&self, what: &str, namespace: &Namespace, risks: &[Note]) -> Result<(), Failure> {
+    /// Says what is about to happen, such as `3 containers to index`. On a terminal, then says what
+    /// the run `deletes`, and asks.
+    fn confirm(
+        &self,
+        what: &str,
+        deletes: Option<&str>,
+        namespace: &Namespace,
+        risks: &[Note],
+    ) -> Result<(), Failure> {
         let (name, proxies) =
             (escaped(&namespace.name), agree(namespace.proxies.len(), "proxy", "proxies"));
         let dry = if self.dry_run { "dry run: " } else { "" };
         let text =
             format!("{dry}{what} in the namespace {name}, through {proxies}\n{}", to_text(risks));
         confirm(self.yes || self.dry_run, |asks| {
+            let deletes = deletes.filter(|_| asks).map(|it| format!("the run will delete {it}\n"));
+            let text = text + &deletes.unwrap_or_default();
             let urgent = || to_text(risks.iter().filter(|note| note.is_urgent()));
             print_text(&wrap(if is_quiet() && !asks { urgent() } else { text }, true), true)
         })

@@ -73,7 +73,8 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
         escaped(from),
         to.concat()
     );
-    common.confirm(&what, &namespace, &notes)?;
+    let files = format!("the files of the moved containers on {}", escaped(from));
+    common.confirm(&what, Some(&files), &namespace, &notes)?;
     let mut tally = Tally::new(COMMAND, common, &namespace, notes);
     tally.carry_out(checked, None)?;
     tally.advise(is_whole.then(|| incomplete_note(from, workload.down.contains(from))));

@@ -49,6 +49,7 @@ pub(super) fn run(
     let (workload, notes) = (checked.workload.clone(), warnings(&checked.workload));
     common.confirm(
         &format!("{} to check", plural(workload.total, "container")),
+        None,
         &namespace,
         &notes,
     )?;

@@ -391,6 +391,9 @@ impl Reporter<'_> {
     fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
         let text = if is_quiet() && !asks {
             to_text(self.risks(preview).iter().filter(|note| note.is_urgent()))
+        } else if asks {
+            self.preview(preview)
+                + "the run will delete the files of the services that leave a base\n"
         } else {
             self.preview(preview)
         };
