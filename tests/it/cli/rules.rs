@@ -103,3 +103,22 @@ fn what_is_held_gets_nothing_and_loses_nothing() {
     let text = complaint(&mut run("decommission a:1 --hold-base 0,8"), 2);
     assert!(text.starts_with("error: base 0000 is held"), "{text}");
 }
+
+#[test]
+fn values_that_an_option_drops_from_the_file_are_named() {
+    let old =
+        r#"{"namespace": "NS", "proxies": ["a:1"], "at_most": {"site": 2}, "drained": ["h1"]}"#;
+    for (arguments, wanted) in [
+        ("--rules r.json --proxy b:1", &["a:1"][..]),
+        ("--rules r.json --namespace OTHER", &["a:1"]),
+        ("--rules r.json --at-most host=1", &["site"]),
+        ("--proxy a:1", &["site", "h1"]),
+        ("--rules r.json --proxy b:1,http://a:1 --at-most site=1 --remove h1", &[]),
+    ] {
+        let (folder, _) = folder_with("r.json", old);
+        let note =
+            complaint(meta0(&format!("rules {arguments} -o r.json")).current_dir(&folder), 0);
+        assert!(["a:1", "site", "h1"].iter().filter(|it| note.contains(**it)).eq(wanted), "{note}");
+        assert_eq!(note.is_empty(), wanted.is_empty(), "{note}");
+    }
+}

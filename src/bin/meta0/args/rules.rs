@@ -483,7 +483,7 @@ pub(crate) struct RulesSource {
     origins: Vec<(&'static str, String)>,
     /// The file without the services and locations that the command line names too.
     #[serde(skip)]
-    untyped: RulesFile,
+    pub(crate) untyped: RulesFile,
     /// Whether the proxies are those of the file.
     #[serde(skip)]
     has_proxies: bool,

@@ -1,11 +1,17 @@
 //! `meta0 rules`: a rules file.
 
 use clap::{Args, ValueHint};
+use meta0::RulesFile;
+use serde_json::{Value, json};
 
 use crate::args::{Hidden, ListArgs, RuleArgs, name, order};
 use crate::failure::Failure;
-use crate::output::{Output, Staged};
+use crate::input::Input;
+use crate::live::Proxy;
+use crate::output::{Output, Staged, is_quiet, print_text};
 use crate::report::Verdict;
+use crate::system::terminal::wrap;
+use crate::text::note::{Note, to_text};
 
 const EVERYDAY: &str = "rules namespace proxy digits replicas min-dist level degradation at-most \
                         max-load spread tolerance drain hold hold-base remove output";
@@ -23,7 +29,8 @@ Example: remove the host from the file, after it has left the namespace:
 
 /// Print a rules file, which other commands read with --rules.
 ///
-/// With such a file, no run forgets --digits or fills a drained service again.
+/// With such a file, no run forgets --digits or fills a drained service again. --proxy and --at-most
+/// replace the whole list of the file.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, EVERYDAY)))]
@@ -52,8 +59,48 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
+    let note = args.dropped_note().filter(|_| !is_quiet());
     let mut file = Staged::default();
     file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;
     file.commit()?;
+    print_text(&wrap(to_text(&note), true), true)?;
     Ok(Verdict::DONE)
+}
+
+impl RulesArgs {
+    /// A note about the values that the new file lacks, although --remove doesn't name them.
+    fn dropped_note(&self) -> Option<Note> {
+        let (old, hint) = match (&self.rules.loaded, &self.output) {
+            (Some(loaded), _) => (
+                loaded.untyped.clone(),
+                "an option replaces the whole list. To keep these values, name them too, as in A,B",
+            ),
+            (None, Output::File(path)) if path.is_file() => (
+                RuleArgs::read(&Input::File(path.clone())).ok()?.to_file(),
+                "-o replaces a file. To change a file, name it with --rules too",
+            ),
+            _ => return None,
+        };
+        let dropped = dropped(old, &self.rules.to_file());
+        let text = format!("dropped from the rules: {}", dropped.join("; "));
+        (!dropped.is_empty()).then(|| Note::with_hint("dropped", text, hint))
+    }
+}
+
+/// The keys, and the entries of lists, that only the old file has.
+fn dropped(mut old: RulesFile, new: &RulesFile) -> Vec<String> {
+    // A proxy has several spellings.
+    old.proxies
+        .retain(|it| !it.parse().is_ok_and(|it: Proxy| new.proxies.contains(&it.to_string())));
+    let (Value::Object(old), new) = (json!(old), json!(new)) else { return Vec::new() };
+    let lost = old.into_iter().filter_map(|(key, mut value)| {
+        match (&mut value, &new[&key]) {
+            (Value::Array(old), Value::Array(new)) => old.retain(|it| !new.contains(it)),
+            (Value::Object(old), Value::Object(new)) => old.retain(|it, _| !new.contains_key(it)),
+            (_, Value::Null) => {}
+            _ => return None,
+        }
+        (value != json!([]) && value != json!({})).then(|| format!("{key} {value}"))
+    });
+    lost.collect()
 }
