@@ -20,8 +20,9 @@ const IN_MEMORY: usize = 1 << 20;
 
 /// The hint for a list of all containers.
 pub(crate) const ALL_CONTAINERS: &str = "`openio account list --full --sharding-accounts -c Name | xargs -I{} \
-    openio container list --full -c CID --oio-account {} > all.txt` lists all containers. Up to OpenIO 7, \
-    begin with `openio account list -f value`";
+    openio container list --full --region REGION -c CID --oio-account {} > all.txt` lists all containers. \
+    Up to OpenIO 7, begin with `openio account list -f value`, and leave --region out. OpenIO 4 has no \
+    CID: write lines of ACCOUNT/NAME";
 
 /// Containers that were counted, and are read again one by one.
 pub(crate) struct Containers {

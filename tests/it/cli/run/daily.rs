@@ -65,7 +65,7 @@ fn the_daily_jobs_work_in_their_order() {
         let blocks = section.split("```sh\n").skip(1).map(|it| it.split("```").next().unwrap());
         for line in blocks.flat_map(str::lines) {
             if line.starts_with("export ") {
-                exports = format!("{line}\n");
+                exports.extend([line, "\n"]);
                 continue;
             }
             let (status, text) = lab.shell(&format!("{exports}{line}"));
