@@ -58,7 +58,7 @@ impl Group {
         let guesses: Vec<_> =
             guesses.into_iter().filter_map(|(fits, it)| fits.then_some(it)).collect();
         let check = |_| format!(". Otherwise check the names: {}", guesses.join("; "));
-        format!("they may have been deleted{}", if_any(guesses.len(), check))
+        format!("if they were deleted, leave them out{}", if_any(guesses.len(), check))
     }
 
     fn arguments(&self) -> String {
