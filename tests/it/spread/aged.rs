@@ -161,12 +161,13 @@ fn a_small_growth_and_a_limit_per_base_take_one_wave() {
 }
 
 #[test]
-fn all_peers_share_the_copies_of_a_drain() {
+fn all_peers_share_the_copies_of_a_dead_service() {
     let topology = hosts(0..16, 4);
     let digits = Digits::try_from(2).unwrap();
     let mapping =
         PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules())).unwrap();
     let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules()).drain(["0"])).unwrap();
+    let topology = topology.with_up("0", false).unwrap();
     let plan = plan.max_per_live_service(3, &mapping, &topology);
     let copies =
         plan.steps(&mapping, &topology, "NS").unwrap().filter(|it| it.kind() == StepKind::Copy);
@@ -177,7 +178,7 @@ fn all_peers_share_the_copies_of_a_drain() {
     let sent = copies.map(sender).collect_vec();
     assert_eq!(sent.len(), plan.moves());
     assert!(sent.iter().counts().into_values().all(|in_wave| in_wave <= 3));
-    // The other hosts of its rack have no base in common with the drained one.
+    // The other hosts of its rack have no base in common with the dead one.
     let most = sent.iter().map(|(sender, _)| sender).counts().into_values().max();
-    assert_eq!((most, plan.waves().len()), (Some(plan.moves().div_ceil(13)), 2));
+    assert_eq!((plan.moves(), most, plan.waves().len()), (12 * 4, Some(5), 2));
 }
