@@ -111,14 +111,15 @@ const fn plain_hint(reason: &Hindrance) -> &'static str {
     match reason {
         Hindrance::SlowCopy { .. } => SLOW_COPY,
         Hindrance::Damaged { .. } => {
-            "clients now use an empty database. Stop its services, and save its files. Make a whole \
-             file with `sqlite3 FILE.corrupted .recover | sqlite3 NEW`, and copy NEW to FILE on each \
-             of these services. Start them, and repeat the command with --repaired"
+            "clients now use an empty database. Stop its services, and save its files. Run `sqlite3 \
+             FILE.corrupted '.clone NEW'`. Only if `sqlite3 NEW .dump` shows the data, copy NEW to FILE \
+             on each of these services. Start them, and repeat the command with --repaired"
         }
         Hindrance::MayBeDamaged { .. } => {
-            "on each service, run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of the file. If one \
-             is ok, repeat the command with --repaired. Otherwise first stop the services, run `sqlite3 \
-             FILE .recover | sqlite3 NEW`, copy NEW to FILE on each service, and start them"
+            "on each service, save a COPY of the file, and run `sqlite3 COPY 'PRAGMA integrity_check'`. \
+             If one is ok, repeat the command with --repaired. Otherwise first stop the services, and \
+             run `sqlite3 FILE '.clone NEW'`. Only if `sqlite3 NEW .dump` shows the data, copy NEW to \
+             FILE on each service. Then start them"
         }
         Hindrance::Unflushed => "restart the proxy that was not flushed, and repeat the command",
         Hindrance::Dead => "start one of the services, or make a new plan with --dead recreate",
