@@ -216,7 +216,14 @@ impl<D: Directory> Job<D> {
     /// Finds the cause behind the hindrance of a database that has made `done` changes.
     async fn diagnose(&mut self, done: usize, has_arrived: bool) {
         let Some(hindrance) = self.outcome.hindrance.take() else { return };
-        let rows = self.course.rows.iter().take(done + 2 - usize::from(has_arrived));
+        // On the way back, a later receiver is a former peer, and can have left an orphan node.
+        let is_back = self.handle().with(|state| state.options.back);
+        let count = if is_back && hindrance == Hindrance::NoMaster {
+            usize::MAX
+        } else {
+            done + 2 - usize::from(has_arrived)
+        };
+        let rows = self.course.rows.iter().take(count);
         let mut members: Peers = rows.flatten().cloned().collect();
         // A service that has stopped and has left the database is no cause.
         let stopped = self.handle().with(|state| &state.services.dead - &state.services.hanging);

@@ -441,3 +441,20 @@ fn a_receiver_that_was_down_when_a_killed_run_took_its_move_back_is_emptied_by_n
             "Healthy", "wave": 2, "writes": 5}"#,
     ]);
 }
+
+#[test]
+fn a_former_peer_with_an_orphan_node_is_named_on_the_way_back() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "FileLost"}, {"first": 3,
+            "past": "Unused", "surplus": 1}, {"past": "Written", "surplus": -1}], "batch": 1,
+            "digits": 1, "ends_back": true, "faults": {"failed_fetches": 10, "late_copies": 50,
+            "late_links": 25, "orphans": 40, "races": 40, "slow_copies": 25, "split_slaves": 40,
+            "writes_between_peers": 40}, "jobs": 8, "legs": [{"incidents": [[38, "ReplyLost"], [9,
+            {"Down": 8}], [4, "LateCopy"], [0, {"FreezeProxy": 1}], [1, {"Down": 8}], [39, {"Down":
+            3}], [24, {"Freeze": [6, 50]}], [17, "Kill"]], "pause": 15, "scope": "Whole"},
+            {"incidents": [[30, "RequestLost"], [36, {"FreezeProxy": 20}], [0, {"Freeze": [7,
+            105]}], [11, {"FreezeProxy": 46}], [0, {"Down": 6}], [5, "LateCopy"]], "pause": 11,
+            "scope": "Audit"}], "release": "V6", "replicas": 2, "returns_singly": true, "seed":
+            180155, "state": "Healthy", "wave": 2}"#,
+    ]);
+}
