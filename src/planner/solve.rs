@@ -6,6 +6,7 @@ use super::load_nodes::LoadNodes;
 use super::sequence::Sequencer;
 use super::survey::Survey;
 use super::task::Task;
+use crate::cluster::Tolerance;
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::plan::Proof;
 use crate::proof::{Certificate, Numbers, Role};
@@ -37,10 +38,17 @@ impl Task<'_> {
     pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
         let (caps, fixed) = (&self.caps, std::mem::take(&mut survey.fixed_loads));
         let random = self.random(&survey.loads, &fixed);
+        let is_tolerant = self.goal.tolerance() != Tolerance::ZERO;
+        let places = self.topology.by_location().iter().zip(&fixed).take_while(|_| is_tolerant);
+        let fair = places.map(|(service, fixed)| {
+            let (share, fixed) = (self.shares.services()[service.index()], fixed.cast_signed());
+            share.floor().cast_signed() - fixed..=share.ceil().cast_signed() - fixed
+        });
         let ties = TieBreakers {
             even: self.even.as_ref(),
             floors: &self.floors,
             hosts: &self.hosts,
+            fair: fair.collect(),
             random,
         };
         let load_nodes =

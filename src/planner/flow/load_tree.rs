@@ -118,6 +118,16 @@ impl LoadTree {
         ranges
     }
 
+    /// Changes the band of a service, which then passes on as much of its load as the band allows.
+    pub(super) fn set_band(&mut self, service: usize, low: i64, high: i64) {
+        let (spec, flow) = (&mut self.nodes[service], self.flow[service]);
+        (spec.low, spec.high) = (low, high);
+        let shift = (flow + self.excess[service]).clamp(low, high) - flow;
+        self.flow[service] += shift;
+        self.excess[service] -= shift;
+        self.excess[spec.parent.index()] += shift;
+    }
+
     /// The number of replicas beyond the load of their nodes.
     pub(crate) fn total_excess(&self) -> usize {
         sum(self.excess.iter().filter(|&&excess| excess > 0))

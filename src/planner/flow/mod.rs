@@ -43,7 +43,8 @@
 //!    optimal. After the first raise, most paths are a single change of one base. The solver takes
 //!    these in passes over the table, without a search ([`direct`]).
 //! 5. Among the flows of minimum cost, the solver chooses one with few crowded bases ([`spread`]).
-//!    [`random`] numbers break other ties.
+//!    With a tolerance, it then brings loads near their shares ([`level`]). [`random`] numbers
+//!    break other ties.
 //! 6. In a small plan, bases with several moves hand some over to bases without a move. So do bases
 //!    that give a new host too many in common with another ([`pairs`]).
 //!
@@ -141,6 +142,7 @@
 
 mod bases;
 mod direct;
+mod level;
 mod load_tree;
 mod pairs;
 mod random;

@@ -6,6 +6,7 @@
 //! the old one has left.
 
 use std::cell::OnceCell;
+use std::ops::RangeInclusive;
 
 use super::bases::Bases;
 use super::load_tree::LoadTree;
@@ -23,6 +24,7 @@ pub(crate) struct Solver<'a> {
     pub(crate) even: Option<&'a Caps>,
     pub(crate) floors: &'a [Floors],
     pub(super) hosts: &'a [u16],
+    pub(super) fair: Vec<RangeInclusive<i64>>,
     /// The caps that searches and paths keep at the moment.
     pub(crate) cap_kind: CapKind,
     pub(super) crowding: Crowding,
@@ -58,7 +60,7 @@ impl<'a> Solver<'a> {
     /// the bases that then lack replicas, each with the number that it lacks.
     pub(crate) fn new(
         caps: &'a Caps,
-        TieBreakers { even, floors, hosts, random }: TieBreakers<'a>,
+        TieBreakers { even, floors, hosts, fair, random }: TieBreakers<'a>,
         bases: Bases<'a>,
         tree: LoadTree,
         short: Vec<(u32, u16)>,
@@ -68,6 +70,7 @@ impl<'a> Solver<'a> {
             even,
             floors,
             hosts,
+            fair,
             cap_kind: CapKind::Rules,
             crowding: Crowding::default(),
             random,
@@ -116,6 +119,9 @@ impl<'a> Solver<'a> {
             self.take_all_paths(&cap_kinds);
         }
         self.uncrowd(mixing);
+        if mixing == Mixing::Free && self.bases.is_any_changed {
+            self.level_loads();
+        }
         if passes == 1 {
             self.spread_second_moves();
         }
@@ -300,6 +306,8 @@ pub(crate) struct TieBreakers<'a> {
     pub(crate) floors: &'a [Floors],
     /// The number of the host of each place. Empty if there are no floors.
     pub(crate) hosts: &'a [u16],
+    /// The share of each place without its fixed replicas, rounded. Empty without a tolerance.
+    pub(crate) fair: Vec<RangeInclusive<i64>>,
     pub(crate) random: Random,
 }
 

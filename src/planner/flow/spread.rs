@@ -407,7 +407,13 @@ mod tests {
         let tree = LoadTree::new(vec![NodeSpec::ROOT; hosts.len() + 1], &vec![0; hosts.len()], 0);
         let mut solver = Solver::new(
             &caps,
-            TieBreakers { even: None, floors: &[], hosts: &[], random: Random::new(0..0) },
+            TieBreakers {
+                even: None,
+                floors: &[],
+                hosts: &[],
+                fair: vec![],
+                random: Random::new(0..0),
+            },
             held,
             tree,
             Vec::new(),
