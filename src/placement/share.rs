@@ -109,7 +109,9 @@ impl Shares {
         Self::beside(topology, digits, rules, 0)
     }
 
-    /// The shares if `absent` replicas are on none of the available services.
+    /// The shares if `absent` replicas are on none of the available services. Other replicas may
+    /// stay where the rules have no room. So if less than one for each base exceeds the caps, the
+    /// shares fill the room that there is, and the plan decides whether its moves fit.
     pub(crate) fn beside(
         topology: &Topology,
         digits: Digits,
@@ -117,8 +119,11 @@ impl Shares {
         absent: u64,
     ) -> Result<Self, Unsatisfiable> {
         let bases = digits.count() as u64;
-        let total = (bases * u64::from(rules.replicas())).saturating_sub(absent);
+        let mut total = (bases * u64::from(rules.replicas())).saturating_sub(absent);
         let room = Room::for_bases(topology, rules, bases);
+        if absent > 0 && Room::new(topology, rules).total() >= total / bases {
+            total = total.min(room.total());
+        }
         if room.total() < total.max(1) {
             return Err(Unsatisfiable::new(topology, rules, digits.count(), total.max(1)));
         }

@@ -74,10 +74,13 @@ def rise(leaves, top, limits):  # All leaves rise by weight, each until somethin
             for x in above.pop(leaf): left[x] -= amounts[leaf]
     return amounts
 def fair_shares(paths, cap, most, unit, bases, absent):  # The units rise alike, then the services by weight.
-    room, shares = Counter(), Counter()
+    room, one, shares = Counter(), Counter(), Counter()
     for x in sorted({path[:k] for path in paths for k in range(6)}, key=len, reverse=True):
         room[x] = min(bases, most.get(x[4], bases)) if x[4:] else min(bases * cap(x), room[x])
-        if x: room[x[:-1]] += room[x]
+        one[x] = 1 if x[4:] else min(cap(x), one[x])  # The room of a single base.
+        if x: room[x[:-1]] += room[x]; one[x[:-1]] += one[x]
+    if absent and one[()] + math.ceil(Fraction(absent, bases)) >= cap(()):
+        absent = max(absent, bases * cap(()) - room[()])
     require(room[()] >= max(bases * cap(()) - absent, 1), f"the rules leave room for {room[()]} replicas")
     if room[()] < bases * cap(()): room[()] = max(bases * cap(()) - absent, 0)
     limits = {x: Fraction(amount) for x, amount in room.items()}

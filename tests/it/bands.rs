@@ -272,7 +272,13 @@ pub(crate) fn shares_beside(
     let (coarse, fine) = Level::ALL.split_at(coarse);
     available.first()?;
     let absent = if room.is_enough(topology.services()) { 0 } else { absent };
-    let total = Exact::whole((bases * usize::from(rules.replicas())).saturating_sub(absent));
+    let replicas = usize::from(rules.replicas());
+    let mut total = (bases * replicas).saturating_sub(absent);
+    let of_one = Room { bases: 1, ..room }.of(&available, None);
+    if absent > 0 && of_one + absent.div_ceil(bases) >= replicas {
+        total = total.min(room.of(&available, None));
+    }
+    let total = Exact::whole(total);
     let alike = vec![1; units.len()];
     let of_units = fill(&alike, limits(&available, &units, coarse, room), total)?;
     let mut shares = BTreeMap::new();
