@@ -79,6 +79,7 @@ mod cluster;
 // The guide is text, for the documentation and its tests only.
 #[cfg(any(doc, doctest))]
 pub mod guide;
+mod impact;
 mod mapping;
 mod placement;
 mod plan;

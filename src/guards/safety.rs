@@ -9,10 +9,10 @@ use serde::Serialize;
 use super::undamaged::Undamaged;
 use crate::check::{CheckOptions, CheckReport, Spread};
 use crate::cluster::{Level, Topology};
+use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Plan};
 use crate::proof::RebalanceOptions;
-use crate::questions::{DomainsLost, Harm, WorstOptions};
 use crate::util::{Shown, plural};
 
 /// The maximum number of steps of a search for the worst loss. A loss that stops bases is found

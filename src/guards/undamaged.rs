@@ -10,8 +10,8 @@ use std::num::NonZeroU16;
 
 use crate::check::{BreachKind, CheckOptions, CheckReport, DomainLoad, Spread};
 use crate::cluster::{Level, Rules, RulesError, Service, Topology};
+use crate::impact::{DomainsLost, Harm, WorstLosses, WorstOptions};
 use crate::mapping::PrefixMapping;
-use crate::questions::{DomainsLost, Harm, WorstLosses, WorstOptions};
 
 pub(super) struct Undamaged<'a> {
     pub(super) mapping: Cow<'a, PrefixMapping>,

@@ -15,20 +15,19 @@
 mod comparison;
 mod curve;
 mod explain;
-mod impact;
+mod loss;
 mod outlive;
 mod planned_services;
 mod scenario;
 
+pub use crate::impact::{DomainsLost, Harm, RollingRestart, WorstLosses, WorstOptions};
 pub use comparison::{Comparison, Outlook};
 pub use curve::{Curve, CurvePoint};
 pub use explain::{
     Alternative, Cost, ExplainedBase, ExplainedLoad, Obstacle, Partner, Portion, Replica,
     ServiceState,
 };
-pub use impact::{
-    DomainsLost, Harm, Loss, LossOptions, RollingRestart, WeakenedBase, WorstLosses, WorstOptions,
-};
+pub use loss::{Loss, LossOptions, WeakenedBase};
 pub use outlive::Way;
 pub use scenario::{
     ExpectedNumber, ExpectedOutcome, FilePart, Outcome, Round, RoundFile, RoundRebalance, Scenario,

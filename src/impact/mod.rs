@@ -4,7 +4,7 @@
 //!
 //! Services can fail together, as those of a host or a rack do, or stop for a while, as at a
 //! reboot. A base works while more than half of its services in the mapping are up, as in the
-//! [check](crate::check). Operators have three questions: what happens if [these services](loss)
+//! [check](crate::check). Operators have three questions: what happens if these services
 //! fail, which loss would be [the worst](worst), and which services can
 //! [restart together](restart)?
 //!
@@ -22,20 +22,14 @@
 //! - **The share of losses that hurt a base**: [`harmful`] counts them for up to three domains.
 //! - **A restart**: domains that hurt no base together can share a round. The [schedule](restart)
 //!   fills one round after another.
-//!
-//! The loss of given services needs no search: the check judges the mapping with these services
-//! down, and the planner computes how the others take over. Nothing here makes plans, so an answer
-//! and a plan can't disagree.
 
 mod counting;
 mod exposure;
 mod harmful;
-mod loss;
 mod restart;
 mod search;
 mod worst;
 
-pub use loss::{Loss, LossOptions, WeakenedBase};
 pub use restart::RollingRestart;
 pub use worst::{DomainsLost, WorstLosses, WorstOptions};
 
@@ -66,7 +60,7 @@ impl Harm {
 
     /// The number of replicas that must be up to keep a base from this harm. `named` is the number
     /// of its services in the mapping.
-    const fn needed(self, named: u16) -> u16 {
+    pub(crate) const fn needed(self, named: u16) -> u16 {
         match self {
             Self::WithoutQuorum => named / 2 + 1,
             Self::Dead => 1,

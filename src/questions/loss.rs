@@ -5,9 +5,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::Harm;
 use crate::check::{CheckOptions, CheckReport};
 use crate::cluster::{Base, Rules, ServiceIndex, Tolerance, Topology, short_names};
+use crate::impact::Harm;
 use crate::mapping::{PrefixMapping, distinct};
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
