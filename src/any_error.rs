@@ -18,6 +18,7 @@ use crate::planner::RebalanceError;
 use crate::proof::CertificateError;
 use crate::proxy::AnswerError;
 use crate::questions::ScenarioError;
+use crate::review::Refusal;
 use crate::run::RunError;
 use crate::run::containers::ContainerError;
 use crate::util::WordError;
@@ -81,6 +82,8 @@ pub enum AnyError {
     Readdress(#[from] ReaddressError),
     /// A [`RebalanceError`].
     Rebalance(#[from] RebalanceError),
+    /// A [`Refusal`].
+    Refusal(#[from] Box<Refusal>),
     /// A [`ReplaceError`].
     Replace(#[from] ReplaceError),
     /// A [`RestError`].

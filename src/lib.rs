@@ -43,8 +43,8 @@
 //! 2. Set the [`Rules`]: the number of replicas of a base, and the distance between them.
 //! 3. Create a [`PrefixMapping`], or read one. It has the services of each [`Base`], and its page
 //!    begins with the four operations: bootstrap, check, rebalance and decommission.
-//! 4. The operations plan for any valid input. So look for [`Mistake`]s first, and at the [`Safety`]
-//!    of a [`Plan`] afterwards.
+//! 4. The operations plan for any valid input. For a real cluster, ask for a [`review`]: the plan
+//!    of the command line, with the [`Mistake`]s of the input, a verdict and advice.
 //! 5. Carry the plan out with [`run`]. Don't upload the new mapping: that copies no data.
 //!
 //! The modules have what other tasks need. The [`guide`] has a short program for each.
@@ -87,6 +87,7 @@ mod planner;
 pub mod proof;
 pub mod proxy;
 pub mod questions;
+pub mod review;
 pub mod run;
 mod util;
 
@@ -118,8 +119,9 @@ pub mod files {
         DecimalWeight, DecimalWeightError, InputError, ServiceList, ServiceListError,
     };
     pub use crate::mapping::{JsonError, Naming, SyntaxError, with_digits};
-    pub use crate::operations::{Degradation, RulesFile, RulesFileError, Setup};
+    pub use crate::operations::{Degradation, RulesFile, RulesFileError};
     pub use crate::plan::PlanFileError;
+    pub use crate::review::setup::Setup;
 }
 
 pub mod meta2 {

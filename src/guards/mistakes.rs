@@ -63,6 +63,12 @@ pub enum Mistake {
         /// The bases, ascending.
         bases: Vec<Base>,
     },
+    /// A base is held, so a decommission leaves it on its services. Only a review finds this.
+    #[non_exhaustive]
+    HeldBase {
+        /// The first such base.
+        base: Base,
+    },
 }
 
 impl PrefixMapping {
@@ -167,6 +173,9 @@ impl fmt::Display for Mistake {
                 count(services.len(), "service"),
                 first_few(services.iter().map(|it| Shown(it)), SHOWN)
             ),
+            Self::HeldBase { base } => {
+                write!(f, "base {} is held, but has to move", base.first_prefix())
+            }
             Self::DeadBases { bases } => {
                 let (some, are) =
                     (count(bases.len(), "base"), if bases.len() == 1 { "is" } else { "are" });

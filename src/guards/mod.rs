@@ -7,3 +7,5 @@ mod undamaged;
 
 pub use mistakes::Mistake;
 pub use safety::{Confined, Safety, ToleranceDrop};
+
+pub(crate) use safety::SEARCH_STEPS;

@@ -17,7 +17,7 @@ use crate::util::{Shown, plural};
 
 /// The maximum number of steps of a search for the worst loss. A loss that stops bases is found
 /// early, and further steps only find a worse one.
-const SEARCH_STEPS: u64 = 4_000_000;
+pub(crate) const SEARCH_STEPS: u64 = 4_000_000;
 
 /// The number of examples of each kind of breach in the checks.
 const EXAMPLES: usize = 3;
@@ -124,19 +124,28 @@ impl Plan {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Safety, ApplyError> {
-        let (rules, after) = (options.get_rules(), mapping.apply(self)?);
-        let drained: Vec<_> =
-            options.get_drain().iter().flat_map(|it| topology.select(it)).collect();
-        let target = self.target(topology).drained(&drained);
+        let drained: Vec<_> = options.drain.iter().flat_map(|it| topology.select(it)).collect();
+        let after = (&mapping.apply(self)?, &self.target(topology).drained(&drained));
+        Ok(self.safety_between((mapping, topology), after, options))
+    }
+
+    /// Like [`Plan::safety`], if the result of the plan is known.
+    pub(crate) fn safety_between(
+        &self,
+        (mapping, topology): (&PrefixMapping, &Topology),
+        (after, target): (&PrefixMapping, &Topology),
+        options: &RebalanceOptions,
+    ) -> Safety {
+        let rules = options.rules;
         let spread_before = mapping.spread(topology, rules);
-        let is_same = self.is_empty() && target == *topology;
+        let is_same = self.is_empty() && target == topology;
         let spread_after =
-            if is_same { spread_before.clone() } else { after.spread(&target, rules) };
+            if is_same { spread_before.clone() } else { after.spread(target, rules) };
         let check = CheckOptions::new(rules).tolerance(options.get_tolerance()).examples(EXAMPLES);
         let (check_before, check_after) =
-            (mapping.check(topology, &check), after.check(&target, &check));
+            (mapping.check(topology, &check), after.check(target, &check));
         let was = Undamaged::new(mapping, topology, rules, Some(&check_before));
-        let is = Undamaged::new(&after, &target, rules, Some(&check_after));
+        let is = Undamaged::new(after, target, rules, Some(&check_after));
         let spreads =
             [was.spread(Some(&spread_before), rules), is.spread(Some(&spread_after), rules)];
         let confined = |level| match spreads.each_ref().map(|spread| spread.confined(level)) {
@@ -153,17 +162,9 @@ impl Plan {
         let crowded = if self.is_empty() || spread_after.crowded().is_empty() {
             0
         } else {
-            after.bases_more_crowded_than(mapping, &target, rules).len()
+            after.bases_more_crowded_than(mapping, target, rules).len()
         };
-        Ok(Safety {
-            losses,
-            confined,
-            crowded,
-            spread_before,
-            spread_after,
-            check_before,
-            check_after,
-        })
+        Safety { losses, confined, crowded, spread_before, spread_after, check_before, check_after }
     }
 }
 

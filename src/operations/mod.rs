@@ -15,6 +15,7 @@ pub use decommission::{DecommissionError, Stuck};
 pub use readdress::ReaddressError;
 pub use rebalance::Prepared;
 pub use replace::{ReplaceError, ReplaceOptions};
-pub use rules_file::{Degradation, RulesFile, RulesFileError, Setup};
+pub use rules_file::{Degradation, RulesFile, RulesFileError};
 
+pub(crate) use replace::same_restrictions;
 pub(crate) use rules_file::{level_named, names, read_cluster, texts, truth, unquoted, whole};

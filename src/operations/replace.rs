@@ -155,7 +155,7 @@ impl PrefixMapping {
 }
 
 /// The options of a decommission with the rules, drains and held services of a rebalance.
-fn same_restrictions(options: &RebalanceOptions) -> DecommissionOptions {
+pub(crate) fn same_restrictions(options: &RebalanceOptions) -> DecommissionOptions {
     DecommissionOptions::new(options.get_rules())
         .tolerance(options.get_tolerance())
         .drain(options.get_drain())

@@ -17,7 +17,7 @@
 //! missing replicas, and no smaller number is enough.
 
 use std::fmt::{self, Write};
-use std::num::NonZeroU16;
+use std::num::{NonZeroU16, NonZeroU32};
 
 use serde::Serialize;
 
@@ -219,13 +219,21 @@ impl Topology {
         self.additions_in(&[Level::Rack, Level::Site], rules, bases as u64)
     }
 
+    /// The maximum load to expect for a new service: that of most services. If all services of its
+    /// domain have one, it may be a rule for the domain, so their lowest counts too.
+    pub(crate) fn new_max_load(&self, domain: Option<&str>) -> Option<NonZeroU32> {
+        let members = domain.map_or_else(|| self.by_location().to_vec(), |it| self.in_location(it));
+        let lowest = members.iter().map(|&it| self.at(it).max_load()).min().flatten();
+        lowest.into_iter().chain(self.usual(Service::max_load).flatten()).min()
+    }
+
     /// Adds services to the domains of some levels, and then in new sites, until all replicas of
-    /// `bases` bases have room. They have the maximum load that most services have.
+    /// `bases` bases have room.
     fn additions_in(&self, levels: &[Level], rules: Rules, bases: u64) -> Vec<Addition> {
         let room = Room::for_bases(self, rules, bases);
         let lacking = (bases * u64::from(rules.replicas())).saturating_sub(room.total());
         let each =
-            self.usual(Service::max_load).flatten().map_or(bases, |it| bases.min(it.get().into()));
+            |domain| self.new_max_load(domain).map_or(bases, |it| bases.min(it.get().into()));
         // How many more replicas each domain can hold, according to its cap and its contents.
         let mut spare = Level::ALL.map(|level| -> Vec<u64> {
             let cap = self.caps(rules, level);
@@ -253,17 +261,13 @@ impl Topology {
                         spare[level][at] -= count;
                     }
                     left -= count;
-                    additions.push(Addition::new(
-                        count.div_ceil(each),
-                        part,
-                        rules,
-                        Some(domain.name()),
-                    ));
+                    let name = Some(domain.name());
+                    additions.push(Addition::new(count.div_ceil(each(name)), part, rules, name));
                 }
             }
         }
         if left > 0 {
-            additions.push(Addition::new(left.div_ceil(each), Level::Site, rules, None));
+            additions.push(Addition::new(left.div_ceil(each(None)), Level::Site, rules, None));
         }
         additions
     }

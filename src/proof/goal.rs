@@ -158,7 +158,7 @@ pub struct RebalanceOptions {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) max_moves: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    max_moves_per_base: Option<usize>,
+    pub(crate) max_moves_per_base: Option<usize>,
 }
 
 impl RebalanceOptions {

@@ -27,6 +27,8 @@ use crate::operations::BootstrapOptions;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
+use crate::review::Review;
+use crate::review::setup::Setup;
 use crate::util::serialize_object;
 
 /// A comparison of two sets of rules for one cluster, with a plan for each.
@@ -93,20 +95,44 @@ impl PrefixMapping {
         to_topology: &Topology,
         to: &RebalanceOptions,
     ) -> Result<Comparison, RebalanceError> {
-        let old = match Outlook::new(self, from_topology, from) {
-            Ok(old) => Some(old),
-            Err(RebalanceError::Unsatisfiable(_)) => None,
-            Err(error) => return Err(error),
-        };
+        let old = Outlook::new(self, from_topology, from);
         let new = Outlook::new(self, to_topology, to)?;
-        let check_options = CheckOptions::new(from.rules).tolerance(from.tolerance);
-        Ok(Comparison {
-            rules: from.rules,
-            now: self.check(from_topology, &check_options),
-            anew: Outlook::after_bootstrap(self, &new.plan.target(to_topology), to.rules),
-            from: old,
-            to: new,
-        })
+        self.comparison((from_topology, from), old, to_topology, new)
+    }
+
+    fn comparison(
+        &self,
+        (topology, options): (&Topology, &RebalanceOptions),
+        from: Result<Outlook, RebalanceError>,
+        to_topology: &Topology,
+        to: Outlook,
+    ) -> Result<Comparison, RebalanceError> {
+        let from = match from {
+            Err(RebalanceError::Unsatisfiable(_)) => None,
+            from => Some(from?),
+        };
+        let now =
+            self.check(topology, &CheckOptions::new(options.rules).tolerance(options.tolerance));
+        let anew = Outlook::after_bootstrap(self, &to.plan.target(to_topology), to.rules);
+        Ok(Comparison { rules: options.rules, now, from, to, anew })
+    }
+}
+
+impl Setup {
+    /// Like [`PrefixMapping::compare_rules`], with the plans of the command line. This setup has the
+    /// old rules, and `new` is the review of the same mapping with the new ones.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`PrefixMapping::compare_rules`].
+    pub fn compare(&self, new: &Review) -> Result<Comparison, RebalanceError> {
+        let old = self.rebalanced().map(|old| Outlook::reviewed(&old));
+        self.mapping.comparison(
+            (&self.topology, &self.options),
+            old,
+            &new.topology,
+            Outlook::reviewed(new),
+        )
     }
 }
 
@@ -170,9 +196,22 @@ impl Outlook {
     ) -> Result<Self, RebalanceError> {
         let plan = mapping.rebalance(topology, options)?;
         let after = mapping.apply(&plan).expect("the plan is for this mapping");
+        Ok(Self::of(plan, &after, topology, options))
+    }
+
+    pub(super) fn reviewed(Review { plan, after, topology, options, .. }: &Review) -> Self {
+        Self::of(plan.clone(), after, topology, options)
+    }
+
+    fn of(
+        plan: Plan,
+        after: &PrefixMapping,
+        cluster: &Topology,
+        options: &RebalanceOptions,
+    ) -> Self {
         let check_options = CheckOptions::new(options.rules).tolerance(options.tolerance);
-        let report = after.check(&plan.target(topology), &check_options);
-        Ok(Self { rules: options.rules, plan, report })
+        let report = after.check(&plan.target(cluster), &check_options);
+        Self { rules: options.rules, plan, report }
     }
 
     /// The outlook of a new mapping.

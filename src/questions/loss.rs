@@ -13,6 +13,7 @@ use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
 use crate::questions::comparison::Outlook;
+use crate::review::Review;
 use crate::util::{padded, plural, serialize_object};
 
 /// The options of [`PrefixMapping::lose`].
@@ -217,6 +218,13 @@ impl Loss {
     #[must_use]
     pub fn plan(&self) -> Option<&Plan> {
         self.takeover.as_ref().map(Outlook::plan)
+    }
+
+    /// The same loss with the repair of the command line: the review of a rebalance in which the lost
+    /// services are down.
+    #[must_use]
+    pub fn repaired_by(self, review: &Review) -> Self {
+        Self { takeover: Some(Outlook::reviewed(review)), ..self }
     }
 
     /// The check of the mapping after the plan.

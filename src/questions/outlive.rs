@@ -34,6 +34,7 @@ use crate::placement::{Addition, Remedy, Shares};
 use crate::planner::RebalanceError;
 use crate::proof::{Goal, RebalanceOptions};
 use crate::questions::comparison::Outlook;
+use crate::review::setup::Setup;
 
 /// A change with which every base survives a loss.
 ///
@@ -72,6 +73,21 @@ impl fmt::Display for Way {
     }
 }
 
+impl Setup {
+    /// Like [`PrefixMapping::ways_to_outlive`], with the plans of the command line.
+    ///
+    /// # Errors
+    ///
+    /// The errors of a rebalance, except unsatisfiable rules.
+    pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, RebalanceError> {
+        self.mapping.ways(&self.topology, (level, losses), &self.options, |topology, options| {
+            let mut other = self.clone();
+            (other.topology, other.options) = (topology.clone(), options.clone());
+            Ok(Outlook::reviewed(&other.rebalanced()?))
+        })
+    }
+}
+
 impl PrefixMapping {
     /// Finds the smallest changes with which every base keeps its quorum if any `losses` domains of
     /// a level fail.
@@ -101,6 +117,16 @@ impl PrefixMapping {
         losses: u16,
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
+        self.ways(topology, (level, losses), options, |it, options| Outlook::new(self, it, options))
+    }
+
+    fn ways(
+        &self,
+        topology: &Topology,
+        (level, losses): (Level, u16),
+        options: &RebalanceOptions,
+        plan: impl Fn(&Topology, &RebalanceOptions) -> Result<Outlook, RebalanceError>,
+    ) -> Result<Vec<Way>, RebalanceError> {
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
         let (target, mut ways) = (topology.drained(&drained), Vec::new());
@@ -117,7 +143,7 @@ impl PrefixMapping {
             }
             let Some(larger) = with_additions(topology, &additions, rules) else { continue };
             let options = options.clone().rules(rules);
-            match Outlook::new(self, &larger, &options) {
+            match plan(&larger, &options) {
                 // With held services or bases, the plan may not make every base survive.
                 Ok(outlook) if self.survives(&outlook, &larger, (level, losses.into())) => {
                     if !must_save_moves || saves(outlook.plan().moves()) {
@@ -237,7 +263,13 @@ fn candidates(topology: &Topology, rules: Rules, level: Level, losses: u16) -> V
 fn with_additions(topology: &Topology, additions: &[Addition], rules: Rules) -> Option<Topology> {
     u16::try_from(count(additions)).ok()?;
     let new = unused_token(topology);
-    topology.imagine(additions.iter().flat_map(|it| it.locations(rules, &new))).ok()
+    additions.iter().try_fold(topology.clone(), |smaller, addition| {
+        let larger = smaller.imagine(addition.locations(rules, &new)).ok()?;
+        let mut added = larger.by_location().to_vec();
+        added.retain(|&it| smaller.find(larger.at(it).address()).is_none());
+        let most = topology.new_max_load(addition.domain.as_deref());
+        Some(larger.with_each(&added, |service| service.with_max_load(most)))
+    })
 }
 
 /// A prefix for the locations of new services that no existing location uses.

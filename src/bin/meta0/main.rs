@@ -17,12 +17,11 @@
 //! - `failure/`: errors, with their hints and exit statuses.
 //! - `input/`: reads files.
 //! - `output/`: writes files and standard output.
-//! - `safety/`: the losses that a cluster survives, and the cost of safer rules.
 //! - `live/`: reads a running namespace, and sends the requests of a run.
 //! - `args/`: the arguments that several commands share.
 //! - `notes/`: notes about the services and about a plan.
 //! - `report/`: reports as text, JSON and web pages.
-//! - `planning/`: checks a new plan, and writes its files and its report.
+//! - `planning/`: asks the library for a plan, and writes its files and its report.
 //! - `commands/`: a file for each command.
 
 mod args;
@@ -38,7 +37,6 @@ mod notes;
 mod output;
 mod planning;
 mod report;
-mod safety;
 mod system;
 mod text;
 

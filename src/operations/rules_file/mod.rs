@@ -24,8 +24,6 @@ use crate::cluster::{
     PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
 use crate::mapping::{Naming, PrefixMapping};
-use crate::plan::Plan;
-use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
 use crate::util::{Shown, read_whole};
 
@@ -239,45 +237,6 @@ impl RulesFile {
         Ok(options.drain(&self.drained).hold(&self.held).hold_bases(bases))
     }
 
-    /// Applies all keys of the file to the JSON of a list of services and of a mapping.
-    /// [`Setup::rebalance`] then returns the plan that `meta0 rebalance --rules` makes.
-    ///
-    /// # Errors
-    ///
-    /// [`InputError`] if an input is invalid, or the file doesn't fit the cluster.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::files::RulesFile;
-    ///
-    /// let services = r#"[
-    ///     {"addr": "a:1", "score": 9, "tags": {"tag.loc": "r1.h1.d1", "tag.size": 1}},
-    ///     {"addr": "b:1", "score": 9, "tags": {"tag.loc": "r1.h2.d1", "tag.size": 3}}]"#;
-    /// let text = r#"{"digits": 0, "replicas": 1, "weight_from": "tag.size", "drained": ["h1"],
-    ///     "namespace": "PROD"}"#;
-    /// let file: RulesFile = serde_json::from_str(text)?;
-    /// let setup = file.apply(services, r#"{"0000": ["a:1"]}"#)?;
-    /// assert_eq!(setup.topology.services()[1].weight().get(), 3);
-    /// let plan = setup.rebalance()?;
-    /// assert_eq!((plan.moves(), plan.namespace()), (1, Some("PROD")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
-        let cluster = &read_cluster(services)?;
-        let mapping = self.read_mapping(mapping, cluster)?;
-        let naming = Naming { cluster, mapping: Some(&mapping) };
-        let (gone, mut file) = (self.gone(naming), self.clone());
-        file.remove_names(&gone);
-        for (key, names) in [("drained", &mut file.drained), ("held", &mut file.held)] {
-            *names = naming.all(key, names)?;
-        }
-        let topology = naming.weigh(&file, services, None)?;
-        file.held_bases.extend(mapping.immovable_bases(&topology).iter().map(Base::to_string));
-        let options = file.options().map_err(|error| InputError::of(&error))?;
-        Ok(Setup { topology, mapping, options, gone, namespace: file.namespace })
-    }
-
     pub(crate) fn read_mapping(
         &self,
         json: &str,
@@ -398,36 +357,6 @@ pub enum RulesFileError {
     /// A cap or a maximum load is for an unknown service or location.
     #[error("at_most or max_load: {0}")]
     Limit(#[source] TopologyError),
-}
-
-/// All that a rebalance needs.
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct Setup {
-    /// The services with their weights and maximum loads, and the caps of single domains.
-    pub topology: Topology,
-    /// The mapping, with addresses in place of service IDs.
-    pub mapping: PrefixMapping,
-    /// The options. They also hold the bases that OpenIO can't move: dead and
-    /// [stuck](PrefixMapping::stuck_bases) ones.
-    pub options: RebalanceOptions,
-    /// The names in the file that the cluster no longer has. They have no effect.
-    pub gone: Vec<String>,
-    /// The namespace that the file names. Give it to other plans with [`Plan::with_namespace`].
-    pub namespace: Option<String>,
-}
-
-impl Setup {
-    /// Rebalances the mapping. The plan has the name of the namespace, so a [`Run`](crate::Run)
-    /// refuses it for any other.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`PrefixMapping::rebalance`].
-    pub fn rebalance(&self) -> Result<Plan, RebalanceError> {
-        let plan = self.mapping.rebalance(&self.topology, &self.options)?;
-        Ok(plan.with_namespace(self.namespace.as_deref().unwrap_or_default()))
-    }
 }
 
 pub(crate) fn read_cluster(json: &str) -> Result<Topology, InputError> {

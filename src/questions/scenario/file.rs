@@ -462,7 +462,11 @@ impl Scenario {
         let bases = bases.collect::<Result<BTreeSet<_>, _>>();
         let bases = bases.map_err(|error| InputError::of(&error).under("held_bases"))?;
         let tolerance = file.tolerance.unwrap_or_default();
-        Ok(Self::new(topology, mapping, rules).tolerance(tolerance).hold(held).hold_bases(bases))
+        let new = Self {
+            states_replicas: file.replicas.is_some(),
+            ..Self::new(topology, mapping, rules)
+        };
+        Ok(new.tolerance(tolerance).hold(held).hold_bases(bases))
     }
 }
 

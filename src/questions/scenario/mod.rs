@@ -8,32 +8,33 @@
 //! # Algorithm
 //!
 //! A [`Scenario`] is a topology, a mapping and rules. The events of a [`Round`] change them. Then
-//! the plans of the round are made and applied, one after another, and the resulting mapping is
-//! checked.
+//! the plans of the round are made as by a [review](crate::review) and applied, one after another,
+//! and the resulting mapping is checked.
 //!
 //! A base is dead if all its services are down: it can't be copied. No plan of a scenario moves a
 //! dead base, or one with too few replicas up. So it works again when a service returns.
 
 mod file;
+mod outcome;
 
 pub use file::{
     ExpectedNumber, ExpectedOutcome, FilePart, RoundFile, RoundRebalance, ScenarioFile,
 };
+pub use outcome::Outcome;
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use serde::Serialize;
 use thiserror::Error;
 
-use crate::check::{CheckOptions, CheckReport};
+use crate::check::CheckOptions;
 use crate::cluster::{Base, Location, Rules, Service, Tolerance, Topology, TopologyError};
 use crate::mapping::PrefixMapping;
 use crate::operations::{DecommissionError, ReplaceError};
-use crate::plan::Plan;
 use crate::planner::RebalanceError;
-use crate::proof::{DecommissionOptions, RebalanceOptions};
-use crate::util::serialize_object;
+use crate::proof::RebalanceOptions;
+use crate::review::setup::Setup;
+use crate::review::{Concern, Review, Verdict, Wish};
 
 /// A cluster with its mapping and rules, through several rounds of events.
 ///
@@ -76,6 +77,7 @@ pub struct Scenario {
     held: Vec<String>,
     held_bases: Vec<Base>,
     recreates_dead: bool,
+    states_replicas: bool,
 }
 
 impl Scenario {
@@ -90,6 +92,7 @@ impl Scenario {
             held: Vec::new(),
             held_bases: Vec::new(),
             recreates_dead: false,
+            states_replicas: true,
         }
     }
 
@@ -150,15 +153,28 @@ impl Scenario {
     pub fn play(&mut self, round: &Round) -> Result<Outcome, ScenarioError> {
         let mut next = self.clone();
         next.apply_events(round)?;
-        let plans = round.operations.iter().map(|operation| next.execute(operation));
-        let plans = plans.collect::<Result<_, _>>()?;
+        let (mut plans, mut verdict, mut drawbacks) = (Vec::new(), None, Vec::new());
+        for operation in &round.operations {
+            let review = next.plan(operation)?;
+            next.drain(operation.emptied())?;
+            (next.mapping, verdict) = (review.after, Some(review.verdict));
+            plans.push(review.plan);
+            drawbacks
+                .extend(review.drawbacks.into_iter().filter(|it| it.concern <= Concern::Crowding));
+        }
+        drawbacks.sort_by_key(|it| it.concern);
         let options = CheckOptions::new(next.rules).tolerance(next.tolerance);
         // The report shows drained services with the score 0, whatever score their list has.
         let drained = next.topology.select_all(&next.drained)?;
         let topology = next.topology.with_each(&drained, |service| service.with_score(0));
         let report = next.mapping.check(&topology, &options);
         *self = next;
-        Ok(Outcome { plans, report, lacks_plans: false })
+        let verdict = match verdict {
+            Some(Verdict::Ok) if !drawbacks.is_empty() => Verdict::OkBut,
+            None if report.is_clean() => Verdict::Ok,
+            verdict => verdict.unwrap_or(Verdict::NotOk),
+        };
+        Ok(Outcome { plans, report, verdict, drawbacks, lacks_plans: false })
     }
 
     /// Plays a round. If its rules can't be satisfied, plays it
@@ -187,15 +203,10 @@ impl Scenario {
         }
     }
 
-    fn execute(&mut self, operation: &Operation) -> Result<Plan, ScenarioError> {
-        let plan = self.plan(operation)?;
-        self.drain(operation.emptied())?;
-        self.mapping = self.mapping.apply(&plan).expect("the plan is for this mapping");
-        Ok(plan)
-    }
-
     /// Applies the events of a round that come before its plans.
     fn apply_events(&mut self, round: &Round) -> Result<(), ScenarioError> {
+        self.states_replicas |=
+            round.rules.is_some_and(|it| it.replicas() != self.rules.replicas());
         self.rules = round.rules.unwrap_or(self.rules);
         if !round.joins.is_empty() {
             let services = self.topology.services().iter().chain(&round.joins).cloned();
@@ -256,50 +267,32 @@ impl Scenario {
         Ok(services.into_iter().map(|it| self.topology.at(it).address().to_owned()).collect())
     }
 
-    fn plan(&self, operation: &Operation) -> Result<Plan, ScenarioError> {
-        let mut fixed = if self.recreates_dead {
-            self.mapping.stuck_bases(&self.topology)
-        } else {
-            self.mapping.immovable_bases(&self.topology)
-        };
-        fixed.extend(&self.held_bases);
-        fixed.sort_unstable();
+    fn plan(&self, operation: &Operation) -> Result<Review, ScenarioError> {
         let addresses = |names: &[String]| -> Vec<String> {
             names.iter().filter_map(|name| self.names(name).ok()).flatten().collect()
         };
         let leaving = [&self.drained[..], &addresses(operation.emptied())].concat();
         let mut held = addresses(&self.held);
         held.retain(|name| !leaving.contains(name));
-        let mut options = RebalanceOptions::new(self.rules)
-            .tolerance(self.tolerance)
-            .drain(&self.drained)
-            .hold(&held)
-            .hold_bases(fixed.iter().copied());
-        Ok(match operation {
+        let options = RebalanceOptions::new(self.rules).tolerance(self.tolerance);
+        let options = options.drain(&self.drained).hold(&held).hold_bases(self.held_bases.clone());
+        let setup = Setup::new(self.topology.clone(), self.mapping.clone(), options);
+        let mut setup = if self.recreates_dead { setup.recreate_dead_bases() } else { setup };
+        setup.states_replicas = self.states_replicas;
+        let wish = match operation {
             Operation::Rebalance { max_moves } => {
-                options.max_moves = *max_moves;
-                self.mapping.rebalance(&self.topology, &options)?
+                setup.options.max_moves = *max_moves;
+                Wish::rebalance()
             }
             Operation::Replace { old, new } => {
-                self.mapping.replace(&self.topology, old, new, &options)?
+                return Ok(setup.settle(Wish::replace([[old, new]], false))?);
             }
-            Operation::Decommission { services } => {
-                let mut options = DecommissionOptions::new(self.rules)
-                    .tolerance(self.tolerance)
-                    .drain(&self.drained)
-                    .hold(&held);
-                if !fixed.is_empty() {
-                    let mapping = self.mapping.resolved(&self.topology);
-                    let leaving = addresses(services);
-                    let leaves = |name: &str| leaving.iter().any(|leaving| leaving == name);
-                    let is_moved = |base: &Base| {
-                        fixed.binary_search(base).is_err() && mapping.services_of(*base).any(leaves)
-                    };
-                    options =
-                        options.drain(services).bases(mapping.digits().bases().filter(is_moved));
-                }
-                self.mapping.decommission(&self.topology, services, &options)?
-            }
+            Operation::Decommission { services } => Wish::decommission(services),
+        };
+        setup.settle(wish).map_err(|error| match error {
+            ReplaceError::Rebalance(error) => error.into(),
+            ReplaceError::Decommission(error) => error.into(),
+            error => error.into(),
         })
     }
 }
@@ -427,61 +420,6 @@ impl Round {
 
 fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> impl Iterator<Item = String> {
     names.into_iter().map(|name| name.as_ref().to_owned())
-}
-
-/// The outcome of a round of a [`Scenario`].
-///
-/// Serializes as an object with the keys `moves`, `lower_bound` (null if there is none),
-/// `minimal` and `report`.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Outcome {
-    plans: Vec<Plan>,
-    report: CheckReport,
-    /// Whether the round asked for plans that could not be made.
-    lacks_plans: bool,
-}
-
-impl Outcome {
-    /// The plans of the round, in the order of their calls.
-    pub fn plans(&self) -> &[Plan] {
-        &self.plans
-    }
-
-    /// The check of the mapping after the round. Drained services count as unavailable.
-    #[must_use]
-    pub const fn report(&self) -> &CheckReport {
-        &self.report
-    }
-
-    /// The total number of moves.
-    #[must_use]
-    pub fn moves(&self) -> usize {
-        self.plans.iter().map(Plan::moves).sum()
-    }
-
-    /// The sum of the lower bounds of all plans; `None` if a plan has no
-    /// [bound](Plan::lower_bound), or [could not be made](Scenario::play_or_skip_plans).
-    #[must_use]
-    pub fn lower_bound(&self) -> Option<usize> {
-        if self.lacks_plans { None } else { self.plans.iter().map(Plan::lower_bound).sum() }
-    }
-
-    /// Whether every plan of the round could be made, and has the fewest moves.
-    #[must_use]
-    pub fn is_minimal(&self) -> bool {
-        !self.lacks_plans && self.plans.iter().all(Plan::is_minimal)
-    }
-}
-
-impl Serialize for Outcome {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serialize_object!(serializer, {
-            moves: self.moves(),
-            lower_bound: self.lower_bound(),
-            minimal: self.is_minimal(),
-            report: self.report,
-        })
-    }
 }
 
 /// The reason why a round fails.

@@ -6,14 +6,14 @@
 use std::cmp::max_by_key;
 
 use clap::{Args, ValueEnum};
-use meta0::{Base, Level, Mistake, Naming, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::review::Wish;
+use meta0::{Base, Level, Mistake, PrefixMapping, RebalanceOptions, Rules, Setup, Topology};
 
 use crate::args::rules::RuleArgs;
 use crate::cluster::locations::level_remedy;
 use crate::cluster::topology::has_level;
 use crate::failure::Failure;
 use crate::live::running::SETTLE;
-use crate::safety::stopped::StoppedBases;
 use crate::text::note::Note;
 
 /// Where users find the digits of a namespace.
@@ -95,67 +95,37 @@ pub(crate) struct Inspector<'a> {
     pub(crate) cluster: &'a Topology,
     /// The mapping, in which service IDs are replaced by addresses.
     pub(crate) mapping: &'a PrefixMapping,
-    /// Services that the user named, as [`Naming::all`] returns them. They can be unknown.
-    pub(crate) named: &'a [String],
 }
 
-/// The result of the checks.
-#[derive(Debug, Default)]
-pub(crate) struct Inspection {
-    /// What looks like a mistake and is not confirmed.
-    pub(crate) warnings: Vec<Note>,
-    /// The bases that keep their services, since they are dead or stuck.
-    pub(crate) kept: Vec<Base>,
-    pub(crate) stopped: StoppedBases,
+/// Fails if there is a warning.
+pub(crate) fn reject(warnings: &[Note]) -> Result<(), Failure> {
+    if warnings.is_empty() { Ok(()) } else { Err(Failure::from_notes(warnings.to_vec())) }
 }
 
-impl Inspection {
-    /// Fails if there is a warning.
-    pub(crate) fn reject_warnings(&self) -> Result<(), Failure> {
-        if self.warnings.is_empty() {
-            Ok(())
-        } else {
-            Err(Failure::from_notes(self.warnings.clone()))
-        }
+impl ConfirmArgs {
+    /// The warnings for the mistakes that are not confirmed.
+    pub(crate) fn warnings(self, rules: &RuleArgs, setup: &Setup, all: &[Mistake]) -> Vec<Note> {
+        let Setup { topology: cluster, mapping, .. } = setup;
+        let inspector = Inspector { confirm: self, rules, cluster, mapping };
+        all.iter().filter_map(|it| inspector.warning(it)).collect()
     }
-}
 
-/// Checks a mapping for a command that can change all bases except those of `--hold-base`.
-pub(crate) fn inspect(
-    confirm: ConfirmArgs,
-    rules: &RuleArgs,
-    cluster: &Topology,
-    mapping: &PrefixMapping,
-    leavers: &[String],
-) -> Result<Inspection, Failure> {
-    let held = rules.held_bases(mapping.digits())?;
-    let naming = Naming { cluster, mapping: Some(mapping) };
-    let mut named = rules.drained(naming)?;
-    named.extend(rules.held(naming)?);
-    named.extend(naming.all("", leavers)?);
-    let inspector = Inspector { confirm, rules, cluster, mapping, named: &named };
-    Ok(inspector.inspect(|base| held.binary_search(&base).is_err()))
+    /// The same for a command that can change every base.
+    pub(crate) fn inspect(self, rules: &RuleArgs, setup: &Setup) -> Vec<Note> {
+        self.warnings(rules, setup, &setup.mistakes(&Wish::rebalance()))
+    }
+
+    pub(crate) fn apply(self, setup: Setup) -> Setup {
+        if self.dead == Dead::Recreate { setup.recreate_dead_bases() } else { setup }
+    }
 }
 
 impl Inspector<'_> {
-    /// Checks the mapping. `can_change` says which bases the command may change.
-    pub(crate) fn inspect(&self, can_change: impl Fn(Base) -> bool) -> Inspection {
-        let (mistakes, mut inspection) = self.find(&can_change);
-        inspection.warnings = mistakes.iter().filter_map(|it| self.warning(it)).collect();
-        let stuck = inspection.stopped.stuck.iter().copied();
-        inspection.kept.extend(stuck.filter(|&base| can_change(base)));
-        inspection.kept.sort_unstable();
-        inspection
-    }
-
     /// Checks the mapping and a `new` one. If only one of them lacks bases, it looks truncated. If
     /// both do, they are taken as partial mappings.
-    pub(crate) fn inspect_pair(
-        &self,
-        new: &PrefixMapping,
-        can_change: impl Fn(Base) -> bool,
-    ) -> Inspection {
-        let (old, mut inspection) = self.find(can_change);
+    pub(crate) fn inspect_pair(&self, new: &PrefixMapping, unchanged: Vec<Base>) -> Vec<Note> {
+        let old =
+            self.mapping.mistakes(self.cluster, &RebalanceOptions::default().hold_bases(unchanged));
         let new = new.mistakes(self.cluster, &RebalanceOptions::default());
         let is_missing = |it: &&Mistake| matches!(it, Mistake::MissingBases { .. });
         let missing = match [&old, &new].map(|all| all.iter().find(is_missing)) {
@@ -163,9 +133,9 @@ impl Inspector<'_> {
             [None, Some(it)] => Some(("NEW", it)),
             _ => None,
         };
-        inspection.warnings.extend(missing.and_then(|(name, it)| {
+        let missing = missing.and_then(|(name, it)| {
             self.warning(it).map(|note| Note { text: format!("{name}: {}", note.text), ..note })
-        }));
+        });
         let fits = |it: &Mistake| {
             if let Mistake::FewerDigits { fits, .. } = it { Some(*fits) } else { None }
         };
@@ -176,24 +146,10 @@ impl Inspector<'_> {
         let others = old
             .iter()
             .filter(|it| matches!(it, Mistake::UnknownServices { .. } | Mistake::DeadBases { .. }));
-        inspection
-            .warnings
-            .extend(finer.into_iter().chain(others).filter_map(|it| self.warning(it)));
-        inspection
-    }
-
-    /// The mistakes, confirmed or not, and a result without warnings.
-    fn find(&self, can_change: impl Fn(Base) -> bool) -> (Vec<Mistake>, Inspection) {
-        let stopped = StoppedBases::new((self.mapping, self.cluster));
-        let (dead, fixed): (Vec<_>, Vec<_>) =
-            stopped.dead.iter().partition(|&&base| can_change(base));
-        // The default replicas: a number that the user gives is no mistake.
-        let options = RebalanceOptions::default().drain(self.named).hold_bases(fixed);
-        let kept = if self.confirm.dead == Dead::Recreate { Vec::new() } else { dead };
-        (
-            self.mapping.mistakes(self.cluster, &options),
-            Inspection { warnings: Vec::new(), kept, stopped },
-        )
+        missing
+            .into_iter()
+            .chain(finer.into_iter().chain(others).filter_map(|it| self.warning(it)))
+            .collect()
     }
 
     /// The warning for a mistake, with the way to correct or confirm it. `None` if it is confirmed.
@@ -229,8 +185,8 @@ impl Inspector<'_> {
                         "if a run is under way or was interrupted, {SETTLE}. If not, {hint}"
                     );
                 }
-                let is_run = || is_joined && self.rules.live.compare_meta0().mark.is_some();
-                ("replicas", self.rules.replicas.is_some() || is_run(), hint)
+                let is_run = is_joined && self.rules.live.compare_meta0().mark.is_some();
+                ("replicas", is_run, hint)
             }
             Mistake::UnknownServices { .. } => {
                 ("unknown", unknown == Unknown::Evacuate, LIST_AGAIN.to_owned())
@@ -238,6 +194,11 @@ impl Inspector<'_> {
             Mistake::DeadBases { bases, .. } => {
                 ("dead", dead != Dead::Refuse, self.dead_hint(bases).to_owned())
             }
+            Mistake::HeldBase { .. } => (
+                "held",
+                false,
+                "name the bases to move with --base, or leave out --hold-base".into(),
+            ),
             _ => return Some(Note::new("input", text)),
         };
         (!is_confirmed).then(|| Note::with_hint(about, text, hint))

@@ -4,16 +4,19 @@ use std::fmt;
 use std::str::FromStr;
 
 use clap::{Args, ValueHint};
-use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Topology};
+use meta0::review::{Refusal, Review, Wish};
+use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Setup, Topology};
 
-use crate::args::confirm::{ConfirmArgs, Inspection, inspect};
+use crate::args::confirm::ConfirmArgs;
 use crate::args::name;
 use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
+use crate::failure::advice::Wording;
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
 use crate::system::parallel::both;
+use crate::text::note::Note;
 
 #[derive(Debug, Args)]
 pub(crate) struct InputArgs {
@@ -62,25 +65,35 @@ impl InputArgs {
         Ok((Cluster { topology, obsolete, ..cluster }, mapping))
     }
 
-    /// Reads the cluster and its mapping, and checks whether they look like a mistake.
-    pub(crate) fn inspect(
-        &self,
-        leavers: &[String],
-    ) -> Result<(Cluster, PrefixMapping, Inspection), Failure> {
+    /// Reads the input of the library.
+    pub(crate) fn setup(&self) -> Result<(Cluster, Setup), Failure> {
+        self.rules.to_rules()?;
         let (cluster, mapping) = self.read()?;
-        let inspection = inspect(self.confirm, &self.rules, &cluster.topology, &mapping, leavers)?;
-        Ok((cluster, mapping, inspection))
+        let setup = self.rules.setup(cluster.topology.clone(), mapping)?;
+        Ok((cluster, self.confirm.apply(setup)))
     }
 
-    /// Like [`Self::inspect`], for a report without notes about the services. Its warnings include
-    /// the obsolete names of the rules file, and an unused `--location-from-address`.
-    pub(crate) fn inspect_for_question(
-        &self,
-    ) -> Result<(Cluster, PrefixMapping, Inspection), Failure> {
-        let (cluster, mapping, mut inspection) = self.inspect(&[])?;
-        inspection.warnings.extend(cluster.obsolete.clone());
-        inspection.warnings.extend(host_option_note(&cluster));
-        Ok((cluster, mapping, inspection))
+    /// Like [`Self::setup`], for a report without notes about the services. Its warnings are the
+    /// mistakes, the obsolete names of the rules file, and an unused `--location-from-address`.
+    pub(crate) fn setup_for_question(&self) -> Result<(Setup, Vec<Note>), Failure> {
+        let (cluster, setup) = self.setup()?;
+        let mut warnings = self.confirm.inspect(&self.rules, &setup);
+        warnings.extend(cluster.obsolete.clone().into_iter().chain(host_option_note(&cluster)));
+        Ok((setup, warnings))
+    }
+
+    /// The failure for a wish that has no plan. It would empty `leavers`.
+    pub(crate) fn refused(&self, refusal: Refusal, setup: &Setup, leavers: &[String]) -> Failure {
+        let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
+        let drained = naming.services("", &[setup.options.get_drain(), leavers].concat());
+        let cluster = &setup.topology.drained(&drained.unwrap_or_default());
+        let (rules, max_loads) = (setup.options.get_rules(), &self.rules.max_load);
+        Failure::refused(refusal, &setup.topology, Wording { cluster, rules, max_loads })
+    }
+
+    /// The review of a rebalance, whatever mistakes its input has.
+    pub(crate) fn rebalance(&self, setup: &Setup) -> Result<Review, Failure> {
+        setup.review(&Wish::rebalance()).map_err(|refusal| self.refused(*refusal, setup, &[]))
     }
 }
 

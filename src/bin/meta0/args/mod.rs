@@ -24,7 +24,7 @@ use meta0::{DecimalWeight, Level, LocationError, Rules, RulesError};
 
 pub(crate) use self::caps::{Caps, at_most};
 pub(crate) use self::confirm::{
-    ConfirmArgs, DIGITS, Dead, Inspection, Inspector, Unknown, inspect, require_level,
+    ConfirmArgs, DIGITS, Dead, Inspector, Unknown, reject, require_level,
 };
 pub(crate) use self::input::{
     ClusterArgs, InputArgs, ListArgs, LocationArgs, Locations, ServicesArgs, missing_input,
@@ -32,7 +32,7 @@ pub(crate) use self::input::{
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
-pub(crate) use self::rules::{RuleArgs, RulesSource, reject_held_and_drained};
+pub(crate) use self::rules::{RuleArgs, RulesSource};
 pub(crate) use self::target::TargetArgs;
 use crate::input::Input;
 

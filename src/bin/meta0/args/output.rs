@@ -1,13 +1,11 @@
 //! The arguments for the output of a command: reports, web pages, pictures and plans.
 
 use clap::{Args, ValueEnum, ValueHint};
-use meta0::{Plan, PrefixMapping, Rules, Topology};
+use meta0::Plan;
 
 use crate::args::at_least;
-use crate::failure::Failure;
 use crate::input::Placement;
 use crate::output::{Named, Output};
-use crate::safety::keeping_tolerance;
 
 /// The namespace in the steps of a plan file, if the user names none.
 pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
@@ -95,27 +93,6 @@ pub(crate) struct PlanArgs {
 
     #[command(flatten)]
     pub(crate) report: ReportArgs,
-}
-
-impl PlanArgs {
-    /// The rules for the plan. `--keep-tolerance` adds caps to them and to the cluster, so that it
-    /// keeps its quorums and its data in the same losses as before.
-    pub(crate) fn effective_rules(
-        &self,
-        rules: Rules,
-        mapping: &PrefixMapping,
-        cluster: &mut Topology,
-    ) -> Result<Rules, Failure> {
-        if !self.keep_tolerance {
-            return Ok(rules);
-        }
-        let (rules, capped) = keeping_tolerance(rules, (mapping, cluster)).map_err(|obstacle| {
-            Failure::new(format!("--keep-tolerance: {obstacle}"))
-                .hint("omit this option: the report then says which losses --at-most can prevent")
-        })?;
-        *cluster = capped;
-        Ok(rules)
-    }
 }
 
 #[derive(Debug, Default, Args)]

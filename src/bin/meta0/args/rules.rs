@@ -9,7 +9,7 @@ use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::{
     Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
-    RebalanceOptions, Rules, RulesFile, ServiceIndex, Tolerance, Topology,
+    RebalanceError, RebalanceOptions, Rules, RulesFile, Setup, Tolerance, Topology,
 };
 use serde::Serialize;
 
@@ -19,7 +19,7 @@ use crate::args::{
 };
 use crate::cluster::topology::{find_service, with_changed};
 use crate::failure::Failure;
-use crate::input::{Cluster, FileKind, Input, Placement, bases};
+use crate::input::{Cluster, FileKind, Input, bases};
 use crate::live::{Namespace, NamespaceArgs, Proxy};
 use crate::output::{Named, SOURCE};
 use crate::text::note::Note;
@@ -196,23 +196,21 @@ impl RuleArgs {
         })
     }
 
-    /// The options of a rebalance with the given rules. The bases `dead` are held, like those of
-    /// `--hold-base`.
-    pub(crate) fn options(
+    /// The input of the library. The topology has to have the weights of these rules.
+    pub(crate) fn setup(
         &self,
-        rules: Rules,
-        (mapping, cluster): Placement<'_>,
-        dead: &[Base],
-    ) -> Result<RebalanceOptions, Failure> {
-        let naming = Naming { cluster, mapping: Some(mapping) };
-        let mut held = self.held_bases(mapping.digits())?;
-        held.extend(dead);
-        held.sort_unstable();
-        Ok(RebalanceOptions::new(rules)
+        topology: Topology,
+        mapping: PrefixMapping,
+    ) -> Result<Setup, Failure> {
+        let naming = Naming { cluster: &topology, mapping: Some(&mapping) };
+        let options = RebalanceOptions::new(self.to_rules()?)
             .tolerance(self.tolerance())
+            .hold_bases(self.held_bases(mapping.digits())?)
             .drain(self.drained(naming)?)
-            .hold(self.held(naming)?)
-            .hold_bases(held))
+            .hold(self.held(naming)?);
+        let mut setup = Setup::new(topology, mapping, options);
+        setup.states_replicas = self.replicas.is_some();
+        Ok(setup)
     }
 
     /// Makes drained services unavailable and held ones put-locked, for operations that have no
@@ -225,7 +223,10 @@ impl RuleArgs {
         let naming = Naming { cluster, mapping };
         let drained = naming.services("", &self.drained(naming)?)?;
         let held = naming.services("", &self.held(naming)?)?;
-        reject_held_and_drained(cluster, &drained, &held)?;
+        if let Some(both) = drained.iter().find(|it| held.binary_search(it).is_ok()) {
+            let service = cluster.services()[both.index()].address().to_owned();
+            return Err(Failure::new(RebalanceError::HeldAndDrained { service }.to_string()));
+        }
         Ok(with_changed(cluster, &held, |service| service.with_put_locked(true)).drained(&drained))
     }
 
@@ -436,19 +437,6 @@ impl RuleArgs {
         self.live.update(namespace);
         Ok(())
     }
-}
-
-/// Fails if a service is both drained and held. `held` is in ascending order.
-pub(crate) fn reject_held_and_drained(
-    cluster: &Topology,
-    drained: &[ServiceIndex],
-    held: &[ServiceIndex],
-) -> Result<(), Failure> {
-    let Some(both) = drained.iter().find(|it| held.binary_search(it).is_ok()) else {
-        return Ok(());
-    };
-    let address = cluster.services()[both.index()].address();
-    Err(Failure::new(format!("service {address} can't be both held and drained: choose one")))
 }
 
 /// Reads a rules file, and removes services and bases from it. Fails if it lacks one of them.

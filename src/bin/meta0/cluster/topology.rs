@@ -47,15 +47,6 @@ pub(crate) fn with_changed(
     changed.expect("the names are those of a valid topology")
 }
 
-/// The cluster in which these services are up.
-pub(crate) fn with_up(cluster: &Topology, services: &[ServiceIndex]) -> Topology {
-    if are_all_up(cluster) {
-        cluster.clone()
-    } else {
-        with_changed(cluster, services, |it| it.with_up(true))
-    }
-}
-
 /// A service at another location, without its slots.
 pub(crate) fn relocated(service: &Service, location: Location) -> Service {
     let moved = Service::new(service.address(), location)

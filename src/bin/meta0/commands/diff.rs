@@ -4,7 +4,8 @@ use clap::{Arg, Args, ValueHint};
 use meta0::{PrefixMapping, Topology};
 
 use crate::args::{
-    ConfirmArgs, Hidden, Inspector, LocationArgs, ReportArgs, RuleArgs, WaveArgs, order,
+    ConfirmArgs, Dead, Hidden, Inspector, LocationArgs, ReportArgs, RuleArgs, WaveArgs, order,
+    reject,
 };
 use crate::failure::Failure;
 use crate::input::Input;
@@ -114,22 +115,24 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     let up = cluster.clone().map_or_else(|| assumed_cluster(&old, &new), Ok)?;
     let mut plan = old.diff(&new).map_err(|error| Failure::because("no plan", &error))?;
     let (confirm, rules) = (args.confirm, &args.rules);
-    let inspector = Inspector { confirm, rules, cluster: &up, mapping: &old, named: &[] };
+    let inspector = Inspector { confirm, rules, cluster: &up, mapping: &old };
     let changed: Vec<_> = plan.changed_bases().collect();
-    let mut inspection = inspector.inspect_pair(&new, |base| changed.binary_search(&base).is_ok());
+    let (dead, unchanged): (Vec<_>, _) =
+        old.dead_bases(&up).iter().partition(|base| changed.binary_search(base).is_ok());
+    let mut warnings = inspector.inspect_pair(&new, unchanged);
     if cluster.is_none() {
-        inspection.warnings.extend(ids_note(&old, &new));
+        warnings.extend(ids_note(&old, &new));
     }
     // The warnings matter only for a plan: the mapping of --output is the same for any digits.
     if args.waves.plan.is_some() {
-        inspection.reject_warnings()?;
+        reject(&warnings)?;
     }
-    if args.waves.plan.is_some() && !inspection.kept.is_empty() {
-        plan = plan.without_bases(&old, &inspection.kept)?;
+    if args.waves.plan.is_some() && confirm.dead != Dead::Recreate && !dead.is_empty() {
+        plan = plan.without_bases(&old, &dead)?;
         new = old.apply(&plan)?;
     }
     let plan = files.waves.arrange(plan.starting_on(&old, &up), (&old, &up));
-    let (cluster, warnings) = (cluster.as_ref(), &inspection.warnings);
+    let (cluster, warnings) = (cluster.as_ref(), &warnings);
     let report = Difference { old: &old, new: &new, cluster, plan: &plan, warnings };
     report.deliver(files, &up, args.report)
 }

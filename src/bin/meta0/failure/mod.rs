@@ -1,27 +1,27 @@
 //! The errors that a command prints, with hints and the exit status.
 
-pub(crate) mod max_loads;
+pub(crate) mod advice;
 
 use std::error::Error;
 use std::fmt::Display;
 use std::io::Write;
 use std::iter;
-use std::num::NonZeroU16;
 use std::process::ExitCode;
 
+use meta0::review::{Refusal, ReviewError};
 use meta0::{
-    AnyError, ApplyError, BootstrapError, DecommissionError, InputError, Level, RebalanceError,
-    Remedy, ReplaceError, Rules, Topology, Unsatisfiable,
+    ApplyError, DecommissionError, InputError, RebalanceError, ReplaceError, Topology,
+    Unsatisfiable,
 };
 use serde::Serialize;
 
 use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, are_all_locked, level_remedy, shared_location_as_cause,
 };
-use crate::failure::max_loads::{MaxLoads, too_low};
+use crate::failure::advice::{Wording, too_low};
 use crate::system::terminal::{self, wrap};
 use crate::text::note::Note;
-use crate::text::words::{caps_text, quoted};
+use crate::text::words::quoted;
 
 /// One or more errors that end the program.
 #[derive(Debug)]
@@ -120,13 +120,6 @@ impl Failure {
         self
     }
 
-    /// Puts a better remedy before the hint of the last error.
-    pub(crate) fn first_hint(self, hint: &str) -> Self {
-        let others = self.problems.last().and_then(|problem| problem.hint.as_deref());
-        let others = others.map(|it| format!(". Otherwise, {it}")).unwrap_or_default();
-        self.hint(format!("{hint}{others}"))
-    }
-
     /// Puts a fact before the first error.
     pub(crate) fn with_fact(mut self, fact: impl Display) -> Self {
         if let Some(problem) = self.problems.first_mut() {
@@ -184,48 +177,39 @@ impl Failure {
         hint.or(tip).into_iter().fold(failure, Self::hint)
     }
 
-    /// The failure for an error of the library. Its text begins with `what`. `drained` are the
-    /// services that the operation can't use, and `max_loads` are those that the user gave.
-    pub(crate) fn from_library<'a>(
-        what: &str,
-        error: impl Into<AnyError>,
-        cluster: &Topology,
-        drained: impl IntoIterator<Item = &'a String>,
-        max_loads: &MaxLoads,
-    ) -> Self {
-        match error.into() {
-            AnyError::Bootstrap(BootstrapError::Unsatisfiable(proof))
-            | AnyError::Decommission(DecommissionError::Unsatisfiable(proof))
-            | AnyError::Rebalance(RebalanceError::Unsatisfiable(proof))
-            | AnyError::Replace(
-                ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))
-                | ReplaceError::Decommission(DecommissionError::Unsatisfiable(proof)),
-            ) => Self::unsatisfiable(&proof, cluster, drained, max_loads),
-            AnyError::Replace(ReplaceError::Decommission(
-                error @ DecommissionError::NowhereToGo { .. },
-            )) => Self::impossible(what, &error)
-                .hint("leave out --only: other replicas can then move to make room"),
-            AnyError::Decommission(error @ DecommissionError::Stranded { .. }) => {
-                Self::because(what, &error).hint("use --strategy optimal")
+    /// The failure for a wish without a plan. `input` has the cluster without the drained services.
+    pub(crate) fn refused(refusal: Refusal, listed: &Topology, input: Wording<'_>) -> Self {
+        use ReplaceError::{Decommission, Rebalance};
+        let mut ways: Vec<_> = refusal.advice.iter().map(|it| input.alternative(it)).collect();
+        match refusal.error {
+            ReviewError::Operation(
+                Rebalance(RebalanceError::Unsatisfiable(proof))
+                | Decommission(DecommissionError::Unsatisfiable(proof)),
+            ) => Self::unsatisfiable(&proof, listed, input, ways),
+            ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
+                ways.push("more services that can get replicas".to_owned());
+                Self::impossible("no plan", &error).helped_by(&ways)
             }
-            error => Self::because(what, &error),
+            ReviewError::Input(error) if error.key == "keep_tolerance" => {
+                Self::new(error.reason).prefixed("--keep-tolerance").helped_by(&ways)
+            }
+            ReviewError::Input(error) => error.into(),
+            error => Self::because("no plan", &error).helped_by(&ways),
         }
     }
 
-    /// The failure for rules that the cluster can't satisfy, with a hint that says what would help.
-    fn unsatisfiable<'a>(
+    /// The failure for rules that the cluster can't satisfy. `ways` are the options that help.
+    pub(crate) fn unsatisfiable(
         error: &Unsatisfiable,
-        cluster: &Topology,
-        drained: impl IntoIterator<Item = &'a String>,
-        max_loads: &MaxLoads,
+        listed: &Topology,
+        Wording { cluster, max_loads, .. }: Wording<'_>,
+        mut ways: Vec<String>,
     ) -> Self {
         let mut failure = Self::impossible("the rules can't be satisfied", error);
-        let drained: Vec<_> = drained.into_iter().flat_map(|name| cluster.select(name)).collect();
-        let (listed, cluster) = (cluster, cluster.drained(&drained));
         if let Some(needed) = error.max_load {
-            let low = too_low(max_loads, &cluster, needed);
-            failure.problems[0].text += &low.text;
-            return failure.hint(format!("use {}, or add services", low.options));
+            failure.problems[0].text += &too_low(max_loads, cluster, needed).text;
+            ways.push("more services".to_owned());
+            return failure.helped_by(&ways);
         }
         if error.capacity == 0 {
             return failure.hint(if are_all_locked(listed) {
@@ -234,27 +218,30 @@ impl Failure {
                 "every service is down, drained or has score 0".to_owned()
             });
         }
-        let remedies = cluster.remedies(error.rules);
-        if let Some(unnamed) = error.domains.iter().find(|domain| domain.name == "-") {
-            return failure.hint(missing_level_hint(
-                &cluster,
-                unnamed.level,
-                &remedies,
-                error.rules,
-            ));
-        }
-        if let Some(mistake) = shared_location_as_cause(&cluster, error.rules) {
+        let unnamed = error.domains.iter().find(|domain| domain.name == "-").map(|it| it.level);
+        let unnamed = unnamed.map(|level| {
+            format!(
+                "services without a {level} count as one {level}; {}",
+                level_remedy(cluster, level)
+            )
+        });
+        if let Some(mut mistake) =
+            unnamed.or_else(|| shared_location_as_cause(cluster, error.rules))
+        {
+            mistake.extend(ways.first().map(|way| format!(". Otherwise this would help: {way}")));
             return failure.hint(mistake);
         }
-        // Fewer replicas would help too, but the next plan would then delete copies.
-        let is_safe = |remedy: &&Remedy| !matches!(remedy, Remedy::Replicas(_));
-        let options =
-            remedies.iter().filter(is_safe).map(|remedy| option(remedy, error.rules, &cluster));
-        match &options.collect::<Vec<_>>()[..] {
-            [] => failure,
-            [one] => failure.hint(format!("this would help: {one}")),
+        // The last remedy adds services.
+        ways.extend(cluster.remedies(error.rules).last().map(ToString::to_string));
+        failure.helped_by(&ways)
+    }
+
+    fn helped_by(self, ways: &[String]) -> Self {
+        match ways {
+            [] => self,
+            [one] => self.hint(format!("this would help: {one}")),
             [all @ .., last] => {
-                failure.hint(format!("any of these would help: {}, or {last}", all.join(", ")))
+                self.hint(format!("any of these would help: {}, or {last}", all.join(", ")))
             }
         }
     }
@@ -276,48 +263,6 @@ impl From<InputError> for Failure {
         let option = error.key;
         let name = error.unknown.map(|name| RejectedName::Service { option, name: name.into() });
         Self { rejected_name: name, ..error.hint.into_iter().fold(failure, Self::hint) }
-    }
-}
-
-/// The hint if rules can't be satisfied with locations that lack a level. It names the looser rules
-/// too, since the cluster may really have too few domains of this level.
-fn missing_level_hint(
-    cluster: &Topology,
-    level: Level,
-    remedies: &[Remedy],
-    rules: Rules,
-) -> String {
-    let is_rule = |remedy: &&Remedy| !matches!(remedy, Remedy::Replicas(_) | Remedy::Services(_));
-    let looser = remedies
-        .iter()
-        .find(is_rule)
-        .map(|it| format!(". Otherwise use {}", option(it, rules, cluster)));
-    let remedy = level_remedy(cluster, level);
-    format!(
-        "services without a {level} count as one {level}; {remedy}{}",
-        looser.unwrap_or_default()
-    )
-}
-
-/// A remedy as an option, if there is one for it.
-fn option(remedy: &Remedy, rules: Rules, cluster: &Topology) -> String {
-    match remedy {
-        Remedy::AtMost { level, cap } => {
-            // A cap of all replicas is no rule, but it has to override that of a rules file.
-            match caps_text(rules.at_most(*level, *cap).unwrap_or(rules), cluster.at_most()) {
-                caps if caps.is_empty() => format!("--at-most {level}={cap}"),
-                caps => format!("--at-most {caps}"),
-            }
-        }
-        Remedy::AtMostIn { domain, cap } => {
-            let raised = |(name, old)| {
-                (name, NonZeroU16::new(*cap).filter(|_| name == domain).unwrap_or(old))
-            };
-            format!("--at-most {}", caps_text(rules, cluster.at_most().map(raised)))
-        }
-        Remedy::MinDist(min_dist) => format!("--min-dist {min_dist}"),
-        Remedy::Degradation(lost) => format!("--degradation {lost}"),
-        remedy => remedy.to_string(),
     }
 }
 

@@ -1,28 +1,21 @@
-//! Notes about the list of services: their states, their locations and their shares.
+//! Notes about the list of services: their states and their locations.
 
 use std::collections::BTreeSet;
-use std::num::NonZeroU16;
 
-use meta0::{CheckReport, Digits, Level, Ratio, Rules, Service, ServiceIndex, Shares, Topology};
+use meta0::{CheckReport, Level, Rules, Service, Topology};
 
 use crate::args::no_effect::{GivenCaps, host_option_note, loose_rule_notes};
 use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
     location_mistakes, location_note,
 };
-use crate::cluster::topology::{has_level, take_domains, with_changed};
+use crate::cluster::topology::{has_level, take_domains};
 use crate::input::Cluster;
-use crate::safety::price::times;
 use crate::text::note::Note;
-use crate::text::words::{agree, caps_text, first_names, plural, sorted_names};
+use crate::text::words::{agree, first_names, plural, sorted_names};
 
 /// The notes about a list of services.
-pub(crate) fn service_notes(
-    cluster: &Cluster,
-    caps: GivenCaps<'_>,
-    digits: Digits,
-    rules: Rules,
-) -> Vec<Note> {
+pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
     let mut notes = state_notes(&cluster.topology);
     notes.extend(cluster.obsolete.clone());
     for (count, what) in [
@@ -41,7 +34,6 @@ pub(crate) fn service_notes(
     notes.extend(location_mistakes(&cluster.topology));
     notes.extend(single_domain(&cluster.topology, rules));
     notes.extend(host_option_note(cluster).into_iter().chain(loose_rule_notes(caps, rules)));
-    notes.extend(unequal_loads(&cluster.topology, digits, rules));
     notes
 }
 
@@ -117,122 +109,4 @@ fn single_domain(cluster: &Topology, rules: Rules) -> Option<Note> {
     }
     let text = format!("no location has a {level}, so this level is the whole cluster");
     (!rules.is_cluster_level()).then(|| location_note(text, level_remedy(cluster, level)))
-}
-
-/// The minimum ratio of two loads that gets a note, in percent: without weights, and with them.
-const NOTABLE: [u128; 2] = [200, 125];
-
-/// The services with the highest and the lowest load for their weight.
-#[derive(Debug, Clone, Copy)]
-struct Extremes {
-    high: ServiceIndex,
-    low: ServiceIndex,
-    /// The ratio of their loads for their weight.
-    percent: u128,
-}
-
-impl Extremes {
-    fn new(cluster: &Topology, shares: &Shares) -> Option<Self> {
-        let relative_load = |&index: &ServiceIndex| {
-            let service = cluster.service(index).filter(|it| it.is_available())?;
-            let share = shares.services()[index.index()];
-            // The user has asked for the low load of a service at its maximum.
-            if service.max_load().is_some_and(|most| share == Ratio::whole(most.get().into())) {
-                return None;
-            }
-            let (part, whole) = share.parts();
-            Some((part.saturating_mul(1 << 48) / whole / u128::from(service.weight().get()), index))
-        };
-        let loads = || cluster.by_location().iter().filter_map(relative_load);
-        let (most, high) = loads().rev().max_by_key(|(relative_load, _)| *relative_load)?;
-        let (least, low) = loads().min_by_key(|(relative_load, _)| *relative_load)?;
-        // The relative loads are rounded down, so the ratio is rounded to the nearest percent.
-        Some(Self { high, low, percent: (200 * most / least.max(1)).div_ceil(2) })
-    }
-
-    /// The ratio, such as `2.4 times`.
-    fn times(self) -> String {
-        times((self.percent + 5) / 10)
-    }
-}
-
-/// A note if the fair shares give some services far more load than others, or defeat their weights.
-///
-/// Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
-/// with `--level cluster` show which, since only the caps affect them.
-fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Note> {
-    let shares = Shares::new(cluster, digits, rules).ok()?;
-    let (now, has_weights) = (Extremes::new(cluster, &shares)?, cluster.has_weights());
-    let are_weights_unused = has_weights && !have_effect(cluster, digits, rules, &shares);
-    if now.percent < NOTABLE[usize::from(has_weights)] && !are_weights_unused {
-        return None;
-    }
-    let (other, option) = by_weight(rules, cluster)?;
-    let best_shares = Shares::new(cluster, digits, other).ok()?;
-    let best = Extremes::new(cluster, &best_shares)?;
-    let is_better = 10 * best.percent < 9 * now.percent
-        || are_weights_unused && have_effect(cluster, digits, other, &best_shares);
-    let (cause, hint) = if is_better {
-        let result = match best.percent {
-            ..105 if has_weights => "gives each service a load by its weight".to_owned(),
-            ..105 => "gives all services the same load".to_owned(),
-            _ => format!("lowers this to {}", best.times()),
-        };
-        (format!("all {}s get equal loads", rules.get_level()), Some(format!("{option} {result}")))
-    } else {
-        (limit(cluster, digits, other, &best_shares, best.low), None)
-    };
-    let [high, low] = [now.high, now.low].map(|it| cluster.services()[it.index()].address());
-    let times = now.times();
-    let (about, effect) = match has_weights {
-        true if are_weights_unused => ("weight", "weights have no effect".to_owned()),
-        true => ("weight", format!("for its weight, {high} gets {times} the load of {low}")),
-        false => ("unequal", format!("{high} gets {times} the load of {low}")),
-    };
-    Some(Note { hint, ..Note::new(about, format!("{effect}: {cause}")) })
-}
-
-/// Rules that keep the caps but divide the load among services, and the options that set them.
-fn by_weight(rules: Rules, cluster: &Topology) -> Option<(Rules, String)> {
-    let (other, name) = if cluster.has_weights() {
-        (rules.cluster_level(), "cluster")
-    } else {
-        (rules.level(Level::Volume), "volume")
-    };
-    let level = rules.get_level();
-    if other.cap(level) <= rules.cap(level) {
-        return Some((other, format!("--level {name}")));
-    }
-    // With another level, --degradation no longer sets this cap, so --at-most has to.
-    let other = other.at_most(level, rules.cap(level)).ok()?;
-    Some((other, format!("--level {name} --at-most {}", caps_text(other, cluster.at_most()))))
-}
-
-/// The cap that keeps a service from getting more.
-fn limit(
-    cluster: &Topology,
-    digits: Digits,
-    rules: Rules,
-    shares: &Shares,
-    service: ServiceIndex,
-) -> String {
-    let full = Level::ALL.into_iter().find_map(|level| {
-        let (place, cap) = (cluster.domain_of(level, service)?, rules.cap(level));
-        let most = Ratio::whole(digits.count() as u64 * u64::from(cap));
-        let name = cluster.domains(level)[place].name();
-        (cap < rules.replicas() && shares.domains(level)[place] == most).then(|| {
-            let domain = match name {
-                "-" => format!("the services without a {level}"),
-                name => format!("{level} {name}"),
-            };
-            format!("{domain} can hold only {} of each base", plural(cap, "replica"))
-        })
-    });
-    full.unwrap_or_else(|| "the rules leave no choice".to_owned())
-}
-
-/// Whether the shares differ from those without weights.
-fn have_effect(cluster: &Topology, digits: Digits, rules: Rules, shares: &Shares) -> bool {
-    let equal = with_changed(cluster, cluster.by_location(), |it| it.with_weight(NonZeroU16::MIN));
-    Shares::new(&equal, digits, rules).ok().is_none_or(|it| it.services() != shares.services())
 }

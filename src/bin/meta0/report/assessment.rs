@@ -4,27 +4,29 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
+use meta0::review::{Concern, Drawback, Review};
 use meta0::{
-    Base, BreachKind, CheckReport, Digits, Level, MinDist, Naming, Plan, Rules, ServiceLoad,
-    Shares, Spread, Tolerance,
+    Base, BreachKind, CheckReport, Digits, Naming, Plan, PrefixMapping, Rules, ServiceLoad, Spread,
+    Tolerance,
 };
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
-use crate::cluster::topology::has_level;
+use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
+use crate::notes::plan::drawback_note;
 use crate::report::cluster::{ClusterView, Details, Snapshot};
 use crate::report::copies::Copies;
 use crate::report::outage::Outage;
+use crate::report::review::ReviewKeys;
 use crate::report::sentences::{
     ReducedBases, have, kept_data, proof_lines, rules_text, stopped_phrases, survived_losses,
     uneven_loads, weights_text,
 };
 use crate::report::verdict::Verdict;
 use crate::report::{Checks, Fact, Medium, PlanCounts, Report};
-use crate::safety::{Crowding, Losses, Spreads};
 use crate::system::terminal::STRONG;
-use crate::text::note::{LAST_COPIES, Note, REMOVALS, VITAL_SITE, to_text};
+use crate::text::note::{Note, to_text};
 use crate::text::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
 
 /// What a command knows about a mapping, and about the plan that leads to it.
@@ -40,18 +42,12 @@ pub(crate) struct Assessment<'a> {
     pub(crate) rule_args: &'a RuleArgs,
     /// The rules of the result, which --keep-tolerance can make stricter.
     pub(crate) rules: Rules,
-    /// The held bases, in ascending order.
-    pub(crate) held_bases: &'a [Base],
-    pub(crate) reduced: ReducedBases,
-    pub(crate) plan: Option<&'a Plan>,
+    pub(crate) spread: &'a Spread,
+    pub(crate) review: Option<&'a Review>,
+    pub(crate) drawbacks: Vec<Drawback>,
     /// The proven minimum of moves.
     pub(crate) bound: Option<usize>,
     pub(crate) copies: Option<Copies>,
-    pub(crate) losses: Option<&'a Losses>,
-    pub(crate) crowding: Option<&'a Crowding>,
-    pub(crate) spreads: Option<&'a Spreads>,
-    /// The command that repairs some of the problems that the plan leaves.
-    pub(crate) repair: Option<String>,
     /// What looks like a mistake in the input.
     pub(crate) warnings: &'a [Note],
     pub(crate) notes: Vec<Note>,
@@ -71,6 +67,7 @@ impl<'a> Assessment<'a> {
         subject: Snapshot<'a>,
         rule_args: &'a RuleArgs,
         rules: Rules,
+        spread: &'a Spread,
     ) -> Self {
         Self {
             command,
@@ -79,15 +76,11 @@ impl<'a> Assessment<'a> {
             subject,
             rule_args,
             rules,
-            held_bases: &[],
-            reduced: ReducedBases::default(),
-            plan: None,
+            spread,
+            review: None,
+            drawbacks: Vec::new(),
             bound: None,
             copies: None,
-            losses: None,
-            crowding: None,
-            spreads: None,
-            repair: None,
             warnings: &[],
             notes: Vec::new(),
             stale_meta0: &[],
@@ -95,6 +88,34 @@ impl<'a> Assessment<'a> {
             proxies: Vec::new(),
             run: None,
         }
+    }
+
+    /// The assessment of a plan for `mapping`.
+    pub(crate) fn of_review(
+        command: &'static str,
+        review: &'a Review,
+        mapping: &'a PrefixMapping,
+        rule_args: &'a RuleArgs,
+    ) -> Self {
+        let Review { plan, safety, after, topology, options, .. } = review;
+        let subject = Snapshot::new("after", &safety.check_after, (after, topology));
+        let (verdict, rules) = (Verdict::for_plan(review.verdict), options.get_rules());
+        Self {
+            before: Some(Snapshot::new("before", &safety.check_before, (mapping, topology))),
+            review: Some(review),
+            drawbacks: review.drawbacks.clone(),
+            bound: plan.lower_bound(),
+            copies: Copies::new(plan, (mapping, topology)),
+            ..Self::new(command, verdict, subject, rule_args, rules, &safety.spread_after)
+        }
+    }
+
+    fn plan(&self) -> Option<&'a Plan> {
+        self.review.map(|review| &review.plan)
+    }
+
+    fn held_bases(&self) -> &'a [Base] {
+        self.review.map_or(&[], |review| review.options.get_hold_bases())
     }
 
     /// The report. With `all`, its text has all rows of the tables.
@@ -106,24 +127,29 @@ impl<'a> Assessment<'a> {
         report.cluster = Some(ClusterView {
             earlier: Vec::from_iter(self.before),
             latest: self.subject,
-            details: Some(Details { plan: self.plan, level: self.rules.get_level(), all }),
+            details: Some(Details { plan: self.plan(), level: self.rules.get_level(), all }),
         });
-        let drawbacks: Vec<_> = self.drawbacks().iter().map(|line| Note::new("", line)).collect();
-        let unconfirmed = self.note(REMOVALS).filter(|note| note.hint.is_some());
-        report.if_quiet = to_text(unconfirmed.into_iter().chain(&drawbacks));
+        let mut notes = self.notes_about(|it| it == Concern::Removals);
+        notes.retain(|_| {
+            self.rule_args.replicas.is_none()
+                && self.checks().before.is_some_and(|it| it.count(BreachKind::Excess) > 0)
+        });
+        notes.extend(self.texts(is_unsafe).into_iter().map(|text| Note::new("", text)));
+        report.if_quiet = to_text(&notes);
         report.warnings(self.warnings).notes(self.all_notes())
     }
 
     /// All notes, also those that are among the first lines of the text.
     pub(crate) fn all_notes(&self) -> Vec<Note> {
-        self.run.iter().chain(&self.proxies).chain(&self.notes).cloned().collect()
+        let own = self.run.iter().chain(&self.proxies).chain(&self.notes).cloned();
+        own.chain(self.notes_about(|it| !is_unsafe(it) && it != Concern::Unfinished)).collect()
     }
 
     /// The keys of the JSON.
     pub(crate) fn json(&self) -> impl Serialize {
         let (rule_args, Checks { before, state, .. }) = (self.rule_args, self.checks());
-        let spread_before = self.spreads.and_then(|spreads| spreads.before.as_ref());
-        let spread = self.spreads.map(|spreads| &spreads.now);
+        let spread_before = self.review.map(|review| &review.safety.spread_before);
+        let spread = Some(self.spread);
         // `check` reports on the current mapping, and the other commands on a new one.
         let is_new = self.command != "check";
         Json {
@@ -134,16 +160,15 @@ impl<'a> Assessment<'a> {
             kept: rule_args.loaded.as_ref(),
             drained: &rule_args.drain,
             held: &rule_args.hold,
-            held_bases: self.held_bases,
+            held_bases: self.held_bases(),
             bases: rule_args.digits().count(),
             before: if is_new { before } else { Some(state) },
             after: is_new.then_some(state),
             spread_before: if is_new { spread_before } else { spread },
             spread_after: spread.filter(|_| is_new),
-            plan: self.plan.map(|plan| PlanCounts::with_bound(plan, self.bound)),
+            plan: self.plan().map(|plan| PlanCounts::with_bound(plan, self.bound)),
             copies: self.copies,
-            losses: self.losses,
-            crowding: self.crowding,
+            review: self.review.map(ReviewKeys::new),
             stale_meta0: self.stale_meta0,
             down_meta0: self.down_meta0,
         }
@@ -155,8 +180,7 @@ impl<'a> Assessment<'a> {
 
     /// The first lines of the report.
     fn head(&self) -> Vec<String> {
-        let Self { verdict, plan, .. } = *self;
-        let state = self.checks().state;
+        let (verdict, plan, state) = (self.verdict, self.plan(), self.checks().state);
         let mut lines =
             if state.is_clean() && self.meta0_notes().next().is_none() && self.proxies.is_empty() {
                 vec!["every base is valid, every load is in its band".to_owned()]
@@ -171,7 +195,7 @@ impl<'a> Assessment<'a> {
             }
             Some(plan)
                 if !state.is_clean()
-                    && (plan.shortfall().is_some() || !self.held_bases.is_empty()) =>
+                    && (plan.shortfall().is_some() || !self.held_bases().is_empty()) =>
             {
                 "no change is possible: ".to_owned()
             }
@@ -179,25 +203,23 @@ impl<'a> Assessment<'a> {
             Some(_) => "no change is needed: ".to_owned(),
         };
         lines[0].insert_str(0, &prefix);
-        let risks = self.host_risk().into_iter().chain(self.note(VITAL_SITE).map(|it| &*it.text));
-        lines[0].extend(
-            risks.zip([", but ", ", and "]).map(|(risk, word)| word.to_owned() + &escaped(risk)),
-        );
-        let drawbacks = self.drawbacks();
-        let are_first = state.is_clean() && !drawbacks.is_empty();
-        let place = if are_first { 0 } else { lines.len() };
-        lines.splice(place..place, drawbacks);
-        lines.splice(0..0, self.note(REMOVALS).map(|note| note.text.clone()));
-        lines[0].insert_str(0, &format!("{verdict}{} ", if are_first { "" } else { ":" }));
+        let risks = self.texts(|it| matches!(it, Concern::VitalHost | Concern::VitalSite));
+        lines[0] += &if_any(risks.len(), |_| format!(", but {}", risks.join(", and ")));
+        let mut worst = self.texts(|it| it.is_grave() || it == Concern::Removals);
+        let crowding = self.texts(|it| it == Concern::Crowding);
+        if worst.is_empty() && state.is_clean() { &mut worst } else { &mut lines }.extend(crowding);
+        let is_but = state.is_clean() && !self.texts(is_unsafe).is_empty();
+        if !is_but {
+            // Bases that have stopped are worse than those that can.
+            worst.insert(if state.without_quorum() > 0 { 0 } else { worst.len() }, lines.remove(0));
+        }
+        lines.insert(0, format!("{verdict}{} {}", if is_but { "" } else { ":" }, worst.join("; ")));
         let (unmatched, _) = self.drains();
         lines[0] += &if_any(unmatched.len(), |_| {
             format!("; the drain of {} matches no service", first_names(&unmatched))
         });
         lines.splice(1..1, self.run.iter().map(|note| escaped(&note.text)));
-        lines.extend(self.notes.iter().filter(|note| note.about == LAST_COPIES).map(|note| {
-            let hint = note.hint.iter().map(|hint| format!(": {hint}"));
-            note.text.clone() + &hint.collect::<String>()
-        }));
+        lines.extend(self.texts(|it| it == Concern::LastCopies));
         lines.extend(plan.into_iter().flat_map(|plan| proof_lines(plan, self.bound)));
         lines
     }
@@ -209,65 +231,40 @@ impl<'a> Assessment<'a> {
         self.rule_args.drain.iter().partition(|name| obsolete.contains(name))
     }
 
-    /// The harm that the loss of a host does to a mapping which keeps its rules, if these allow
-    /// several replicas of a base on a host. A drawback of the plan comes first.
-    fn host_risk(&self) -> Option<&'static str> {
-        let Checks { topology, state, .. } = self.checks();
-        let is_at_risk = state.is_clean()
-            && has_level(topology, Level::Host)
-            && state.tolerated(Level::Host) == Some(0);
-        if !is_at_risk || self.rules.cap(Level::Host) == 1 || !self.drawbacks().is_empty() {
-            return None;
-        }
-        if self.spreads.is_some_and(|it| it.now.confined(Level::Host) > 0) {
-            return Some("the loss of one host can destroy bases");
-        }
-        // Two replicas need both hosts for a quorum, wherever they are.
-        (self.rules.replicas() > 2).then_some("the loss of one host can stop bases")
+    fn texts(&self, is_wanted: fn(Concern) -> bool) -> Vec<String> {
+        self.drawbacks.iter().filter(|it| is_wanted(it.concern)).map(ToString::to_string).collect()
     }
 
-    /// The hint for [`Self::host_risk`], if the cluster has enough hosts.
-    fn host_hint(&self) -> Option<String> {
-        self.host_risk()?;
-        let Checks { topology, state, .. } = self.checks();
-        let unavailable = state.loads().iter().filter(|it| !it.is_available());
-        let target =
-            topology.drained(&unavailable.filter_map(ServiceLoad::service).collect::<Vec<_>>());
-        Shares::new(&target, self.rule_args.digits(), self.rules.min_dist(MinDist::HOST)).ok()?;
-        Some("--min-dist 2 requires different hosts for the replicas of a base".to_owned())
+    /// Some drawbacks, each with its hint.
+    fn notes_about(&self, is_wanted: impl Fn(Concern) -> bool) -> Vec<Note> {
+        let wording =
+            Wording { cluster: self.checks().topology, rules: self.rules, max_loads: &[] };
+        let advice = self.review.map_or(&[][..], |review| &review.advice);
+        let wanted = self.drawbacks.iter().filter(|it| is_wanted(it.concern));
+        wanted.map(|it| drawback_note(it, advice, wording)).collect()
     }
 
     fn meta0_notes(&self) -> impl Iterator<Item = Note> {
         stale_meta0_note(self.stale_meta0).into_iter().chain(down_meta0_note(self.down_meta0))
     }
 
-    /// The note with a subject.
-    fn note(&self, about: &str) -> Option<&Note> {
-        self.notes.iter().find(|note| note.about == about)
-    }
-
-    /// A line for each way in which the cluster is less safe after the plan.
-    fn drawbacks(&self) -> Vec<String> {
-        let losses = self.losses.into_iter().flat_map(Losses::lines);
-        losses.chain(self.crowding.into_iter().flat_map(Crowding::lines)).collect()
-    }
-
     /// Commands and options that would help.
     pub(crate) fn hints(&self) -> Vec<String> {
-        let notes = self
-            .run
-            .iter()
-            .chain(&self.proxies)
-            .chain([REMOVALS, VITAL_SITE].into_iter().filter_map(|it| self.note(it)));
-        let mut hints: Vec<_> =
-            notes.filter_map(|note| note.hint.as_deref().map(escaped)).collect();
-        hints.dedup();
+        let notes = self.run.iter().chain(&self.proxies);
+        let mut hints: Vec<_> = notes.filter_map(|it| it.hint.as_deref().map(escaped)).collect();
         hints.extend(self.meta0_notes().filter_map(|note| note.hint));
         hints.extend(self.outage().map(|outage| outage.hint(self.checks().state, self.warnings)));
-        hints.extend(self.losses.into_iter().flat_map(Losses::hints));
-        hints.extend(self.crowding.map(|crowding| crowding.hint().to_owned()));
-        hints.extend(self.host_hint());
-        hints.extend(self.repair.iter().map(|command| format!("`{command}` repairs more")));
+        let urgent = self.drawbacks.iter().filter(|it| is_urgent(it.concern));
+        for (Drawback { concern, obstacle, .. }, note) in urgent.zip(self.notes_about(is_urgent)) {
+            let none = if *concern == Concern::Crowding {
+                "--spread can't prevent"
+            } else {
+                "no --at-most prevents"
+            };
+            hints.extend(obstacle.iter().map(|obstacle| format!("{none} this: {obstacle}")));
+            hints.extend(note.hint.as_deref().map(escaped));
+        }
+        hints.dedup();
         hints
     }
 
@@ -277,11 +274,12 @@ impl<'a> Assessment<'a> {
         let state = self.checks().state;
         let stopped = stopped_phrases(state);
         let has_quorum = stopped.is_empty();
-        let running: Vec<_> = stopped.into_iter().chain(self.reduced.phrases()).collect();
+        let reduced = ReducedBases::new(self.subject.placement, self.rules.replicas(), state);
+        let running: Vec<_> = stopped.into_iter().chain(reduced.phrases()).collect();
         let loads = state.unsatisfiable().map_or_else(
             || uneven_loads(state),
             |proof| {
-                let meanwhile = if self.plan.is_some() { " while services are away" } else { "" };
+                let meanwhile = if self.review.is_some() { " while services are away" } else { "" };
                 Some(format!("the rules can't be satisfied{meanwhile}: {proof}"))
             },
         );
@@ -338,9 +336,9 @@ impl<'a> Assessment<'a> {
     fn facts(&self) -> Vec<Fact> {
         let (rule_args, Checks { topology, before, state }) = (self.rule_args, self.checks());
         let survived = |state| survived_losses(state, topology);
-        let data = self.spreads.map(|it| kept_data(&it.now, state, topology));
-        let data_before =
-            self.spreads.and_then(|it| Some(kept_data(it.before.as_ref()?, before?, topology)));
+        let data = kept_data(self.spread, state, topology);
+        let safety = self.review.map(|review| &review.safety);
+        let data_before = safety.map(|it| kept_data(&it.spread_before, &it.check_before, topology));
         let copies = self.copies.filter(Copies::are_any);
         let facts = [
             ("cluster", self.cluster()),
@@ -352,8 +350,8 @@ impl<'a> Assessment<'a> {
             ("weights", weights_text(topology, rule_args).unwrap_or_default()),
             ("survives", survived(state)),
             ("  before", before.map(survived).unwrap_or_default()),
-            ("data", data.clone().unwrap_or_default()),
-            ("  before", data_before.filter(|it| Some(it) != data.as_ref()).unwrap_or_default()),
+            ("data", data.clone()),
+            ("  before", data_before.filter(|it| *it != data).unwrap_or_default()),
             ("spread", self.crowded().unwrap_or_default()),
             ("traffic", copies.map(|it| it.to_string()).unwrap_or_default()),
         ];
@@ -363,7 +361,8 @@ impl<'a> Assessment<'a> {
             "file" => Fact::new(title, text).only(Medium::Text),
             _ => Fact::new(title, text),
         });
-        facts.chain(Fact::from_notes(&self.notes)).collect()
+        let notes = [self.notes.clone(), self.notes_about(|it| !is_urgent(it))].concat();
+        facts.chain(Fact::from_notes(&notes)).collect()
     }
 
     fn cluster(&self) -> String {
@@ -385,14 +384,17 @@ impl<'a> Assessment<'a> {
     /// The number of crowded bases. `None` if the rules can't be satisfied, since crowding is not
     /// defined then.
     fn crowded(&self) -> Option<String> {
-        let spreads = self.spreads.filter(|_| self.checks().state.unsatisfiable().is_none())?;
-        let now = spreads.now.crowded().len();
+        let now =
+            self.checks().state.unsatisfiable().is_none().then_some(self.spread.crowded().len())?;
         let mut text = match now {
             0 => "no base is crowded".to_owned(),
             bases => agree(bases, "base is crowded", "bases are crowded"),
         };
-        let has_caps = self.checks().before.is_some_and(|it| it.unsatisfiable().is_none());
-        let before = spreads.before.as_ref().filter(|_| has_caps).map(|it| it.crowded().len());
+        let safety = self.review.map(|review| &review.safety);
+        let worse = safety.map_or(0, |it| it.crowded);
+        text += &if_any(worse, |bases| format!(" ({} of them by this plan)", grouped(bases)));
+        let before = safety.filter(|it| it.check_before.unsatisfiable().is_none());
+        let before = before.map(|it| it.spread_before.crowded().len());
         text.extend(before.filter(|&it| it != now).map(|it| format!(", {} before", grouped(it))));
         if now > 0 && !self.rules.is_spread() {
             text += "; a rebalance with --spread repairs this";
@@ -402,13 +404,27 @@ impl<'a> Assessment<'a> {
 
     /// The held services, as the user named them, and the held bases.
     fn held(&self) -> String {
-        let bases = if_any(self.held_bases.len(), |count| {
-            format!("{}: {}", plural(count, "base"), first_bases(self.held_bases))
+        let bases = if_any(self.held_bases().len(), |count| {
+            format!("{}: {}", plural(count, "base"), first_bases(self.held_bases()))
         });
         let mut held = vec![first_names(&self.rule_args.hold), bases];
         held.retain(|names| !names.is_empty());
         held.join("; ")
     }
+}
+
+/// Whether a drawback turns `OK` into `OK, BUT`.
+const fn is_unsafe(concern: Concern) -> bool {
+    matches!(
+        concern,
+        Concern::DataLoss | Concern::QuorumLoss | Concern::Waiting | Concern::Crowding
+    )
+}
+
+/// Whether a drawback and its hint are in the head of the text, and not among its notes.
+fn is_urgent(concern: Concern) -> bool {
+    use Concern::{Limit, Missing, Unfinished, Waves, WithoutQuorum};
+    concern <= Unfinished && !matches!(concern, WithoutQuorum | Missing | Waves | Limit)
 }
 
 #[derive(Debug, Serialize)]
@@ -442,10 +458,8 @@ struct Json<'a> {
     plan: Option<PlanCounts>,
     #[serde(flatten)]
     copies: Option<Copies>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    losses: Option<&'a Losses>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    crowding: Option<&'a Crowding>,
+    #[serde(flatten)]
+    review: Option<ReviewKeys<'a>>,
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     stale_meta0: &'a [String],
     #[serde(skip_serializing_if = "<[String]>::is_empty")]

@@ -7,7 +7,9 @@ mod copies;
 mod html;
 mod loads;
 mod outage;
+mod price;
 mod purpose;
+mod review;
 mod sentences;
 mod table;
 mod verdict;
@@ -23,8 +25,10 @@ pub(crate) use self::cluster::{ClusterView, Snapshot};
 pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
+pub(crate) use self::price::load_change;
+pub(crate) use self::review::ReviewKeys;
 pub(crate) use self::sentences::{
-    ReducedBases, Risk, max_load_text, minimum, rules_text, survived_losses, weights_text,
+    Risk, max_load_text, minimum, rules_text, survived_losses, weights_text,
 };
 pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::verdict::Verdict;

@@ -4,15 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use meta0::{
-    Band, BreachKind, CheckReport, Level, Plan, Rules, Service, ServiceLoad, Spread, Tolerance,
-    Topology, WorstOptions,
+    Band, BreachKind, CheckReport, DomainsLost, Level, Plan, Rules, Service, ServiceLoad, Spread,
+    Tolerance, Topology, WorstOptions,
 };
 use serde::Serialize;
 
 use crate::args::RuleArgs;
 use crate::cluster::topology::{is_up, named_levels};
 use crate::input::Placement;
-use crate::safety::{stopped, worst_loss};
 use crate::system::terminal::BAD;
 use crate::text::words::{agree, escaped, grouped, if_any, plural};
 
@@ -270,12 +269,12 @@ pub(crate) struct Risk {
 
 impl Risk {
     pub(crate) fn new((mapping, cluster): Placement<'_>, level: Level, losses: u16) -> Self {
-        let steps = WorstOptions::default().get_max_steps();
-        let worst = worst_loss((mapping, cluster), level, losses.into(), steps);
+        let count = cluster.domains(level).len().min(losses.into());
+        let worst = mapping.worst_losses(cluster, &WorstOptions::new(level, count).examples(1));
         Self {
             level,
             losses,
-            stopped: stopped(&worst),
+            stopped: worst.worst().first().map_or(0, DomainsLost::hurt),
             without_quorum: worst.hurt_already(),
             bases: mapping.digits().count(),
         }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::process::ExitCode;
 
 use anstyle::Style;
-use meta0::{CheckReport, Plan, Progress};
+use meta0::{Progress, review};
 use serde::Serialize;
 
 use crate::system::terminal::{BAD, STRONG};
@@ -66,20 +66,13 @@ impl Verdict {
         if condition { Self::OK } else { Self::NOT_OK }
     }
 
-    /// The verdict on a plan. `after` is the check of the new mapping, and `has_losses` says
-    /// whether the cluster then survives less than before. A restricted plan can leave problems.
-    pub(crate) fn for_plan(
-        plan: &Plan,
-        after: &CheckReport,
-        has_losses: bool,
-        is_restricted: bool,
-    ) -> Self {
-        match plan.shortfall() {
-            _ if after.is_clean() && has_losses => Self::OK_BUT,
-            _ if after.is_clean() => Self::OK,
-            _ if !is_restricted => Self::NOT_OK,
-            Some(_) => Self::PARTLY,
-            None => Self::DONE,
+    pub(crate) const fn for_plan(verdict: review::Verdict) -> Self {
+        match verdict {
+            review::Verdict::Ok => Self::OK,
+            review::Verdict::OkBut => Self::OK_BUT,
+            review::Verdict::Done => Self::DONE,
+            review::Verdict::Partly => Self::PARTLY,
+            _ => Self::NOT_OK,
         }
     }
 

@@ -8,12 +8,6 @@ use crate::text::words::escaped;
 /// The subject of a note about bases whose newest data may be on services that are down.
 pub(crate) const LAST_COPIES: &str = "last_copies";
 
-/// The subject of a note about the replicas that a plan removes.
-pub(crate) const REMOVALS: &str = "removals";
-
-/// The subject of a note about a site whose loss a few more moves would make harmless.
-pub(crate) const VITAL_SITE: &str = "vital_site";
-
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Note {
     /// The subject, for programs. A note about breaches has the name of their kind.
@@ -39,7 +33,7 @@ impl Note {
 
     /// Whether the note is about a risk for data. The text has such notes in its head.
     pub(crate) fn is_urgent(&self) -> bool {
-        [LAST_COPIES, REMOVALS, VITAL_SITE].contains(&self.about)
+        self.about == LAST_COPIES
     }
 
     /// The note as a line that begins with a label, such as `error`, and the hint below it.

@@ -79,8 +79,14 @@ pub(crate) fn caps_text<'a>(
     rules: Rules,
     named: impl IntoIterator<Item = (&'a str, NonZeroU16)>,
 ) -> String {
-    let levels =
-        Level::ALL.into_iter().filter_map(|it| Some(format!("{it}={}", rules.get_at_most(it)?)));
+    joined_caps(Level::ALL.into_iter().filter_map(|it| Some((it, rules.get_at_most(it)?))), named)
+}
+
+pub(crate) fn joined_caps(
+    levels: impl IntoIterator<Item = (impl Display, impl Display)>,
+    named: impl IntoIterator<Item = (impl Display, impl Display)>,
+) -> String {
+    let levels = levels.into_iter().map(|(level, cap)| format!("{level}={cap}"));
     let named = named.into_iter().map(|(name, cap)| format!("{name}={cap}"));
     match levels.chain(named).collect::<Vec<_>>().join(",") {
         text if text.chars().all(|it| it.is_ascii_alphanumeric() || "=,.-_".contains(it)) => text,

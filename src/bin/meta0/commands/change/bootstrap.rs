@@ -1,19 +1,23 @@
 //! `meta0 bootstrap`: a new mapping.
 
 use clap::{Args, ValueHint};
-use meta0::{BootstrapOptions, CheckOptions, CheckReport, Naming, PrefixMapping, Rules, Shares};
+use meta0::review::{Drawback, Setting};
+use meta0::{
+    BootstrapError, BootstrapOptions, CheckOptions, CheckReport, Naming, PrefixMapping, Rules,
+    Shares,
+};
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::cluster::locations::unlock_hint;
 use crate::cluster::topology::has_level;
 use crate::failure::Failure;
+use crate::failure::advice::Wording;
 use crate::input::{Cluster, Placement};
 use crate::live::Namespace;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
-use crate::report::{Assessment, Snapshot, Verdict};
-use crate::safety::{SEARCH_STEPS, Spreads, stopped, worst_loss};
+use crate::report::{Assessment, Risk, Snapshot, Verdict};
 use crate::text::note::Note;
 use crate::text::words::{escaped, plural};
 
@@ -91,7 +95,8 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let locked: Vec<_> = topology.put_locked().collect();
     let target = topology.drained(&locked);
     let mapping = mapping.map_err(|error| {
-        let failure = Failure::from_library("no mapping", error, &target, [], &args.rules.max_load);
+        let failure =
+            refused(&error, Wording { cluster: &target, rules, max_loads: &args.rules.max_load });
         if locked.is_empty() || Shares::new(topology, args.rules.digits(), rules).is_err() {
             return failure;
         }
@@ -106,15 +111,16 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let verdict = Verdict::ok_if(after.is_clean());
-    let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), mapping.digits(), rules);
+    let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), rules);
     notes.extend(ignored_note("a new mapping", &typed));
     if args.rules.degradation.is_none() {
-        notes.extend(degradation_note((&mapping, topology), rules, &after));
+        notes.extend(degradation_note((&mapping, &target), rules, &after));
     }
     let subject = Snapshot::new("as planned", &after, (&mapping, topology));
-    let spreads = Spreads { before: None, now: mapping.spread(&target, rules) };
-    let assessment = Assessment::new("bootstrap", verdict, subject, &args.rules, rules);
-    let assessment = Assessment { spreads: Some(&spreads), notes, ..assessment };
+    let spread = &mapping.spread(&target, rules);
+    let drawbacks = Drawback::of_rules(&target, mapping.digits(), rules, &after, spread);
+    let assessment = Assessment::new("bootstrap", verdict, subject, &args.rules, rules, spread);
+    let assessment = Assessment { drawbacks, notes, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
     report.advice.push(match &mut namespace {
@@ -124,12 +130,23 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
             let uploaded = format!("mapping uploaded to {name}, and read back. {FIRST_CONTAINER}");
             format!("{uploaded}\n{}", files.describe("")).trim_end().to_owned()
         }
+        None if args.cluster.has_added() => files.describe("no file written"),
         None if args.rules.live.namespace.is_some() => {
             files.describe("nothing changed: --upload gives the mapping to the namespace")
         }
         None => files.describe("no file written: --output FILE writes the mapping"),
     });
     report.print_and_commit(&assessment.json(), args.report.format, files)
+}
+
+fn refused(error: &BootstrapError, input: Wording<'_>) -> Failure {
+    let BootstrapError::Unsatisfiable(proof) = error else {
+        return Failure::because("no mapping", error);
+    };
+    let mut ways = Setting::remedies(input.cluster, input.rules);
+    ways.extend(proof.max_load.map(|needed| vec![Setting::MaxLoad(needed)]));
+    let ways = ways.iter().map(|settings| input.options(settings)).collect();
+    Failure::unsatisfiable(proof, input.cluster, input, ways)
 }
 
 /// The namespace of `--upload`, if it can take the mapping.
@@ -146,19 +163,16 @@ fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Fai
 /// A note if the mapping survives fewer losses than its replicas allow. OpenIO's own bootstrap
 /// survives that many.
 fn degradation_note(placement: Placement<'_>, rules: Rules, state: &CheckReport) -> Option<Note> {
-    let (level, losses) = (rules.get_level(), u32::from(rules.replicas() - rules.quorum()));
+    let (level, losses) = (rules.get_level(), rules.replicas() - rules.quorum());
     let is_named = has_level(placement.1, level);
-    if !is_named || state.tolerated(level) >= Some(losses) {
+    if !is_named || state.tolerated(level) >= Some(losses.into()) {
         return None;
     }
-    let worst = worst_loss(placement, level, losses, SEARCH_STEPS);
-    let text = format!(
-        "the loss of {} can stop {}",
-        plural(losses, level),
-        plural(stopped(&worst), "base"),
-    );
-    let auto = rules.degradation(rules.replicas() - rules.quorum());
-    let is_possible = auto.is_ok_and(|rules| placement.1.remedies(rules).is_empty());
+    let stopped = plural(Risk::new(placement, level, losses).stopped, "base");
+    let text = format!("the loss of {} can stop {stopped}", plural(losses, level));
+    let auto = rules.degradation(losses);
+    let is_possible =
+        auto.is_ok_and(|rules| Shares::new(placement.1, placement.0.digits(), rules).is_ok());
     let hint = "--degradation auto prevents this, as OpenIO's own bootstrap does";
     let hint = is_possible.then(|| hint.to_owned());
     Some(Note { hint, ..Note::new("degradation", text) })

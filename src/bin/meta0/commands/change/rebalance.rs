@@ -1,7 +1,8 @@
 //! `meta0 rebalance`: the fewest moves that make a mapping valid and balanced.
 
 use clap::Args;
-use meta0::{Curve, CurvePoint, RebalanceOptions};
+use meta0::review::{Review, Wish};
+use meta0::{Curve, CurvePoint, Goal, RebalanceOptions};
 use serde::Serialize;
 
 use crate::args::{InputArgs, PlanArgs, at_least, order};
@@ -67,26 +68,20 @@ pub(crate) struct RebalanceArgs {
 
 pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
-    let mut context = PlanContext::new(&args.input, &args.plan, &[])?;
+    let mut context = PlanContext::new(&args.input, &args.plan)?;
     let (most, per_base) = (args.max_moves.into_iter(), args.max_moves_per_base.into_iter());
-    context.options = most.fold(context.options, RebalanceOptions::max_moves);
-    context.options = per_base.fold(context.options, RebalanceOptions::max_moves_per_base);
-    let (topology, mapping) = (&context.cluster.topology, &context.mapping);
+    let options = most.fold(context.setup.options, RebalanceOptions::max_moves);
+    context.setup.options = per_base.fold(options, RebalanceOptions::max_moves_per_base);
+    let review = context.review(Wish::rebalance(), &[])?;
     if args.curve {
-        let curve = mapping.rebalance_curve(topology, &context.options);
-        let curve = curve.map_err(|error| context.refused(error.into(), topology))?;
-        return report_curve(&curve, &context, &args.plan);
+        return report_curve(&review, &context, &args.plan);
     }
-    context.plan(
-        "rebalance",
-        |cluster, options| Ok(mapping.rebalance(cluster, &options)?),
-        |_, _| Ok(Vec::new()),
-    )
+    context.deliver("rebalance", review)
 }
 
 /// Reports the result for each number of moves.
 fn report_curve(
-    curve: &Curve,
+    review: &Review,
     context: &PlanContext<'_>,
     args: &PlanArgs,
 ) -> Result<Verdict, Failure> {
@@ -96,7 +91,9 @@ fn report_curve(
         #[serde(flatten)]
         curve: &'a Curve,
     }
-    let (moves, is_held) = (curve.moves(), context.is_restricted());
+    let curve = context.setup.mapping.rebalance_curve(&review.topology, &review.options);
+    let curve = &curve.map_err(|error| Failure::because("no plan", &error))?;
+    let (moves, is_held) = (curve.moves(), review.plan.goal().is_some_and(Goal::may_miss_bands));
     let head = match moves {
         0 if is_held => "no move improves the mapping".to_owned(),
         0 => "no move is needed".to_owned(),

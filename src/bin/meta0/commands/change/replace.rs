@@ -3,10 +3,8 @@
 use std::net::{IpAddr, SocketAddr};
 
 use clap::Args;
-use meta0::{
-    CheckOptions, Naming, Plan, PrefixMapping, ReaddressError, RebalanceOptions, ReplaceError,
-    ReplaceOptions, Topology,
-};
+use meta0::review::Wish;
+use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
 
 use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::cluster::topology::{find_service, is_up};
@@ -15,7 +13,6 @@ use crate::notes::plan::weight_note;
 use crate::planning::{Difference, PlanContext, PlanFiles};
 use crate::report::Verdict;
 use crate::text::note::Note;
-use crate::text::words::{grouped, plural};
 
 const HELP: &str = "\
 Example: see what a new host would receive, before it exists:
@@ -74,19 +71,20 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     }
     let rule_args = &args.input.rules;
     let old: Vec<_> = rule_args.replaced.iter().map(|[old, _]| old.clone()).collect();
-    let context = PlanContext::new(&args.input, &args.plan, &old)?;
-    let context = PlanContext { is_partial: args.only, ..context };
-    let pairs = rule_args.replaced.iter().map(|pair| exact_names(pair, context.naming()));
-    let replacement = Replacement { context: &context, pairs: pairs.collect::<Result<_, _>>()? };
-    let notes = |plan: &Plan, options: &RebalanceOptions| {
-        let balance = (!args.only).then(|| replacement.balance_note(plan, options));
-        let mut notes = Vec::from_iter(balance.flatten());
-        for [_, new] in &rule_args.replaced {
-            notes.extend(weight_note(new, rule_args, context.naming())?);
+    let mut context = PlanContext::new(&args.input, &args.plan)?;
+    let naming = Naming { cluster: &context.setup.topology, mapping: Some(&context.setup.mapping) };
+    naming.all("", &old)?;
+    for [_, new] in &rule_args.replaced {
+        if naming.find(new)?.is_empty() {
+            let rejected = RejectedName::Service { option: String::new(), name: new.clone() };
+            return Err(Failure::new(format!("no service or location is named {new:?}"))
+                .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
+                .caused_by(rejected));
         }
-        Ok(notes)
-    };
-    context.plan("replace", |cluster, options| replacement.plan(cluster, options, args.only), notes)
+        context.notes.extend(weight_note(new, rule_args, naming)?);
+    }
+    let wish = Wish::replace(rule_args.replaced.clone(), args.only);
+    context.deliver("replace", context.review(wish, &old)?)
 }
 
 impl ReplaceArgs {
@@ -97,74 +95,6 @@ impl ReplaceArgs {
                 .hint("name an old and a new address for each server: OLD NEW OLD NEW"));
         };
         Ok([&[[self.old.clone(), self.new.clone()]], more].concat())
-    }
-}
-
-/// The names of a pair as the library takes them.
-fn exact_names([old, new]: &[String; 2], naming: Naming<'_>) -> Result<(String, String), Failure> {
-    if naming.find(new)?.is_empty() {
-        let rejected = RejectedName::Service { option: String::new(), name: new.clone() };
-        return Err(Failure::new(format!("no service or location is named {new:?}"))
-            .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
-            .caused_by(rejected));
-    }
-    Ok((naming.one(old)?, naming.one(new)?))
-}
-
-/// The input of a replacement that copies data.
-struct Replacement<'a> {
-    context: &'a PlanContext<'a>,
-    /// The exact names of the old and the new services.
-    pairs: Vec<(String, String)>,
-}
-
-impl Replacement<'_> {
-    fn plan(
-        &self,
-        cluster: &Topology,
-        options: RebalanceOptions,
-        only: bool,
-    ) -> Result<Plan, ReplaceError> {
-        let options = ReplaceOptions::new(options).only(only);
-        self.context.mapping.replace_pairs(cluster, self.pairs.iter().cloned(), &options)
-    }
-
-    /// A note about the moves that a plan with `--only` doesn't have.
-    fn balance_note(&self, plan: &Plan, options: &RebalanceOptions) -> Option<Note> {
-        let only = self.plan(&self.context.cluster.topology, options.clone(), true).ok()?;
-        let (all, needed) = (plural(plan.moves(), "move"), plural(only.moves(), "move"));
-        let text = match plan.moves().saturating_sub(only.moves()) {
-            0 => {
-                let diverted = self.received(&only).saturating_sub(self.received(plan));
-                let diverted = grouped(Some(diverted).filter(|&moves| moves > 0)?);
-                format!("for balance, other services than the new ones get {diverted} of {all}")
-            }
-            more => {
-                let repairs =
-                    if self.leaves_breaches(&only, options) { " and repairs" } else { "" };
-                let verb = if more == 1 { "is" } else { "are" };
-                format!("{} of {all} {verb} for balance{repairs}", grouped(more))
-            }
-        };
-        let hint = format!("--only replaces the old services and moves nothing else: {needed}");
-        Some(Note::with_hint("balance", text, hint))
-    }
-
-    /// The number of replicas that the new services receive.
-    fn received(&self, plan: &Plan) -> usize {
-        let cluster = &self.context.cluster.topology;
-        let new: Vec<_> = self.pairs.iter().flat_map(|(_, new)| cluster.select(new)).collect();
-        let is_new = |name| cluster.find(name).is_some_and(|service| new.contains(&service));
-        let changes = plan.count_changes_between(is_new).into_iter();
-        changes.filter(|(_, to, _)| *to == Some(true)).map(|(.., count)| count).sum()
-    }
-
-    /// Whether some bases are invalid after a plan.
-    fn leaves_breaches(&self, plan: &Plan, options: &RebalanceOptions) -> bool {
-        let PlanContext { mapping, cluster, .. } = self.context;
-        let (target, check) =
-            (plan.target(&cluster.topology), CheckOptions::new(options.get_rules()));
-        mapping.apply(plan).is_ok_and(|after| !after.check(&target, &check).is_valid())
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
+use meta0::review::Drawback;
 use meta0::{
     Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, PrefixMapping, ServiceLoad,
     Topology,
@@ -20,11 +21,12 @@ use crate::live::stale::unseen_meta0_note;
 use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Staged, print_text, reject_overwrites};
-use crate::planning::EXAMPLES;
-use crate::report::{Assessment, ReducedBases, Report, Snapshot, Verdict, to_line};
-use crate::safety::Spreads;
+use crate::report::{Assessment, Report, Snapshot, Verdict, to_line};
 use crate::text::note::to_text;
 use crate::text::words::escaped;
+
+/// The number of examples that a report shows for each kind of breach.
+const EXAMPLES: usize = 3;
 
 const HELP: &str = "\
 Example: can the cluster lose any site?
@@ -171,7 +173,8 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     (args.input.rules.hold, args.input.rules.hold_base) = (Vec::new(), Vec::new());
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let rule_args = &args.input.rules;
-    let (cluster, mapping, inspection) = args.input.inspect(&[])?;
+    let (cluster, setup) = args.input.setup()?;
+    let (warnings, mapping) = (args.input.confirm.inspect(rule_args, &setup), setup.mapping);
     let topology = &rule_args.restrict(&cluster.topology, Some(&mapping))?;
     let rules = rule_args.to_rules()?;
     let options = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
@@ -188,15 +191,14 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     };
     let subject = Snapshot::new("now", &state, (&mapping, topology));
     let is_asked = args.input.confirm.unknown == Unknown::Evacuate
-        || inspection.warnings.iter().any(|note| note.about == "unknown");
+        || warnings.iter().any(|note| note.about == "unknown");
     let naming = Naming { cluster: topology, mapping: Some(&mapping) };
     let unknown = unknown_services_note(&state, &rule_args.drained(naming)?).filter(|_| !is_asked);
-    let spreads = Spreads { before: None, now: mapping.spread(topology, rules) };
+    let spread = &mapping.spread(topology, rules);
     let assessment = Assessment {
-        spreads: Some(&spreads),
-        reduced: ReducedBases::new((&mapping, topology), rules.replicas(), &state),
-        warnings: &inspection.warnings,
-        notes: service_notes(&cluster, rule_args.at_most.as_ref(), mapping.digits(), rules)
+        drawbacks: Drawback::of_rules(topology, mapping.digits(), rules, &state, spread),
+        warnings: &warnings,
+        notes: service_notes(&cluster, rule_args.at_most.as_ref(), rules)
             .into_iter()
             .chain(unknown)
             .chain(ignored_note("a check", &typed))
@@ -206,7 +208,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         down_meta0: &meta0.down_meta0,
         proxies,
         run: run_note(meta0.mark.as_ref(), &mapping, rules.replicas()),
-        ..Assessment::new("check", verdict, subject, rule_args, rules)
+        ..Assessment::new("check", verdict, subject, rule_args, rules, spread)
     };
     let (mut report, mut files) = (assessment.report(args.all), Staged::default());
     report.stage_page(&args.page, &mut files)?;
@@ -310,7 +312,7 @@ fn metrics<'a>(assessment: &Assessment<'a>, is_running: bool) -> Metrics<'a> {
     metrics.gauge(OK).sample(&[], u8::from(assessment.verdict.is_ok()));
     metrics.gauge(Gauge("bases", "Bases of the namespace.")).sample(&[], mapping.digits().count());
     metrics.gauge(Gauge("crowded_bases", "Bases that are less spread than possible."));
-    metrics.sample(&[], assessment.spreads.map_or(0, |spreads| spreads.now.crowded().len()));
+    metrics.sample(&[], assessment.spread.crowded().len());
     metrics.gauge(Gauge("replicas_outside_band", "Replicas above or below fair loads."));
     metrics.sample(&[], check.outside_band().map_or("NaN".to_owned(), |it| it.to_string()));
     metrics.gauge(Gauge("breaches", "Breaches of the rules, by kind."));

@@ -1,12 +1,13 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
 use clap::{Args, ValueHint};
+use meta0::review::{Concern, Review};
 use meta0::{
     Band, CheckReport, Comparison, Level, Naming, Outlook, Plan, Rules, ServiceLoad, Topology,
 };
 use serde::Serialize;
 
-use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, inspect, order};
+use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, order};
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
@@ -77,34 +78,32 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     (args.input.rules.weight, args.input.rules.weight_from) = (Vec::new(), None);
     let (cluster, mapping) = args.input.read()?;
     let naming = Naming { cluster: &cluster.topology, mapping: Some(&mapping) };
-    let InputArgs { confirm, rules: unweighted, .. } = &args.input;
-    let mut inspection =
-        inspect(*confirm, unweighted, naming.cluster, &mapping, &from.drained(naming)?)?;
-    inspection
-        .warnings
-        .extend(from.obsolete_note(naming).into_iter().chain(cluster.obsolete.clone()));
+    let confirm = args.input.confirm;
+    let setup = |rules: &RuleArgs| {
+        rules
+            .setup(rules.weigh(&cluster, Some(&mapping))?, mapping.clone())
+            .map(|it| confirm.apply(it))
+    };
+    let (old, new) = (setup(&from)?, setup(&to)?);
+    let (old_cluster, new_cluster) = (&old.topology, &new.topology);
+    let review = &args.input.rebalance(&new)?;
+    let mut warnings = confirm.warnings(&to, &new, &review.mistakes);
+    warnings.extend(from.obsolete_note(naming).into_iter().chain(cluster.obsolete.clone()));
     // Both sets of rules can be from one file.
-    inspection.warnings.dedup_by(|one, other| one.text == other.text);
-    let (old_cluster, new_cluster) =
-        (&from.weigh(&cluster, Some(&mapping))?, &to.weigh(&cluster, Some(&mapping))?);
-    let old = from.options(rules[0], (&mapping, old_cluster), &inspection.kept)?;
-    let new = to.options(rules[1], (&mapping, new_cluster), &inspection.kept)?;
-    let comparison = &mapping
-        .compare_rules_and_weights(old_cluster, &old, new_cluster, &new)
-        .map_err(|error| {
-            Failure::from_library("no answer", error, new_cluster, new.get_drain(), &to.max_load)
-        })?;
-    let after = mapping.apply(comparison.to().plan())?;
+    warnings.dedup_by(|one, other| one.text == other.text);
+    let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
     let compared = Compared {
         comparison,
-        risk: Risks::new((&mapping, old_cluster), (&after, new_cluster)),
+        review,
+        risk: Risks::new((&mapping, old_cluster), (&review.after, new_cluster)),
         from: Side { rule_args: &from, rules: rules[0], cluster: old_cluster },
         to: Side { rule_args: &to, rules: rules[1], cluster: new_cluster },
     };
-    inspection.warnings.extend(restrictions_note(&args.from_rules, &from, &to));
-    let mut report = compared.report(&args.from_rules).warnings(&inspection.warnings);
+    warnings.extend(restrictions_note(&args.from_rules, &from, &to));
+    let mut report = compared.report(&args.from_rules).warnings(&warnings);
     let check = comparison.to().report();
-    report.cluster = Some(Snapshot::new("with the new rules", check, (&after, new_cluster)).into());
+    report.cluster =
+        Some(Snapshot::new("with the new rules", check, (&review.after, new_cluster)).into());
     report.publish(&compared, args.report.format, &args.page)
 }
 
@@ -177,6 +176,8 @@ struct Compared<'a> {
     comparison: &'a Comparison,
     risk: Risks,
     #[serde(skip)]
+    review: &'a Review,
+    #[serde(skip)]
     from: Side<'a>,
     #[serde(skip)]
     to: Side<'a>,
@@ -190,7 +191,7 @@ impl Compared<'_> {
     /// Both verdicts have exit status 0, since the command only answers a question.
     fn verdict(&self) -> Verdict {
         let is_worse = self.changes().iter().any(|change| change.is_worse);
-        let is_ok = !is_worse && self.comparison.to().report().is_clean();
+        let is_ok = !is_worse && Verdict::for_plan(self.review.verdict) == Verdict::OK;
         if is_ok { Verdict::OK } else { Verdict::OK_BUT }
     }
 
@@ -203,6 +204,12 @@ impl Compared<'_> {
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
         let needs = format!("the change costs {moves}{removals}");
+        let worst = self.review.drawbacks.iter().find(|it| it.concern <= Concern::Crowding);
+        if let Some(worst) = worst.filter(|it| {
+            verdict != Verdict::OK && (it.concern.is_grave() || new.report().is_clean())
+        }) {
+            return format!("{verdict} {worst}; {needs}");
+        }
         match changes.iter().find(|change| change.is_worse).or(changes.first()) {
             Some(Survival { text, subject, is_worse: true }) => {
                 format!("{verdict} {subject} less: {text}; {needs}")

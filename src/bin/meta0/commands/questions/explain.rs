@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use clap::Args;
 use hmac_sha256::Hash;
 use meta0::{
-    Alternative, Band, Base, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle, Partner,
-    Prefix, RebalanceError, Topology,
+    Alternative, Band, Base, Change, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle,
+    Partner, Plan, Prefix, RebalanceError, Setup, Topology,
 };
 use serde::Serialize;
 
@@ -69,21 +69,12 @@ const ID_DIGITS: usize = 64;
 
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
-    let rule_args = &args.input.rules;
-    let (cluster, mapping, inspection) = args.input.inspect_for_question()?;
-    let topology = &cluster.topology;
-    let options =
-        rule_args.options(rule_args.to_rules()?, (&mapping, topology), &inspection.kept)?;
-    let refused = |error| {
-        Failure::from_library(
-            "no answer",
-            error,
-            topology,
-            options.get_drain(),
-            &rule_args.max_load,
-        )
+    let (setup, warnings) = &args.input.setup_for_question()?;
+    let (Setup { topology, mapping, options, .. }, ReportArgs { format, all }) =
+        (setup, args.report);
+    let refused = |error: RebalanceError| {
+        args.input.rebalance(setup).err().unwrap_or_else(|| Failure::because("no answer", &error))
     };
-    let (ReportArgs { format, all }, warnings) = (args.report, &inspection.warnings);
     let container = args.container.as_deref();
     let what = container.or(args.what.as_deref()).unwrap_or_default();
     if let Some(base) = parse_base(what, mapping.digits()) {
@@ -106,13 +97,15 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
                 failure => failure,
             }
         };
-        let explained = mapping.explain_base(topology, base, &options).map_err(refused)?;
-        let is_held = options.get_hold_bases().contains(&base);
-        let found = FoundBase { container, explained: &explained, is_held };
+        let explained = mapping.explain_base(topology, base, options).map_err(refused)?;
+        let plan =
+            (!explained.is_sound()).then(|| setup.rebalance()).transpose().map_err(refused)?;
+        let changes = plan.iter().flat_map(Plan::changes).filter(|it| it.base == base).collect();
+        let found = FoundBase { container, explained: &explained, changes };
         base_report(&found, topology, all).warnings(warnings).print(&found, format, false)
     } else {
-        let what = &Naming { cluster: topology, mapping: Some(&mapping) }.one(what)?;
-        let explained = mapping.explain_load(topology, what, &options);
+        let what = &Naming { cluster: topology, mapping: Some(mapping) }.one(what)?;
+        let explained = mapping.explain_load(topology, what, options);
         let explained = explained.map_err(|error| match error {
             RebalanceError::UnknownService { service } if service == *what => not_found(what),
             error => refused(error),
@@ -147,8 +140,8 @@ struct FoundBase<'a> {
     container: Option<&'a str>,
     #[serde(flatten)]
     explained: &'a ExplainedBase,
-    #[serde(skip)]
-    is_held: bool,
+    /// What a rebalance does to the base.
+    changes: Vec<Change<'a>>,
 }
 
 /// The report about a base: its services, and why it is on no other service.
@@ -163,11 +156,16 @@ fn base_report<'a>(found: &FoundBase<'_>, topology: &Topology, all: bool) -> Rep
     let (prefix, count) = (explained.base().first_prefix(), plural(replicas.len(), "replica"));
     let mut facts = Vec::from_iter(found.container.map(|id| Fact::new("container", id)));
     facts.push(Fact::new("base", format_args!("{prefix}, {count}, {up} up: {state}")));
-    let can_move = !found.is_held && replicas.iter().any(|replica| !replica.is_held());
-    if !explained.is_sound() && can_move {
-        let text = "the mapping has problems, and a rebalance may move this base to solve them";
-        facts.push(Fact::new("note", text));
-    }
+    facts.extend(Fact::list(
+        "rebalance",
+        found.changes.iter().map(|change| {
+            escaped(&match (change.from, change.to) {
+                (Some(from), Some(to)) => format!("moves the replica on {from} to {to}"),
+                (Some(from), None) => format!("removes the replica on {from}"),
+                (None, to) => format!("adds a replica on {}", to.unwrap_or_default()),
+            })
+        }),
+    ));
     let others = if all || topology.services().len() <= WIDE {
         alternatives_table(explained)
     } else {

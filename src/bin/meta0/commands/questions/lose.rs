@@ -1,29 +1,23 @@
 //! `meta0 lose`: the effects of losing services, the worst losses, and rolling restarts.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use meta0::review::{self, Review, Wish};
 use meta0::{
-    Base, CheckOptions, CheckReport, Harm, Level, Loss, LossOptions, Naming, Plan, PrefixMapping,
-    RebalanceOptions, RollingRestart, ServiceIndex, Topology, WorstOptions,
+    CheckOptions, Harm, Level, Loss, LossOptions, Naming, PrefixMapping, RollingRestart,
+    ServiceIndex, Setup, Topology, WorstOptions,
 };
 use serde::Serialize;
-use serde_json::json;
 
-use crate::args::{
-    Dead, InputArgs, Inspection, PageArgs, ReportArgs, at_least, name, order, require_level,
-};
-use crate::cluster::topology::with_up;
+use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};
+use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
 use crate::input::Placement;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Assessment, Cell, ClusterView, Copies, Fact, Medium, PlanCounts, Report, Section, Snapshot,
-    Table, Verdict, Worst, losses_table, survived_losses,
+    Assessment, Cell, ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section,
+    Snapshot, Table, Verdict, Worst, losses_table, survived_losses,
 };
-use crate::safety::stopped::StoppedBases;
-use crate::safety::{Losses, Transition};
 use crate::system::terminal::{BAD, STRONG};
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names, if_any, plural, sorted_names};
@@ -103,7 +97,9 @@ struct Json<'a> {
     #[serde(flatten)]
     copies: Option<Copies>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    losses: Option<&'a Losses>,
+    repair: Option<review::Verdict>,
+    #[serde(flatten)]
+    review: Option<ReviewKeys<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     restart: Option<&'a RollingRestart>,
 }
@@ -111,12 +107,12 @@ struct Json<'a> {
 pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
-    let (cluster, mapping, Inspection { warnings, .. }) = args.input.inspect_for_question()?;
-    let placement = (&mapping, &args.input.rules.restrict(&cluster.topology, Some(&mapping))?);
+    let (Setup { topology, mapping, .. }, warnings) = args.input.setup_for_question()?;
+    let placement = (&mapping, &args.input.rules.restrict(&topology, Some(&mapping))?);
     match args.any {
         Some(count) => args.lose_any(placement, &warnings, count),
         None if args.temporary => args.restart(placement, &warnings),
-        None => args.lose(placement, &warnings),
+        None => args.lose(placement, &topology, &warnings),
     }
 }
 
@@ -151,61 +147,55 @@ impl LoseArgs {
         report.warnings(warnings).publish(&worst, self.report.format, &self.page)
     }
 
-    /// Reports the loss of the named services, and its repair.
+    /// Reports the loss of the named services, and its repair. `listed` is the cluster without drains
+    /// and holds.
     fn lose(
         &self,
         (mapping, topology): Placement<'_>,
+        listed: &Topology,
         warnings: &[Note],
     ) -> Result<Verdict, Failure> {
-        let rule_args = &self.input.rules;
-        let (mut held, rules) = (rule_args.held_bases(mapping.digits())?, rule_args.to_rules()?);
+        let InputArgs { rules, confirm, .. } = &self.input;
         let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
         // Services that are already down count as if they failed now.
         let down = services.iter().filter(|it| !topology.services()[it.index()].is_up()).count();
-        let topology = &with_up(topology, &services);
-        let rest = &topology.with_down(&services);
-        let stopped = StoppedBases::new((mapping, rest));
-        held.extend(stopped.dead.iter().filter(|_| self.input.confirm.dead == Dead::Leave));
-        let find_loss = |immovable: &[Base]| {
-            let options = LossOptions::new(rules).hold_bases([&held, immovable].concat());
-            self.loss((mapping, topology), &services, options)
-        };
-        let (loss, immovable) =
-            stopped.plan_around((mapping, rest), true, Loss::plan, find_loss)?;
-        let held = &Vec::from_iter(BTreeSet::from_iter([&held[..], &immovable].concat()));
-        let options =
-            RebalanceOptions::new(rules).tolerance(rule_args.tolerance()).hold_bases(held.clone());
-        let before = (mapping, rest);
-        let repair =
-            loss.plan().map(|plan| Repair::new(plan.clone(), before, &options)).transpose()?;
+        let topology = &with_changed(topology, &services, |it| it.with_up(true));
+        let (loss, rest) =
+            (self.loss((mapping, topology), &services)?, topology.with_down(&services));
+        let setup = rules.setup(listed.with_down(&services), mapping.clone())?;
+        let setup = if confirm.dead == Dead::Leave { setup } else { setup.recreate_dead_bases() };
+        let repair = setup.review(&Wish::rebalance());
         let mut report =
-            self.loss_report(&loss, down, mapping, [topology, rest]).warnings(warnings);
-        let copies = repair.as_ref().and_then(|it| Copies::new(&it.plan, before));
-        if let Some(Repair { plan, after, check, losses }) = &repair {
-            report.facts.push(Fact::new("  after", survived_losses(check, topology)));
-            let is_restricted = !held.is_empty() || topology.put_locked().next().is_some();
-            let verdict = Verdict::for_plan(plan, check, losses.is_some(), is_restricted);
-            let subject = Snapshot::new("after the repair", check, (after, topology));
-            let assessment = Assessment {
-                before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
-                held_bases: held,
-                plan: Some(plan),
-                bound: plan.lower_bound(),
-                copies,
-                losses: losses.as_ref(),
-                notes: stopped.note(&immovable, before, rules).into_iter().collect(),
-                ..Assessment::new("lose", verdict, subject, rule_args, rules)
-            };
-            add_repair(&mut report, assessment.report(self.report.all), &loss);
+            self.loss_report(&loss, down, mapping, [topology, &rest]).warnings(warnings);
+        let mut json = Json { loss: Some(&loss), ..Json::default() };
+        match &repair {
+            Ok(review @ Review { plan, after, safety, .. }) => {
+                let survived = survived_losses(&safety.check_after, topology);
+                report.facts.push(Fact::new("", format!("after the repair: {survived}")));
+                let assessment = Assessment {
+                    before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
+                    subject: Snapshot::new(
+                        "after the repair",
+                        &safety.check_after,
+                        (after, topology),
+                    ),
+                    ..Assessment::of_review("lose", review, mapping, rules)
+                };
+                (json.plan, json.copies) = (Some(PlanCounts::new(plan)), assessment.copies);
+                (json.review, json.repair) = (Some(ReviewKeys::new(review)), Some(review.verdict));
+                add_repair(&mut report, assessment.report(self.report.all));
+            }
+            Err(reason) if loss.meanwhile().unsatisfiable().is_none() => {
+                return Err(Failure::impossible("no repair is possible", reason));
+            }
+            Err(reason) => {
+                let text = format!("{BAD}no repair is possible{BAD:#}: {reason}\n");
+                report.sections.push(Section::plain(text));
+                report.facts.extend(no_repair(&loss));
+            }
         }
-        let plan = repair.as_ref().map(|it| PlanCounts::new(&it.plan));
-        let losses = repair.as_ref().and_then(|it| it.losses.as_ref());
-        let json = Json { loss: Some(&loss), plan, copies, losses, restart: None };
-        if let Some(safer) = repair.as_ref().filter(|it| Some(&it.plan) != loss.plan()) {
-            let mut json = json!(json);
-            json["after"] = json!(safer.check);
-            return report.publish(&json, self.report.format, &self.page);
-        }
+        let repaired = repair.as_ref().ok().map(|review| loss.clone().repaired_by(review));
+        json.loss = repaired.as_ref().or(json.loss);
         report.publish(&json, self.report.format, &self.page)
     }
 
@@ -234,16 +224,10 @@ impl LoseArgs {
             let lack = agree(bases, "base lacks", "bases lack");
             report.facts.push(Fact::new("short", format!("{lack} {}", plural(lacking, "replica"))));
         }
-        let states = [("survives", loss.meanwhile()), ("  before", loss.before())];
-        for (title, state) in states {
-            report.facts.push(Fact::new(title, survived_losses(state, clusters[0])));
-        }
-        if let Some(proof) = loss.meanwhile().unsatisfiable() {
-            report
-                .sections
-                .push(Section::plain(format!("{BAD}no repair is possible{BAD:#}: {proof}\n")));
-        }
-        report.facts.extend(no_repair(loss));
+        let states = [("before", loss.before()), ("after", loss.meanwhile())];
+        let states = states
+            .map(|(when, it)| format!("{when} the loss: {}", survived_losses(it, clusters[0])));
+        report.facts.extend(Fact::list("survives", states));
         report
     }
 
@@ -285,13 +269,7 @@ impl LoseArgs {
     ) -> Result<Verdict, Failure> {
         let level = self.level(topology)?;
         let named = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
-        let find_loss = || {
-            self.loss(
-                (mapping, topology),
-                &named,
-                LossOptions::new(self.input.rules.to_rules()?).temporary(),
-            )
-        };
+        let find_loss = || self.loss((mapping, topology), &named);
         let loss = (!self.what.is_empty()).then(find_loss).transpose()?;
         let services = if loss.is_some() { &named } else { topology.by_location() };
         let (restart, rest) =
@@ -319,65 +297,23 @@ impl LoseArgs {
         &self,
         (mapping, topology): Placement<'_>,
         services: &[ServiceIndex],
-        options: LossOptions,
     ) -> Result<Loss, Failure> {
+        let options = LossOptions::new(self.input.rules.to_rules()?).temporary();
         mapping
             .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
             .map_err(|error| Failure::impossible("no repair is possible", &error))
     }
 }
 
-/// The repair of a loss, and its result.
-struct Repair {
-    plan: Plan,
-    after: PrefixMapping,
-    check: CheckReport,
-    losses: Option<Losses>,
-}
-
-impl Repair {
-    /// Judges a plan. Takes a safer one if that costs nothing, as `meta0 rebalance` does.
-    fn new(
-        plan: Plan,
-        before @ (mapping, rest): Placement<'_>,
-        options: &RebalanceOptions,
-    ) -> Result<Self, Failure> {
-        let (rules, after, target) =
-            (options.get_rules(), mapping.apply(&plan)?, plan.target(rest));
-        let replan = &|rules, rest: &Topology| {
-            mapping.rebalance(rest, &options.clone().rules(rules)).map_err(|it| it.to_string())
-        };
-        let safety = &plan.safety(mapping, rest, options)?;
-        let losses = Losses::new(&Transition {
-            rules,
-            plan: &plan,
-            before,
-            after: (&after, &target),
-            safety,
-            options,
-            replan,
-        });
-        if let Some(safer) = losses.as_ref().and_then(Losses::free) {
-            return Self::new(safer, before, options);
-        }
-        let check =
-            after.check(&target, &CheckOptions::new(rules).tolerance(options.get_tolerance()));
-        Ok(Self { plan, after, check, losses })
-    }
-}
-
 /// Adds the report of a repair to that of its loss. A page sums it up in one fact.
-fn add_repair<'a>(report: &mut Report<'a>, mut repair: Report<'a>, loss: &Loss) {
-    let emptied = loss.after().map_or(0, |after| loss.meanwhile().dead() - after.dead());
-    let emptied = (emptied > 0).then(|| format!("{} lost all data", plural(emptied, "base")));
-    let summary: Vec<_> = repair.head.lines().chain(emptied.as_deref()).collect();
+fn add_repair<'a>(report: &mut Report<'a>, mut repair: Report<'a>) {
+    let summary: Vec<_> = repair.head.lines().collect();
     report.facts.push(Fact::new("repair", summary.join("; ")).only(Medium::Page));
     if let (Some(lost), Some(repaired)) = (&mut report.cluster, repair.cluster.take()) {
         lost.earlier.push(lost.latest);
         (lost.latest, lost.details) = (repaired.latest, repaired.details);
     }
-    let emptied = emptied.map(|text| format!(" ({text})")).unwrap_or_default();
-    let text = format!("{STRONG}After the repair{STRONG:#}{emptied}\n{}", repair.text());
+    let text = format!("{STRONG}After the repair{STRONG:#}\n{}", repair.text());
     report.sections.push(Section::plain(text));
     report.notes = repair.notes;
 }

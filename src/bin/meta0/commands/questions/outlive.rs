@@ -1,15 +1,16 @@
 //! `meta0 outlive`: changes with which a cluster survives a loss.
 
 use clap::Args;
-use meta0::{CheckOptions, CheckReport, Level, Rules, Topology, Way};
+use meta0::{CheckOptions, CheckReport, Level, Rules, Setup, Topology, Way};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level, up_to};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
-use crate::report::{Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict};
-use crate::safety::price::load_change;
+use crate::report::{
+    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, load_change,
+};
 use crate::text::words::{caps_text, escaped, if_any, plural};
 
 const HELP: &str = "\
@@ -48,15 +49,14 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
-    let rules = rule_args.to_rules()?;
-    let (cluster, mapping, inspection) = args.input.inspect_for_question()?;
-    let cluster = &cluster.topology;
+    let (setup, warnings) = args.input.setup_for_question()?;
+    let (Setup { topology: cluster, mapping, options, .. }, rules) =
+        (&setup, rule_args.to_rules()?);
     require_level(cluster, level)?;
-    let options = rule_args.options(rules, (&mapping, cluster), &inspection.kept)?;
-    let ways = mapping
-        .ways_to_outlive(cluster, level, losses, &options)
+    let ways = setup
+        .ways_to_outlive(level, losses)
         .map_err(|error| Failure::because("no answer", &error))?;
-    let target = rule_args.restrict(cluster, Some(&mapping))?;
+    let target = rule_args.restrict(cluster, Some(mapping))?;
     let holds = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
     let obstacle = if target.available() < losses.into() {
         "even twice the services are too few"
@@ -65,12 +65,12 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     } else {
         "the maximum loads leave no room"
     };
-    let risk = Risk::new((&mapping, cluster), level, losses);
+    let risk = Risk::new((mapping, cluster), level, losses);
     let outlived = Outlived { risk, ways: &ways, cluster, obstacle };
     let check = CheckOptions::new(rules).tolerance(rule_args.tolerance());
     let check = mapping.check(cluster, &check);
-    let mut report = outlived.report(rules, &check).warnings(&inspection.warnings);
-    report.cluster = Some(Snapshot::new("now", &check, (&mapping, cluster)).into());
+    let mut report = outlived.report(rules, &check).warnings(&warnings);
+    report.cluster = Some(Snapshot::new("now", &check, (mapping, cluster)).into());
     report.publish(&outlived, args.report.format, &args.page)
 }
 

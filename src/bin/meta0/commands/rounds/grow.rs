@@ -5,7 +5,7 @@ use std::iter;
 use clap::Args;
 use meta0::{Naming, RoundFile, RoundRebalance};
 
-use crate::args::{FormatArgs, InputArgs, Locations, PageArgs, inspect, order};
+use crate::args::{FormatArgs, InputArgs, Locations, PageArgs, order};
 use crate::cluster::locations::location_mistakes;
 use crate::commands::rounds::{play, prepare};
 use crate::failure::Failure;
@@ -44,12 +44,10 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     args.input.cluster.add(&args.steps);
     let InputArgs { rules, confirm, .. } = &args.input;
     let (cluster, mapping) = args.input.cluster.read_with(args.input.mapping()?, rules.digits())?;
-    let inspection =
-        inspect(*confirm, rules, &rules.weigh(&cluster, Some(&mapping))?, &mapping, &[])?;
-    // Checks the rules here, so that errors name the options and not the keys of a rules file.
-    rules.to_rules()?;
+    // This checks the rules too, so that errors name the options and not the keys of a rules file.
+    let setup = rules.setup(rules.weigh(&cluster, Some(&mapping))?, mapping.clone())?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
-    let mut warnings = inspection.warnings;
+    let mut warnings = confirm.inspect(rules, &setup);
     warnings.extend(location_mistakes(&cluster.topology));
     let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
     // The first round adds no services.

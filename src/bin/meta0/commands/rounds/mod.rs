@@ -3,9 +3,12 @@
 pub(super) mod grow;
 pub(super) mod scenario;
 
+use std::iter;
+
+use meta0::review::Drawback;
 use meta0::{
-    ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, RebalanceOptions, Round, RoundFile,
-    RulesFile, Scenario, Shortfall,
+    ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, Round, RoundFile, RulesFile,
+    Scenario, Shortfall,
 };
 use serde::Serialize;
 
@@ -45,24 +48,12 @@ pub(crate) fn play(
     let mut played = Vec::new();
     for (name, round, expected) in rounds {
         let failed = |error| Failure::because(&name, &error);
-        let before = scenario.mapping().clone();
         let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
         let refused = refused.map(|error| format!("the rules can't be satisfied: {error}"));
         let missed = refused.into_iter().chain(expected.differences(&outcome)).collect();
-        let weaker = new_harm(&before, scenario);
-        played.push(PlayedRound { name, outcome, missed, weaker });
+        played.push(PlayedRound { name, outcome, missed });
     }
     Ok(PlayedRounds { levels, rounds: played })
-}
-
-/// A loss that harms bases after the plans of a round, and none `before`. The plans count as one,
-/// since a later one can make up for an earlier one.
-fn new_harm(before: &PrefixMapping, after: &Scenario) -> Option<String> {
-    let plan = before.diff(after.mapping()).ok().filter(|plan| !plan.is_empty())?;
-    let options = RebalanceOptions::new(after.rules());
-    let safety = plan.safety(before, after.topology(), &options).ok()?;
-    let stops = safety.losses.first().map(ToString::to_string);
-    stops.or_else(|| safety.confined.last().map(ToString::to_string))
 }
 
 #[derive(Debug, Serialize)]
@@ -80,9 +71,6 @@ pub(crate) struct PlayedRound {
     pub(crate) outcome: Outcome,
     /// The differences from the expected result.
     missed: Vec<String>,
-    /// A loss that harms bases only after the round, as a sentence.
-    #[serde(skip)]
-    weaker: Option<String>,
 }
 
 /// What the last plan of a round leaves undone.
@@ -122,19 +110,24 @@ impl PlayedRounds {
     /// What is most wrong, as the end of the first line. `None` without rounds.
     fn worst(&self) -> Option<String> {
         let unexpected = self.rounds.iter().filter(|it| !it.missed.is_empty()).count();
-        let weaker = self.rounds.iter().find(|it| it.weaker.is_some());
-        Some(match (self.rounds.last()?.outcome.report(), weaker) {
+        let worst = self.drawbacks().min_by_key(|(_, drawback)| drawback.concern);
+        let mut text = match self.rounds.last()?.outcome.report() {
             _ if unexpected > 0 => format!(", {} ended unexpectedly", plural(unexpected, "round")),
-            (end, _) if end.without_quorum() > 0 => {
+            end if end.without_quorum() > 0 => {
                 format!(", {} can't reach a quorum", plural(end.without_quorum(), "base"))
             }
-            (end, _) if !end.is_clean() => ", the mapping has problems".to_owned(),
-            (_, Some(round)) => format!(
-                ", every base is valid, but a round makes the cluster less safe: {}",
-                escaped(&round.name)
-            ),
+            end if !end.is_clean() => ", the mapping has problems".to_owned(),
             _ => ", every base is valid, every load is in its band".to_owned(),
-        })
+        };
+        text.extend(worst.map(|(name, it)| format!("; but in the round \"{name}\", {it}")));
+        Some(text)
+    }
+
+    /// Each drawback with the name of its round.
+    fn drawbacks(&self) -> impl Iterator<Item = (String, &Drawback)> {
+        self.rounds
+            .iter()
+            .flat_map(|it| iter::repeat(escaped(&it.name)).zip(it.outcome.drawbacks()))
     }
 
     /// A row for each round.
@@ -142,7 +135,7 @@ impl PlayedRounds {
         let levels: Vec<_> = self.levels.iter().map(|level| format!(">{level}s")).collect();
         let titles = ["round", ">moves", ">minimum", ">dead", ">no quorum"].into_iter();
         let table = Table::new(titles.chain(levels.iter().map(String::as_str)).chain([""]));
-        table.rows(self.rounds.iter().map(|PlayedRound { name, outcome, weaker, .. }| {
+        table.rows(self.rounds.iter().map(|PlayedRound { name, outcome, .. }| {
             let report = outcome.report();
             let mut row = vec![
                 Cell::new(name),
@@ -154,12 +147,7 @@ impl PlayedRounds {
             row.extend(
                 tolerated.map(|losses| losses.map_or_else(|| Cell::new("-").bad(), Cell::new)),
             );
-            row.push(Cell::new(match shortfall(outcome) {
-                _ if report.is_clean() && weaker.is_some() => "OK, BUT",
-                _ if report.is_clean() => "OK",
-                Some(_) => "PARTLY",
-                None => "NOT OK",
-            }));
+            row.push(Cell::new(Verdict::for_plan(outcome.verdict()).word));
             row
         }))
     }
@@ -180,9 +168,7 @@ impl PlayedRounds {
             let left = shortfall(outcome).filter(|_| !outcome.report().is_clean())?;
             Some(format!("{name}: {left}\n"))
         });
-        let weaker = self.rounds.iter().filter_map(|PlayedRound { name, weaker, .. }| {
-            Some(format!("{name}: {}. --at-most can prevent this\n", weaker.as_ref()?))
-        });
+        let weaker = self.drawbacks().map(|(name, it)| format!("{name}: {it}\n"));
         let missed = self.missed().map(|missed| format!("{BAD}unexpected{BAD:#}: {missed}\n"));
         format!(
             "{}\nminimum  a complete plan has at least this many moves\n\

@@ -6,8 +6,7 @@ use clap::{Args, ValueHint};
 use meta0::{FilePart, Naming, RulesFile, Scenario, ScenarioFile};
 
 use crate::args::{
-    ConfirmArgs, FormatArgs, Hidden, Inspection, LocationArgs, PageArgs, RuleArgs, ServicesArgs,
-    inspect, order,
+    ConfirmArgs, FormatArgs, Hidden, LocationArgs, PageArgs, RuleArgs, ServicesArgs, order, reject,
 };
 use crate::commands::rounds::{NamedRound, PlayedRounds, play, prepare};
 use crate::failure::Failure;
@@ -73,11 +72,10 @@ pub(crate) struct ScenarioArgs {
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let Story { mut scenario, rounds, rules, inspection } = read(args)?;
+    let Story { mut scenario, rounds, rules, mut warnings } = read(args)?;
     if args.plans.is_some() {
-        inspection.reject_warnings()?;
+        reject(&warnings)?;
     }
-    let mut warnings = inspection.warnings;
     warnings.extend(args.unused_options_note());
     let played = play(&mut scenario, rounds)?;
     // The rules can name services that join in a round.
@@ -123,7 +121,7 @@ struct Story {
     rounds: Vec<NamedRound>,
     rules: RuleArgs,
     /// What looks like a mistake in the mapping.
-    inspection: Inspection,
+    warnings: Vec<Note>,
 }
 
 /// Reads a scenario and the files that it names.
@@ -155,7 +153,9 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     let (scenario, rounds) =
         prepare(&rules.to_file(), &file.rounds, &cluster, mapping.transpose()?, dead)
             .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
-    let inspect = || inspect(args.confirm, &rules, scenario.topology(), scenario.mapping(), &[]);
-    let inspection = has_mapping.then(inspect).transpose()?.unwrap_or_default();
-    Ok(Story { scenario, rounds, rules, inspection })
+    let setup =
+        has_mapping.then(|| rules.setup(scenario.topology().clone(), scenario.mapping().clone()));
+    let warnings =
+        setup.transpose()?.map(|it| args.confirm.inspect(&rules, &it)).unwrap_or_default();
+    Ok(Story { scenario, rounds, rules, warnings })
 }

@@ -1,42 +1,8 @@
 //! What a suggested change does to the loads, in words.
 
-use meta0::{Band, CheckOptions, CheckReport, Location, Plan, ServiceLoad, Shares};
+use meta0::{Band, CheckReport, Location, ServiceLoad};
 
-use crate::input::Placement;
-use crate::text::words::{grouped, plural};
-
-/// The end of a hint, if its `other` plan leaves loads further from their bands than `plan`. Both
-/// are for `before`. Only a decommission and a plan with holds can do that. If both have as many
-/// moves, it also says when the other plan has other fair shares.
-pub(crate) fn load_price(plan: &Plan, other: &Plan, before: Placement<'_>) -> String {
-    let price = || {
-        let (with, without) = (outside_bands(other, before)?, outside_bands(plan, before)?);
-        let (whose, with, without) = if with.0 == without.0 {
-            ("the loads of domains", with.1, without.1)
-        } else {
-            ("loads", with.0, without.0)
-        };
-        let (replicas, instead) = (plural(with, "replica"), grouped(without));
-        (with > without).then(|| {
-            format!(", but {whose} become uneven: they miss their bands by {replicas} instead of {instead}")
-        })
-    };
-    let shares =
-        |plan: &Plan| Shares::new(&plan.target(before.1), plan.digits(), plan.goal()?.rules()).ok();
-    let has_other_shares = || plan.moves() == other.moves() && shares(plan) != shares(other);
-    price()
-        .or_else(|| has_other_shares().then(|| ", but it changes the fair shares".to_owned()))
-        .unwrap_or_default()
-}
-
-/// By how many replicas the loads of services, and those of domains, miss their bands after a plan
-/// that may leave them so.
-fn outside_bands(plan: &Plan, (mapping, cluster): Placement<'_>) -> Option<(u64, u64)> {
-    let goal = plan.goal().filter(|goal| goal.may_miss_bands())?;
-    let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
-    let after = mapping.apply(plan).ok()?.check(&plan.target(cluster), &options);
-    after.outside_band().zip(after.domains_outside_band())
-}
+use crate::text::words::grouped;
 
 /// Says how the highest load changes between two checks, and compares it with the lowest one.
 pub(crate) fn load_change(before: &CheckReport, after: &CheckReport) -> Option<String> {
@@ -47,17 +13,10 @@ pub(crate) fn load_change(before: &CheckReport, after: &CheckReport) -> Option<S
     let tenths = (20 * relative(high)).checked_div(relative(low)).map(|it| it.div_ceil(2));
     let times = tenths.filter(|&tenths| tenths > 10 && high.band() != low.band()).map(|tenths| {
         let weighted = if high.weight().is_some() { " for their weight" } else { "" };
-        format!(",{weighted} {} the load of {}", times(tenths), least.name)
+        let ratio = format!("{}.{}", tenths / 10, tenths % 10).replace(".0", "");
+        format!(",{weighted} {ratio} times the load of {}", least.name)
     });
     Some(format!("{}{}", most.change(), times.unwrap_or_default()))
-}
-
-/// A ratio in tenths, such as `2.4 times`.
-pub(crate) fn times(tenths: u128) -> String {
-    match tenths % 10 {
-        0 => format!("{} times", tenths / 10),
-        rest => format!("{}.{rest} times", tenths / 10),
-    }
 }
 
 /// The load of a service for its weight, in fixed point.
