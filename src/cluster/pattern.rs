@@ -73,6 +73,9 @@ impl Location {
                 })?
             }
         };
+        if texts.iter().any(|text| text.contains([',', ';', '[', ']', '*'])) {
+            return Err(expected(&"a range or a list needs braces"));
+        }
         let locations = texts.iter().map(|text| from_ascii(text).parse::<Self>());
         let locations: Result<Vec<_>, _> = locations.collect();
         let locations = locations.map_err(InputError::new)?;

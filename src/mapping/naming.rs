@@ -68,24 +68,45 @@ impl<'a> Naming<'a> {
         InputError {
             unknown: Some(name.into()),
             similar: similar.into_iter().flatten().map(str::to_owned).collect(),
-            ..error.with_hint("the list of services has the addresses, IDs, locations and slots")
+            ..error.with_hint(
+                if name.contains([',', '{']) || name.contains('[') && !name.starts_with('[') {
+                    "a name has no ranges or lists: give each name by itself"
+                } else {
+                    "the list of services has the addresses, IDs, locations and slots"
+                },
+            )
         }
     }
 
-    /// The locations of which `name` may be a misspelling. They must have the same digits: `r01` is
-    /// not a typo for `r02`.
+    /// The locations that differ from `name` only in letter case, or else by a typo. Numbers and
+    /// letters that count are no typos: `r01` is not meant as `r02`, nor `node-a` as `node-b`.
     fn similar(self, name: &str) -> Vec<&'a str> {
-        let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
+        fn counters(text: &str) -> impl Iterator<Item = &str> {
+            let numbers = text.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty());
+            let ends = text.split('.').filter_map(|it| Some(it.rsplit_once(['-', '_'])?.1));
+            numbers.chain(ends.filter(|it| it.len() == 1 && it.parse::<u8>().is_err()))
+        }
         let typed = name.to_lowercase();
-        let is_similar = |location: &&str| {
-            name.len() >= SHORTEST
-                && digits(location) == digits(name)
-                && strsim::damerau_levenshtein(&location.to_lowercase(), &typed)
-                    <= 1 + name.len() / 10
-        };
-        let mut similar: Vec<_> = self.locations().filter(is_similar).collect();
+        let is_same = |it: &&str| format!(".{}", it.to_lowercase()).ends_with(&format!(".{typed}"));
+        let mut similar: Vec<_> = self.locations().filter(is_same).collect();
+        if similar.is_empty() {
+            similar.extend(
+                self.near(name).filter(|it| counters(&it.to_lowercase()).eq(counters(&typed))),
+            );
+        }
         similar.dedup();
         similar
+    }
+
+    /// The locations with the same digits as a name, and nearly the same letters.
+    fn near(self, name: &str) -> impl Iterator<Item = &'a str> {
+        let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
+        let (typed, most) = (name.to_lowercase(), 1 + name.len() / 10);
+        self.locations().filter(move |location| {
+            name.len() >= SHORTEST
+                && digits(location) == digits(name)
+                && strsim::damerau_levenshtein(&location.to_lowercase(), &typed) <= most
+        })
     }
 
     /// The services of the cluster that the names stand for, in ascending order, without
@@ -106,7 +127,7 @@ impl<'a> Naming<'a> {
     /// Whether a name is unknown, and doesn't look like a misspelled one.
     #[must_use]
     pub fn is_gone(self, name: &str) -> bool {
-        self.find(name).is_ok_and(|found| found.is_empty()) && self.similar(name).is_empty()
+        self.find(name).is_ok_and(|found| found.is_empty()) && self.near(name).next().is_none()
     }
 
     /// Converts a name to a single exact one. An unknown name stays as it is.

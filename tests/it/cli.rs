@@ -13,6 +13,7 @@ mod file_values;
 mod files;
 mod first_lines;
 mod following;
+mod guesses;
 mod guidance;
 mod help;
 #[cfg(unix)]
@@ -144,7 +145,7 @@ fn the_version_is_that_of_the_package() {
 fn the_words_of_openio_directory_lead_to_ours() {
     for (arguments, wanted) in [
         ("bootstrap --check --services x", "`meta0 check`"),
-        ("decommission a:1 --meta0-timeout=5", "contacts no server"),
+        ("decommission a:1 --meta0-timeout=5", "--timeout"),
         ("restore dump.json", "`meta0 plan undo`"),
         ("drain r01", "`meta0 rebalance --drain SERVICE`"),
     ] {

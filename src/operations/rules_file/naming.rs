@@ -80,7 +80,7 @@ impl Naming<'_> {
             .map_err(|it| it.under("weight"))?;
         match tag {
             Some(tag) => check_complete(tag, topology, &numbers, &listed).map_err(|error| {
-                error.with_hint(if names.is_empty() {
+                error.with_hint(if names.is_empty() || !listed.is_empty() {
                     "give these services a weight of their own, in the unit of the list".to_owned()
                 } else {
                     format!("the list has these numbers: {}", names.join(", "))

@@ -166,7 +166,7 @@ fn a_rejected_value_leads_to_the_option_that_was_meant() {
         ("check --format html", "--html FILE"),
         ("check --fail-on too_close", "`--fail-on rules`"),
         ("rebalance --max-moves 10%", "--tolerance 10%"),
-        ("rebalance --drain 0A", "--base 0A"),
+        ("rebalance --drain A", "--base A"),
         ("rebalance --drain h1,h2", "repeat --drain"),
         ("rebalance --drain d1", "put *. before"),
         ("rebalance --hold A000", "`--hold-base A000`"),

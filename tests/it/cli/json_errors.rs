@@ -44,7 +44,7 @@ fn each_error_has_a_kind_a_message_and_a_hint() {
         ("plan show m.json --quiet", 2, "input", "is a mapping", Some("--mapping")),
         ("bootstrap --services s.json --digits 1 -o no/m.json", 2, "output", "no/m.json", None),
         (&format!("rebalance {INPUT}"), 2, "mistake", "15", Some("--missing place")),
-        (&format!("lose 0F {INPUT}"), 2, "rejected", "0F", Some("meta0 explain")),
+        (&format!("lose 0000 {INPUT}"), 2, "rejected", "0000", Some("meta0 explain")),
         ("bootstrap --services s.json --min-dist 3", 1, "impossible", "rules", Some("--min-dist")),
     ] {
         let error = error(&folder, arguments, status);

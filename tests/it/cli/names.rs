@@ -138,7 +138,7 @@ fn an_unknown_name_gets_the_hint_that_fits() {
         ("rebalance --drain s1.r1.hh1", "hint: did you mean s1.r1.h1?"),
         ("rebalance --drain S1.R1.h1", "hint: did you mean s1.r1.h1?"),
         ("rebalance --drain s1.r1.h2", "hint: the list of services has"),
-        ("decommission a 0F", "hint: to name a base, use --base 0F"),
+        ("decommission a 0000", "hint: to name a base, use --base 0000"),
     ] {
         let mut command = meta0(&format!("{command} {RULES}"));
         let text = complaint(command.current_dir(&folder).write_stdin(SITES), 2);

@@ -183,10 +183,14 @@ fn misspelled_site(cluster: &Topology) -> Option<Note> {
 }
 
 /// Whether two names differ only in letter case, in one character, or in the order of two. Names
-/// that differ only in digits, like `dc1` and `dc2`, are no misspelling.
+/// that differ only in a counter, like `dc1` and `dc2` or `dc-a` and `dc-b`, are no misspelling.
 fn is_misspelled(name: &str, other: &str) -> bool {
     let [name, other] = [name, other].map(str::to_lowercase);
-    let letters = |name: &str| name.replace(|letter: char| letter.is_ascii_digit(), "");
+    let letters = |name: &str| {
+        let stem =
+            name.rsplit_once(['-', '_']).filter(|it| it.1.len() == 1).map_or(name, |it| it.0);
+        stem.replace(|letter: char| letter.is_ascii_digit(), "")
+    };
     name == other
         || name.len().min(other.len()) >= LONG_NAME
             && letters(&name) != letters(&other)

@@ -172,7 +172,10 @@ impl Input {
         let text = self.read(FileKind::MAPPING)?;
         parse_mapping(&text, digits, topology).map_err(|error| match error {
             JsonError::Siblings { .. } => {
-                self.failure(&error).hint("--digits has to be ns.meta1_digits of the namespace")
+                let mut more = (digits.get() + 1..).map_while(Digits::new);
+let fits = more.find(|&it| parse_mapping(&text, it, topology).is_ok());
+let fits = fits.map(|it| format!("--digits {it} fits the file, if that is ns.meta1_digits of the namespace. Otherwise "));
+self.failure(&error).hint(fits.unwrap_or_default() + "dump the mapping again")
             }
             _ => self.invalid(FileKind::MAPPING, &text, &error),
         })

@@ -1,6 +1,7 @@
 //! `meta0 explain`: why a base or a load is where it is.
 
 use std::collections::BTreeSet;
+use std::slice;
 
 use clap::Args;
 use hmac_sha256::Hash;
@@ -104,10 +105,13 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
         let found = FoundBase { container, explained: &explained, changes };
         base_report(&found, topology, all).warnings(warnings).print(&found, format, false)
     } else {
-        let what = &Naming { cluster: topology, mapping: Some(mapping) }.one(what)?;
+        let naming = Naming { cluster: topology, mapping: Some(mapping) };
+        let what = &naming.one(what)?;
         let explained = mapping.explain_load(topology, what, options);
         let explained = explained.map_err(|error| match error {
-            RebalanceError::UnknownService { service } if service == *what => not_found(what),
+            RebalanceError::UnknownService { service } if service == *what => {
+                not_found(what, naming)
+            }
             error => refused(error),
         })?;
         load_report(&explained, topology, all).warnings(warnings).print(&explained, format, false)
@@ -122,9 +126,16 @@ fn parse_base(text: &str, digits: Digits) -> Option<Base> {
     (is_length && is_hex).then(|| Base::of(prefix, digits))
 }
 
-fn not_found(name: &str) -> Failure {
-    Failure::new(format!("no base, service or location is named {name:?}"))
-        .hint(format!("for a base, --digits has to be {DIGITS}"))
+fn not_found(name: &String, naming: Naming<'_>) -> Failure {
+    let is_base = (1..4).contains(&name.len()) && name.bytes().all(|it| it.is_ascii_hexdigit());
+    let failure = Failure::new(format!("no base, service or location is named {name:?}"));
+    match naming.all("", slice::from_ref(name)) {
+        Err(error) if !error.similar.is_empty() => error.into(),
+        _ if is_base => {
+            failure.hint(format!("it is a base with --digits {}, if that is {DIGITS}", name.len()))
+        }
+        _ => failure,
+    }
 }
 
 /// The maximum number of domains that a row lists.

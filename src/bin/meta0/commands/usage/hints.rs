@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use meta0::{BreachKind, Level};
+use meta0::{Base, BreachKind, Level};
 
 use crate::args::parse_level;
 use crate::failure::RejectedName;
@@ -11,15 +11,19 @@ use crate::text::words::quoted_option;
 
 /// The hint for an error of the argument parser.
 pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<String> {
-    if matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument) {
-        return unknown_word_hint(arguments).map(Into::into);
-    }
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => Some(text.as_str()),
         _ => None,
     };
+    if matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument) {
+        let word = text(ContextKind::InvalidSubcommand).or(text(ContextKind::InvalidArg))?;
+        return unknown_word_hint(word, arguments).map(Into::into);
+    }
     let option = text(ContextKind::InvalidArg)?.split([' ', '[']).next()?;
     let value = text(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
+    if value.starts_with("--") {
+        return Some(format!("the value of {option} is missing"));
+    }
     rule_hint(option, value)
         .or_else(|| value_hint(command(arguments), option, value).map(Into::into))
 }
@@ -98,7 +102,7 @@ fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> 
 pub(crate) fn name_hint(rejected: &RejectedName, arguments: &[OsString]) -> Option<String> {
     let hint = match rejected {
         RejectedName::Service { option, name } => {
-            return service_name_hint(command(arguments), option, name);
+            return service_name_hint(arguments, option, name);
         }
         RejectedName::Base { name, .. } if is_hex(name) => return None,
         RejectedName::Base { option, .. } => match option.as_str() {
@@ -110,9 +114,13 @@ pub(crate) fn name_hint(rejected: &RejectedName, arguments: &[OsString]) -> Opti
     Some(hint.to_owned())
 }
 
-fn service_name_hint(command: &str, option: &str, name: &str) -> Option<String> {
+fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option<String> {
     const NAMES: &str = "the list of services has the addresses, IDs and locations";
-    let is_base = name.len() <= 4 && is_hex(name);
+    let (command, digits) =
+        (command(arguments), arguments.iter().skip_while(|it| *it != "--digits").nth(1));
+    let digits = digits.and_then(|it| it.to_str()?.parse().ok());
+    let is_base =
+        digits.map_or(name.len() <= 4 && is_hex(name), |it| Base::parse(name, it).is_ok());
     let is_count = name.len() <= 2 && name.parse::<u8>().is_ok();
     let is_loss = option == "--down" || (command, option) == ("lose", "");
     Some(match option {
@@ -157,22 +165,21 @@ fn command(arguments: &[OsString]) -> &str {
 
 /// Commands and options that `meta0` doesn't have, and the hint for each. Most are those of `openio
 /// directory`.
-const WORDS: [(&str, &str); 9] = [
+const WORDS: [(&str, &str); 11] = [
     ("--check", "`meta0 check` checks a mapping"),
     ("--force", "leave it out: `meta0` replaces output files"),
     (
         "--ignore-replicas-number-errors",
         "`--missing place` confirms missing bases, and `--replicas N` sets the number of replicas",
     ),
-    (
-        "--I-know-what-I-am-doing --meta0-timeout --no-rdir",
-        "leave it out: planning contacts no server",
-    ),
+    ("--I-know-what-I-am-doing", "leave it out: an error names the option that confirms a risk"),
+    ("--meta0-timeout", "--timeout limits each request to a namespace"),
+    ("--no-rdir", "leave it out: `meta0` assigns no rdir services"),
     (
         "drain",
         "`meta0 rebalance --drain SERVICE` or `meta0 decommission SERVICE` empties a service",
     ),
-    ("dump list", "`openio directory dump > mapping.json` writes the file that `--mapping` takes"),
+    ("list", "`openio directory dump > mapping.json` writes the file that `--mapping` takes"),
     (
         "restore",
         "`meta0 plan undo` undoes a plan and copies the databases back; `openio directory restore` \
@@ -185,11 +192,15 @@ const WORDS: [(&str, &str); 9] = [
     ),
 ];
 
-/// The hint for the first argument that is in [`WORDS`].
-fn unknown_word_hint(arguments: &[OsString]) -> Option<&'static str> {
-    arguments.iter().find_map(|argument| {
-        let name = argument.to_str()?.split('=').next()?;
-        let found = WORDS.iter().find(|(words, _)| words.split(' ').any(|word| word == name));
-        found.map(|(_, hint)| *hint)
-    })
+/// The hint for a word that the parser has rejected. An option can stand anywhere, and a command
+/// only at the start.
+fn unknown_word_hint(word: &str, arguments: &[OsString]) -> Option<&'static str> {
+    let name =
+        word.split('=').next().filter(|it| it.starts_with('-') || *it == command(arguments))?;
+    if name == "--force" && arguments.iter().any(|it| it == "--upload") {
+        return Some(
+            "leave it out: --upload never replaces a mapping. `meta0 rebalance` changes one",
+        );
+    }
+    WORDS.iter().find(|(words, _)| words.split(' ').any(|word| word == name)).map(|it| it.1)
 }
