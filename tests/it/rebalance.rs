@@ -240,3 +240,23 @@ fn plans_do_not_depend_on_how_a_mapping_was_made() {
         }
     });
 }
+
+#[test]
+fn a_tolerance_spreads_the_moves_over_all_services() {
+    let hosts = |count| {
+        topology(&(0..count).map(|it| format!("s{it}=h{it}.v")).collect::<Vec<_>>().join(" "))
+    };
+    for (seed, count) in (0..crate::depth::pick(3, 60)).zip((6..12).cycle()) {
+        let options = meta0::BootstrapOptions::new(rules(3, 2)).seed(seed);
+        let before = PrefixMapping::bootstrap(&hosts(count), digits(2), &options).unwrap();
+        let options = RebalanceOptions::new(rules(3, 2)).tolerance("20%".parse().unwrap());
+        for cluster in [hosts(count - 1), hosts(count + 1)] {
+            let plan = before.rebalance(&cluster, &options).unwrap();
+            let after = before.apply(&plan).unwrap();
+            let loads = (0..count - 1).map(|it| after.managed_bases(&format!("s{it}")).count());
+            let loads: Vec<_> = loads.collect();
+            assert!(loads.iter().max().unwrap() - loads.iter().min().unwrap() <= 1, "{loads:?}");
+            assert!(plan.verify(&before, &cluster).unwrap().is_minimal());
+        }
+    }
+}
