@@ -1,7 +1,7 @@
 //! A guide for programs that use this library. Its examples are tests.
 //!
 //! - [`in_memory`]: build a mapping and a topology from your own tables.
-//! - [`guards`]: reject input that looks like a mistake, and plans that make a cluster less safe.
+//! - [`guards`]: write a planning service that has the answers of the command line.
 //! - [`questions`]: answer the questions of an operator before a change, with one call each.
 //! - [`what_if`]: make 1,000 plans for one mapping, and compare their costs and benefits.
 //! - [`strategy`]: choose the new service of each freed replica yourself.

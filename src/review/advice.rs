@@ -39,7 +39,7 @@ impl Case<'_> {
                 Ok(new) if self.keeps_promise(drawback, proposal.level, old, &new) => {
                     let is_whole = old.safety.losses.iter().all(|it| it.level >= proposal.level);
                     drawback.obstacle.take_if(|_| is_whole);
-                    return Some(Advice::new(drawback.concern, proposal, Some(old), new));
+                    return Some(self.advice(drawback.concern, proposal, Some(old), new));
                 }
                 Ok(new) => obstacle(old, &new).to_owned(),
                 Err(error) => error.to_string(),
@@ -57,7 +57,6 @@ impl Case<'_> {
         let problems = |it: &CheckReport| (it.breaches(), it.outside_band().unwrap_or(u64::MAX));
         let (is_gone, does_as_much) =
             (new.find(drawback.concern).is_none(), does_as_much(old, new));
-        let left = |check| self.load(check, &old.options.drain);
         match drawback.concern {
             Concern::QuorumLoss => {
                 let most = Some(u32::from(rules.replicas() - rules.quorum()));
@@ -65,13 +64,15 @@ impl Case<'_> {
                 does_as_much && losses.all(|it| it.level < level || it.after >= most)
             }
             Concern::WithoutQuorum => is.without_quorum() + drawback.bases <= was.without_quorum(),
-            Concern::Absent => left(is) <= left(was),
+            Concern::Absent => self.makes_progress(new, false),
             Concern::Limit => !new.plan.is_empty(),
             Concern::Unfinished => problems(is) < problems(was),
             Concern::Load => does_as_much && self.load(is, &drawback.names) < drawback.bases,
             // These promises are about the rules, so they hold if the result keeps the rules.
             Concern::VitalHost | Concern::Unequal | Concern::Weight => is.is_clean(),
             Concern::VitalSite => does_as_much,
+            // Under a limit, the price says how many moves the rest takes.
+            Concern::Crowding if self.is_limited() => is_gone && !new.plan.is_empty(),
             Concern::Removals | Concern::Balance => is_gone,
             _ => is_gone && does_as_much,
         }
@@ -121,30 +122,34 @@ impl Review {
     }
 }
 
-impl Advice {
+impl Case<'_> {
     /// `old` is the result without the advice, if there is one.
-    pub(super) fn new(
+    pub(super) fn advice(
+        &self,
         concern: Concern,
         mut proposal: Proposal,
         old: Option<&Review>,
         mut review: Review,
-    ) -> Self {
+    ) -> Advice {
         review.drawbacks.iter_mut().for_each(|it| it.proposals.clear());
         let mut risks = review.drawbacks.clone();
         risks.retain(|it| {
             it.concern <= Concern::Crowding && !old.is_some_and(|old| old.covers(it, &review))
         });
-        if let Some(old) = old {
-            // The first plan may have made the cluster safer than it is.
-            let [was, is] = [old, &review].map(|it| &it.safety.check_after);
-            let weaker = Level::ALL.into_iter().find(|&it| is.tolerated(it) < was.tolerated(it));
-            let text =
-                weaker.map(|level| format!("the result survives the loss of fewer {level}s"));
-            risks.extend(text.map(|text| Drawback::new(Concern::QuorumLoss, text)));
-            risks.sort_by_key(|it| it.concern);
-            proposal.effect += &price(old, &review, concern);
-        }
-        Self { concern, proposal, risks, review }
+        // A new mapping has nothing to lose.
+        risks.retain(|_| self.mapping.names().len() > 0);
+        // The first plan, or the first rules, may have made the cluster safer than it is.
+        let weaker = Level::ALL.into_iter().find(|&level| {
+            let [was, is] = [&self.options, &review.options].map(|it| it.rules.tolerated(level));
+            let promised = (is < was).then_some(was.into());
+            let expected = old.map_or(promised, |old| old.safety.check_after.tolerated(level));
+            review.safety.check_after.tolerated(level) < expected
+        });
+        let text = weaker.map(|level| format!("the result survives the loss of fewer {level}s"));
+        risks.extend(text.map(|text| Drawback::new(Concern::QuorumLoss, text)));
+        risks.sort_by_key(|it| it.concern);
+        proposal.effect.extend(old.map(|old| price(old, &review, concern)));
+        Advice { concern, proposal, risks, review }
     }
 }
 

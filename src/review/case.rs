@@ -53,7 +53,7 @@ impl Case<'_> {
                 Setting::Level(None) => *rules = rules.cluster_level(),
                 Setting::Degradation(lost) => *rules = rules.degradation(lost).ok()?,
                 Setting::Replicas(n) => {
-                    (*rules, *states_replicas) = (rules.with_replicas(n).ok()?, true)
+                    (*rules, *states_replicas) = (rules.with_replicas(n).ok()?, true);
                 }
                 Setting::MaxLoad(least) => *topology = topology.with_max_loads_raised(least),
                 Setting::MaxMoves(most) => options.max_moves = Some(most),
@@ -241,7 +241,7 @@ impl Case<'_> {
         plan.bases_without_steps(self.mapping, &self.topology).into_iter().flatten()
     }
 
-    const fn is_limited(&self) -> bool {
+    pub(super) const fn is_limited(&self) -> bool {
         self.options.max_moves.is_some() || self.options.max_moves_per_base.is_some()
     }
 }

@@ -57,7 +57,7 @@ impl Case<'_> {
                 if level > first.level { &format!("{PREVENTS} for {level}s") } else { PREVENTS };
             match self.quorum_caps(level, named) {
                 Ok(caps) => {
-                    found.proposals.push(Proposal { level, ..Proposal::new([caps], effect) })
+                    found.proposals.push(Proposal { level, ..Proposal::new([caps], effect) });
                 }
                 Err(obstacle) => _ = found.obstacle.get_or_insert(obstacle),
             }
@@ -89,7 +89,7 @@ impl Case<'_> {
         found.obstacle = (self.options.rules.replicas() == 1)
             .then(|| "a base needs 2 replicas to keep its data if a replica is lost".to_owned());
         let kept = safety.confined.iter().try_for_each(|it| case.keep(it.level, Harm::Dead));
-        Some(found.propose(kept.map(|()| [case.caps()]), PREVENTS))
+        Some(found.propose(kept.map(|()| [case.caps()]), "prevents the loss of data"))
     }
 
     fn crowding(&self, Review { safety, .. }: &Review) -> Option<Drawback> {

@@ -53,8 +53,8 @@ impl Case<'_> {
 
     /// The largest domains down to a level that are down, and neither held nor drained.
     pub(super) fn down_domains(&self, finest: Level) -> Vec<String> {
-        let named = [&self.wish.old[..], &self.options.drain, &self.options.hold].concat();
-        let (mut taken, mut names) = (BTreeSet::from_iter(self.select(&named)), Vec::new());
+        let given = [&self.wish.old[..], &self.options.drain, &self.options.hold].concat();
+        let (mut taken, mut names) = (BTreeSet::from_iter(self.select(&given)), Vec::new());
         for domain in Level::ALL[..=finest.index()].iter().flat_map(|&it| self.topology.domains(it))
         {
             let is_down = |it: &ServiceIndex| !self.topology.at(*it).is_up() && !taken.contains(it);
@@ -174,7 +174,7 @@ impl Case<'_> {
                 "for balance, other services than the new ones get {} of {all}",
                 grouped(diverted)
             ),
-            more => format!("balance and repairs take {} of {all}", grouped(more)),
+            more => format!("{} of {all} will only balance or repair", grouped(more)),
         };
         let effect = "replaces the old services and moves nothing else";
         Some(Drawback::new(Concern::Balance, text).propose([[Setting::Only(true)]], effect))

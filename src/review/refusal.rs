@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::mem::discriminant;
 
 use super::case::Case;
-use super::{Advice, Concern, Proposal, Refusal, Review, ReviewError, Setting};
+use super::{Concern, Proposal, Refusal, Review, ReviewError, Setting};
 use crate::cluster::{Level, MinDist};
 use crate::operations::{DecommissionError, ReplaceError};
 use crate::planner::RebalanceError;
@@ -39,7 +39,7 @@ impl Case<'_> {
             match case.assess() {
                 Ok(review) if case.makes_progress(&review, holds(&settings)) => {
                     let proposal = Proposal::new(settings, "gives a plan");
-                    advice.push(Advice::new(Concern::Unfinished, proposal, None, review));
+                    advice.push(self.advice(Concern::Unfinished, proposal, None, review));
                 }
                 Ok(_) => {}
                 Err(error) => queue.extend(case.remedies(&error).into_iter().map(|more| {
@@ -54,7 +54,7 @@ impl Case<'_> {
 
     /// Whether a plan does what the wish is for: it leaves no replica that could move on a service
     /// that is to be emptied. A plan that only holds services has to change something.
-    fn makes_progress(&self, review: &Review, holds: bool) -> bool {
+    pub(super) fn makes_progress(&self, review: &Review, holds: bool) -> bool {
         let names = if self.wish.only { self.wish.emptied() } else { &review.options.drain };
         let (leaving, held) =
             (self.addresses(names), BTreeSet::from_iter(&self.options.hold_bases));
@@ -82,7 +82,7 @@ impl Case<'_> {
             }
             ReviewError::Operation(Decommission(Why::NowhereToGo { .. })) => all = self.more_room(),
             ReviewError::Operation(Decommission(Why::Stranded { .. })) => {
-                all.push(Setting::Optimal)
+                all.push(Setting::Optimal);
             }
             _ => {}
         }

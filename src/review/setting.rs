@@ -47,8 +47,7 @@ pub enum Setting {
 impl Setting {
     /// The alternatives among the [remedies](Topology::remedies) that change only rules. Fewer
     /// replicas are left out, since a plan would then delete copies.
-    #[must_use]
-    pub fn remedies(topology: &Topology, rules: Rules) -> Vec<Vec<Self>> {
+    pub(super) fn remedies(topology: &Topology, rules: Rules) -> Vec<Vec<Self>> {
         let settings = topology.remedies(rules).into_iter().filter_map(|remedy| match remedy {
             Remedy::AtMost { level, cap } => {
                 Some(Self::caps(rules.at_most(level, cap).ok()?, topology, []))

@@ -1,5 +1,6 @@
 //! The command line: what goes where, and with which exit status.
 
+mod advice;
 mod answers;
 mod at_most;
 mod bootstrap;
@@ -28,6 +29,7 @@ mod lose;
 mod meta2;
 mod names;
 mod nights;
+mod one_answer;
 mod options;
 mod page;
 mod parity;
@@ -213,10 +215,10 @@ fn a_tolerated_load_is_no_fault() {
 #[test]
 fn rules_that_cant_be_met_are_status_1() {
     let text = complaint(meta0("bootstrap --services - --min-dist 3").write_stdin(THREE), 1);
-    assert!(text.contains("--min-dist 1, or 1 more rack\n"), "{text}");
+    assert!(text.contains("--min-dist 1 (less safe), or 1 more rack\n"), "{text}");
     let bootstrap = "bootstrap --services - --degradation 1 --level rack";
     let text = complaint(meta0(bootstrap).write_stdin(THREE), 1);
-    assert!(text.contains("--degradation 0, or 1 more rack\n"), "{text}");
+    assert!(text.contains("--degradation 0 (less safe), or 1 more rack\n"), "{text}");
     let down = r#"[{"addr": "a:1", "score": 9, "tags": {"tag.loc": "h1.d1", "tag.up": false}}]"#;
     complaint(meta0("bootstrap --services -").write_stdin(down), 1);
 }

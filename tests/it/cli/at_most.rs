@@ -103,7 +103,7 @@ fn a_bootstrap_keeps_within_the_caps() {
     let output = run("bootstrap", "--at-most site=1 -o none.json", 1);
     let text = String::from_utf8(output.stderr).unwrap();
     assert!(text.starts_with("error: "), "{text}");
-    assert!(text.ends_with("--at-most site=2, or 1 more site\n"), "{text}");
+    assert!(text.ends_with("--at-most site=2 (less safe), or 1 more site\n"), "{text}");
 }
 
 #[test]

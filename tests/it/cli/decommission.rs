@@ -24,7 +24,7 @@ fn a_rack_goes_and_nothing_else_moves() {
         assert!(if leaves { after == 0 } else { before <= after }, "{service}");
     }
     let text = run(&format!("{arguments} --strategy fewest-bases"));
-    assert!(text.contains(": after 96 moves of "), "{text}");
+    assert!(text.contains(" after 96 moves of "), "{text}");
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn replicas_with_nowhere_to_go_are_status_1() {
     let text = refuse("c:1 --base 0000");
     assert!(text.starts_with("error: no plan: "), "{text}");
     // A rebalance could not satisfy the rules without c:1 either.
-    assert!(!text.contains("hint"), "{text}");
+    assert!(!text.contains("rebalance") && text.contains("--min-dist 1"), "{text}");
 }
 
 #[test]
@@ -121,5 +121,8 @@ fn a_held_service_of_a_rack_is_not_emptied() {
     let arguments = "decommission r1 --hold a:1 --services - --mapping m.json --digits 0";
     let mut command = meta0(&format!("{arguments} --replicas 1"));
     let text = complaint(command.current_dir(&folder).write_stdin(THREE), 2);
-    assert!(text.starts_with("error: service a:1 can't be both held and drained"), "{text}");
+    assert!(
+        text.starts_with("error: no plan: service a:1 can't be both held and drained"),
+        "{text}"
+    );
 }

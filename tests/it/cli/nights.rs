@@ -281,7 +281,7 @@ fn a_site_goes_for_good() {
 
     let refused = complaint(meta0(&format!("{drain} --keep-tolerance")).current_dir(&folder), 1);
     assert!(refused.starts_with("error: the rules can't be satisfied: "), "{refused}");
-    assert!(refused.contains("\nhint: leave out --keep-tolerance: "), "{refused}");
+    assert!(refused.contains("leave out --keep-tolerance (less safe)"), "{refused}");
 }
 
 /// Five replicas become three, which outlive less, whatever the rules say.
@@ -291,8 +291,8 @@ fn the_replicas_are_forgotten() {
     let (folder, cluster) = night("a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v", &mapping);
     let fewer = format!("rebalance {cluster} --replicas 3");
     let report = answer(meta0(&fewer).current_dir(&folder), 0);
-    assert!(report.starts_with("OK, BUT this plan removes 32 replicas"), "{report}");
-    assert!(report.contains("\nthe loss of 2 hosts can stop 7 bases "), "{report}");
+    assert!(report.lines().next().unwrap().contains("this plan removes 32 replicas"), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of 2 hosts can stop 7 bases "), "{report}");
     assert!(report.contains("\nhint: no --at-most prevents this: "), "{report}");
 }
 
@@ -310,7 +310,10 @@ fn a_volume_is_left_alone() {
     let report = answer(command.current_dir(&folder), 0);
     let report: Value = serde_json::from_str(&report).unwrap();
     assert_eq!(report["notes"][0]["about"], "load");
-    assert_eq!(report["notes"][0]["hint"], "--level volume divides the load among all services");
+    assert_eq!(
+        report["notes"][0]["hint"],
+        "--level volume divides the load among all services, with the same 9 moves"
+    );
 
     let mut command = meta0(&format!("rebalance {cluster} {drain} --level volume"));
     let report = answer(command.current_dir(&folder), 0);
@@ -395,7 +398,7 @@ fn the_only_copies_are_lost() {
         report.starts_with("NOT OK: without h1, 15 bases lose their quorum; 15 bases "),
         "{report}"
     );
-    assert!(report.contains("(15 bases lost all data)\nOK: after "), "{report}");
+    assert!(report.contains("\nOK: 15 bases (") && report.contains("will start empty"), "{report}");
     let is_lost = |line: &str| line.starts_with("a  ") && line.ends_with("  lost");
     assert!(report.lines().any(is_lost), "{report}");
 }
@@ -439,7 +442,7 @@ fn bases_that_get_no_quorum_keep_their_last_replica() {
         report.starts_with("PARTLY: no change is possible: 16 bases have no quorum"),
         "{report}"
     );
-    assert!(report.contains("16 bases have too few replicas up to elect a master"), "{report}");
+    assert!(report.contains("and 12 more) can't be changed: too few replicas"), "{report}");
 
     // One base has its last replica on a locked service, so it can get another one on the first
     // site. Loads are uneven by one, so each plan would move the last replica of another base.
@@ -515,7 +518,7 @@ fn a_refused_decommission_names_the_lock() {
     let (folder, cluster) = night(services, &filled(1, &["a", "b", "c"], ""));
     let decommission = format!("decommission c {cluster}");
     let error = complaint(meta0(&decommission).current_dir(&folder), 1);
-    assert!(error.contains("hint: put-locked services get no replicas: "), "{error}");
+    assert!(error.contains("unlock the put-locked services"), "{error}");
 }
 
 /// Clients wrote to the others while the last replica was down. Nothing in the input shows this.
@@ -524,7 +527,8 @@ fn the_last_replica_may_be_an_old_one() {
     let services = "a=h1.v b=h2.v!down c=h3.v!down d=h4.v e=h5.v f=h6.v";
     let (folder, cluster) = night(services, &filled(1, &["d", "e", "f"], "0: a b c"));
     let report = answer(meta0(&format!("rebalance {cluster}")).current_dir(&folder), 0);
-    let note = "1 base is copied from the last replicas that are up, which can be older than";
+    let note =
+        "1 base (0000) will be copied from the last replicas that are up, which can be older than";
     assert!(report.lines().nth(1).unwrap().starts_with(note), "{report}");
 }
 

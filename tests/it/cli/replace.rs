@@ -62,5 +62,7 @@ fn wrong_pairs_and_impossible_plans_are_rejected() {
     }
     let (folder, files) = night("a:1=h1.v b:1=h2.v n:1=h2.w c:1=h3.v", &circle(1, "a b", 2));
     let command = format!("replace a:1 n:1 --only --hold c:1 --replicas 2 --min-dist 2 {files}");
-    assert!(complaint(meta0(&command).current_dir(&folder), 1).contains("--only"));
+    // Without --only, the old service would keep its replicas too.
+    let text = complaint(meta0(&command).current_dir(&folder), 1);
+    assert!(!text.contains("--only") && text.contains("--min-dist 1"), "{text}");
 }

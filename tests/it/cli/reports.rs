@@ -135,10 +135,14 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     wanted["lower_bound"] = json!(plan.lower_bound());
     wanted["minimal"] = json!(plan.is_minimal());
     wanted["waves"] = json!(plan.waves().len());
-    wanted["notes"] = json!(["down", "unequal", "last_copies", "load"]);
+    wanted["notes"] = json!(["down", "last_copies", "load", "unequal"]);
     let answers = "--missing place --unknown evacuate";
     let command = format!("rebalance {answers} --drain 10.0.3.1:6111 --hold-base 03");
-    assert_eq!(report_of(&command, 0), wanted);
+    let mut report = report_of(&command, 0);
+    for key in ["drawbacks", "advice"] {
+        assert!(report.as_object_mut().unwrap().remove(key).unwrap().is_array());
+    }
+    assert_eq!(report, wanted);
 }
 
 /// Every service is in its band and every base keeps the rules; one rack has a

@@ -107,7 +107,9 @@ fn the_json_of_a_plan_key_by_key() {
              \"spread_before\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":1,\"host\":1,\"volume\":0}}}},\
              \"spread_after\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":0,\"host\":0,\"volume\":0}}}},\
              \"moves\":1,\"removals\":0,\"moved_bases\":1,\"multi_move_bases\":0,\
-             \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"notes\":[{{\"about\":\"drain\",\"text\":\
+             \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"drawbacks\":[{{\"concern\":\"drain\",\
+             \"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\
+             \"obstacle\":null}}],\"advice\":[],\"notes\":[{{\"about\":\"drain\",\"text\":\
              \"the next rebalance fills b:1 again\",\"hint\":\"--drain b:1 prevents this\"}}]}}\n",
         )
     );
@@ -115,7 +117,7 @@ fn the_json_of_a_plan_key_by_key() {
     let start = "{\"command\":\"rebalance\",\"ok\":true,\"verdict\":\"ok\",\"digits\":0,";
     assert!(still.starts_with(start), "{still}");
     let end = "\"moves\":0,\"removals\":0,\"moved_bases\":0,\"multi_move_bases\":0,\"lower_bound\":0,\
-               \"minimal\":true,\"waves\":0}\n";
+               \"minimal\":true,\"waves\":0,\"drawbacks\":[],\"advice\":[]}\n";
     assert!(still.ends_with(end), "{still}");
 }
 
@@ -124,7 +126,7 @@ fn what_is_left_is_written_and_told() {
     let folder = tempfile::tempdir().unwrap();
     let arguments = format!("{DAMAGED} --max-moves 50 -o new.json");
     let report = answer(meta0(&arguments).current_dir(&folder), 0);
-    assert!(report.starts_with("PARTLY: after 50 moves of "), "{report}");
+    assert!(report.starts_with("PARTLY: ") && report.contains("; after 50 moves of "), "{report}");
     for number in [
         " at least 269 moves\n",
         " 2 of 2 bases, ",
@@ -216,7 +218,7 @@ fn bases_that_stay_missing_are_noted() {
         ("rebalance --drain a:1", false),
     ] {
         let report = answer(meta0(&format!("{plan} {files}")).current_dir(&folder), 0);
-        let note = "1 base is missing after this plan (0000)";
+        let note = "1 base (0000) will still be missing";
         assert_eq!(report.contains(note), is_left, "{report}");
     }
 }
@@ -264,7 +266,7 @@ fn a_dead_base_is_not_partly_recreated() {
     let second = run("after-m.json", 1);
     assert_eq!((dead(&second), &second["moves"]), (dead(&first), &json!(0)));
     let hint = second["notes"].as_array().unwrap().last().unwrap()["hint"].as_str().unwrap();
-    assert_eq!(hint, "--max-moves-per-base 2 allows the first ones");
+    assert!(hint.starts_with("--max-moves-per-base 2 allows the first ones, "), "{hint}");
     assert_eq!(dead(&run("after-m.json", 2)), Some(0));
 }
 
@@ -407,7 +409,8 @@ fn a_decommission_leaves_what_else_is_wrong() {
     let arguments = format!("decommission par1.r01 --base {base} {} --min-dist 2", slices());
     let report = answer(&mut meta0(&arguments), 0);
     assert!(report.starts_with("DONE: after 3 moves of 1 base in 3 waves, "), "{report}");
-    assert!(report.contains("\nhint: `meta0 rebalance` "), "{report}");
+    // A rebalance would not take this base off the rack.
+    assert!(!report.contains("`meta0 rebalance"), "{report}");
     assert!(report.contains(&format!("\ntoo_close: {counts} after\n")), "{report}");
     answer(&mut meta0(&format!("{arguments} --strict")), 1);
 }

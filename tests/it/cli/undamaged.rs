@@ -115,16 +115,19 @@ fn what_a_plan_leaves_behind_is_noted() {
         answer(meta0(&format!("{command} {files}")).current_dir(&folder), 0)
     };
     let five = report(&cluster, "rebalance --replicas 5 --at-most site=2");
-    assert!(five.contains("after wave 1, the cluster survives the loss of fewer sites"), "{five}");
+    assert!(
+        five.contains("between two waves, the cluster survives the loss of fewer sites"),
+        "{five}"
+    );
     let same = report(&cluster, "rebalance --drain 0:1 --min-dist 4");
-    assert!(!same.contains("after wave"), "{same}");
+    assert!(!same.contains("between two waves"), "{same}");
     let other = report(&cluster, "replace 0:1 1:1 --min-dist 4");
     assert!(other.contains("the next rebalance fills 0:1 again"), "{other}");
 
     let services: Vec<_> = three.services_of(digits(1).base(0).unwrap()).collect();
     let dead = services.iter().fold(cluster.clone(), |all, name| all.with_up(name, false).unwrap());
     let empty = report(&dead, "rebalance --dead recreate --min-dist 2");
-    assert!(empty.contains(" empty on new services (0000"), "{empty}");
+    assert!(empty.contains("(0000, C000) will start empty on new services"), "{empty}");
 
     let sites: Vec<_> = (0..5).map(|at| format!("{at}:1")).collect();
     let rows = digits(1).bases().map(|base| (base, sites.iter().map(String::as_str)));

@@ -128,7 +128,10 @@ impl Source {
         });
         let export = |path: Vec<String>| {
             let (name, modules) = path.split_last().filter(|(name, _)| *name != "*")?;
-            let modules = modules.strip_prefix(&["crate".to_owned()]).unwrap_or(modules);
+            let (folder, modules) = match modules.strip_prefix(&["crate".to_owned()]) {
+                Some(rest) => (folder.ancestors().find(|it| it.ends_with("src"))?, rest),
+                None => (folder, modules),
+            };
             Some((name.clone(), self.find(folder, modules, name)))
         };
         used.flatten().filter_map(export).collect()

@@ -4,14 +4,13 @@ use std::fmt;
 use std::str::FromStr;
 
 use clap::{Args, ValueHint};
-use meta0::review::{Refusal, Review, Wish};
+use meta0::review::{Review, Wish};
 use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Setup, Topology};
 
 use crate::args::confirm::ConfirmArgs;
 use crate::args::name;
 use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
-use crate::failure::advice::Wording;
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -82,18 +81,11 @@ impl InputArgs {
         Ok((setup, warnings))
     }
 
-    /// The failure for a wish that has no plan. It would empty `leavers`.
-    pub(crate) fn refused(&self, refusal: Refusal, setup: &Setup, leavers: &[String]) -> Failure {
-        let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
-        let drained = naming.services("", &[setup.options.get_drain(), leavers].concat());
-        let cluster = &setup.topology.drained(&drained.unwrap_or_default());
-        let (rules, max_loads) = (setup.options.get_rules(), &self.rules.max_load);
-        Failure::refused(refusal, &setup.topology, Wording { cluster, rules, max_loads })
-    }
-
     /// The review of a rebalance, whatever mistakes its input has.
     pub(crate) fn rebalance(&self, setup: &Setup) -> Result<Review, Failure> {
-        setup.review(&Wish::rebalance()).map_err(|refusal| self.refused(*refusal, setup, &[]))
+        setup
+            .review(&Wish::rebalance())
+            .map_err(|refusal| Failure::refused(*refusal, setup, &[], &self.rules.max_load))
     }
 }
 

@@ -10,7 +10,7 @@ use meta0::{Naming, Rules, ServiceIndex, Topology};
 use crate::text::words::{first_names, grouped, joined_caps, quoted_option, repeated_option};
 
 /// The values of `--max-load` and of the rules file. The last value of a name counts.
-type MaxLoads = [(String, NonZeroU32)];
+pub(super) type MaxLoads = [(String, NonZeroU32)];
 
 /// The input that settings refer to.
 #[derive(Clone, Copy)]
@@ -68,7 +68,9 @@ impl Wording<'_> {
     pub(crate) fn sentence(self, Advice { proposal, risks, .. }: &Advice) -> String {
         let risk =
             risks.first().map(|risk| format!("; it is less safe: {risk}")).unwrap_or_default();
-        format!("{} {}{risk}", self.options(&proposal.settings), proposal.effect)
+        let waits = risks.iter().skip(1).any(|it| it.concern == Concern::Waiting);
+        let wait = if waits { ", and a run has to wait" } else { "" };
+        format!("{} {}{risk}{wait}", self.options(&proposal.settings), proposal.effect)
     }
 
     /// Advice as one of several ways to a plan.

@@ -10,15 +10,15 @@ use std::process::ExitCode;
 
 use meta0::review::{Refusal, ReviewError};
 use meta0::{
-    ApplyError, DecommissionError, InputError, RebalanceError, ReplaceError, Topology,
-    Unsatisfiable,
+    ApplyError, DecommissionError, InputError, Naming, RebalanceError, ReplaceError, Setup,
+    Topology, Unsatisfiable,
 };
 use serde::Serialize;
 
 use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, are_all_locked, level_remedy, shared_location_as_cause,
 };
-use crate::failure::advice::{Wording, too_low};
+use crate::failure::advice::{MaxLoads, Wording, too_low};
 use crate::system::terminal::{self, wrap};
 use crate::text::note::Note;
 use crate::text::words::quoted;
@@ -177,9 +177,19 @@ impl Failure {
         hint.or(tip).into_iter().fold(failure, Self::hint)
     }
 
-    /// The failure for a wish without a plan. `input` has the cluster without the drained services.
-    pub(crate) fn refused(refusal: Refusal, listed: &Topology, input: Wording<'_>) -> Self {
+    /// The failure for a wish without a plan. It would empty `leavers`.
+    pub(crate) fn refused(
+        refusal: Refusal,
+        setup: &Setup,
+        leavers: &[String],
+        max_loads: &MaxLoads,
+    ) -> Self {
         use ReplaceError::{Decommission, Rebalance};
+        let Setup { topology: listed, mapping, options, .. } = setup;
+        let naming = Naming { cluster: listed, mapping: Some(mapping) };
+        let drained = naming.services("", &[options.get_drain(), leavers].concat());
+        let cluster = &listed.drained(&drained.unwrap_or_default());
+        let input = Wording { cluster, rules: options.get_rules(), max_loads };
         let mut ways: Vec<_> = refusal.advice.iter().map(|it| input.alternative(it)).collect();
         match refusal.error {
             ReviewError::Operation(
@@ -199,7 +209,7 @@ impl Failure {
     }
 
     /// The failure for rules that the cluster can't satisfy. `ways` are the options that help.
-    pub(crate) fn unsatisfiable(
+    fn unsatisfiable(
         error: &Unsatisfiable,
         listed: &Topology,
         Wording { cluster, max_loads, .. }: Wording<'_>,

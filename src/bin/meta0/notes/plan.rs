@@ -18,7 +18,7 @@ pub(crate) fn drawback_note(drawback: &Drawback, all: &[Advice], wording: Wordin
     let proposal =
         proposals.first().map(|it| format!("{} {}", wording.options(&it.settings), it.effect));
     let other = match concern {
-        Concern::WithoutQuorum => Some("bring back one of their services"),
+        Concern::WithoutQuorum => Some("bring back one of their services, or add services"),
         Concern::Missing => Some("`meta0 rebalance --missing place` places bases that aren't held"),
         Concern::LastCopies => Some("if the services that are down can return soon, wait for them"),
         Concern::Waves => Some("carry out all waves without a long break"),

@@ -28,16 +28,6 @@ pub(crate) enum Output {
     File(PathBuf),
 }
 
-impl Output {
-    /// Whether its reader gets the content at once, so that it can't be taken back.
-    pub(crate) fn is_stream(&self) -> bool {
-        match self {
-            Self::Stdout => true,
-            Self::File(path) => fs::metadata(path).is_ok_and(|old| !old.is_file()),
-        }
-    }
-}
-
 impl From<OsString> for Output {
     fn from(path: OsString) -> Self {
         if path == "-" || path == "/dev/stdout" { Self::Stdout } else { Self::File(path.into()) }

@@ -53,7 +53,7 @@ impl<'a> PlanContext<'a> {
             Err(refusal) => &refusal.mistakes,
         };
         reject(&input.confirm.warnings(&input.rules, setup, mistakes))?;
-        result.map_err(|refusal| input.refused(*refusal, setup, leavers))
+        result.map_err(|refusal| Failure::refused(*refusal, setup, leavers, &input.rules.max_load))
     }
 
     /// Writes the requested files, and prints the report. A plan that is not OK gets only its page.

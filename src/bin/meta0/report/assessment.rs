@@ -129,11 +129,7 @@ impl<'a> Assessment<'a> {
             latest: self.subject,
             details: Some(Details { plan: self.plan(), level: self.rules.get_level(), all }),
         });
-        let mut notes = self.notes_about(|it| it == Concern::Removals);
-        notes.retain(|_| {
-            self.rule_args.replicas.is_none()
-                && self.checks().before.is_some_and(|it| it.count(BreachKind::Excess) > 0)
-        });
+        let mut notes = Vec::from_iter(self.unconfirmed());
         notes.extend(self.texts(is_unsafe).into_iter().map(|text| Note::new("", text)));
         report.if_quiet = to_text(&notes);
         report.warnings(self.warnings).notes(self.all_notes())
@@ -206,6 +202,9 @@ impl<'a> Assessment<'a> {
         let risks = self.texts(|it| matches!(it, Concern::VitalHost | Concern::VitalSite));
         lines[0] += &if_any(risks.len(), |_| format!(", but {}", risks.join(", and ")));
         let mut worst = self.texts(|it| it.is_grave() || it == Concern::Removals);
+        if let Some(removals) = worst.last_mut().filter(|_| self.unconfirmed().is_some()) {
+            *removals += ", and --replicas is not given";
+        }
         let crowding = self.texts(|it| it == Concern::Crowding);
         if worst.is_empty() && state.is_clean() { &mut worst } else { &mut lines }.extend(crowding);
         let is_but = state.is_clean() && !self.texts(is_unsafe).is_empty();
@@ -229,6 +228,11 @@ impl<'a> Assessment<'a> {
         let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
         let obsolete = self.rule_args.obsolete(Naming { cluster, mapping: Some(mapping) });
         self.rule_args.drain.iter().partition(|name| obsolete.contains(name))
+    }
+
+    /// The note about removals, if they may come from a forgotten option.
+    fn unconfirmed(&self) -> Option<Note> {
+        self.notes_about(|it| it == Concern::Removals).pop().filter(|note| note.hint.is_some())
     }
 
     fn texts(&self, is_wanted: fn(Concern) -> bool) -> Vec<String> {
@@ -396,7 +400,8 @@ impl<'a> Assessment<'a> {
         let before = safety.filter(|it| it.check_before.unsatisfiable().is_none());
         let before = before.map(|it| it.spread_before.crowded().len());
         text.extend(before.filter(|&it| it != now).map(|it| format!(", {} before", grouped(it))));
-        if now > 0 && !self.rules.is_spread() {
+        let is_free = self.held().is_empty() && self.checks().topology.put_locked().count() == 0;
+        if now > 0 && is_free && !self.rules.is_spread() {
             text += "; a rebalance with --spread repairs this";
         }
         Some(text)

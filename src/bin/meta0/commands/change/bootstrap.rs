@@ -1,10 +1,10 @@
 //! `meta0 bootstrap`: a new mapping.
 
 use clap::{Args, ValueHint};
-use meta0::review::{Drawback, Setting};
+use meta0::review::{Drawback, Wish};
 use meta0::{
-    BootstrapError, BootstrapOptions, CheckOptions, CheckReport, Naming, PrefixMapping, Rules,
-    Shares,
+    BootstrapError, BootstrapOptions, CheckOptions, CheckReport, Naming, PrefixMapping,
+    RebalanceOptions, Rules, Setup, Shares,
 };
 
 use crate::args::no_effect::ignored_note;
@@ -12,7 +12,6 @@ use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::cluster::locations::unlock_hint;
 use crate::cluster::topology::has_level;
 use crate::failure::Failure;
-use crate::failure::advice::Wording;
 use crate::input::{Cluster, Placement};
 use crate::live::Namespace;
 use crate::notes::services::service_notes;
@@ -95,8 +94,15 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let locked: Vec<_> = topology.put_locked().collect();
     let target = topology.drained(&locked);
     let mapping = mapping.map_err(|error| {
-        let failure =
-            refused(&error, Wording { cluster: &target, rules, max_loads: &args.rules.max_load });
+        // A rebalance of an empty mapping fails for the same reason, and has advice.
+        let empty = PrefixMapping::new(args.rules.digits());
+        let setup = Setup::new(target.clone(), empty, RebalanceOptions::new(rules));
+        let (BootstrapError::Unsatisfiable(_), Err(refusal)) =
+            (&error, setup.review(&Wish::rebalance()))
+        else {
+            return Failure::because("no mapping", &error);
+        };
+        let failure = Failure::refused(*refusal, &setup, &[], &args.rules.max_load);
         if locked.is_empty() || Shares::new(topology, args.rules.digits(), rules).is_err() {
             return failure;
         }
@@ -137,16 +143,6 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
         None => files.describe("no file written: --output FILE writes the mapping"),
     });
     report.print_and_commit(&assessment.json(), args.report.format, files)
-}
-
-fn refused(error: &BootstrapError, input: Wording<'_>) -> Failure {
-    let BootstrapError::Unsatisfiable(proof) = error else {
-        return Failure::because("no mapping", error);
-    };
-    let mut ways = Setting::remedies(input.cluster, input.rules);
-    ways.extend(proof.max_load.map(|needed| vec![Setting::MaxLoad(needed)]));
-    let ways = ways.iter().map(|settings| input.options(settings)).collect();
-    Failure::unsatisfiable(proof, input.cluster, input, ways)
 }
 
 /// The namespace of `--upload`, if it can take the mapping.
