@@ -10,14 +10,15 @@ use std::process::ExitCode;
 
 use meta0::review::{Refusal, ReviewError};
 use meta0::{
-    ApplyError, DecommissionError, InputError, Naming, RebalanceError, ReplaceError, Setup,
-    Topology, Unsatisfiable,
+    ApplyError, DecommissionError, InputError, Level, Naming, RebalanceError, ReplaceError, Setup,
+    Shares, Unsatisfiable,
 };
 use serde::Serialize;
 
 use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, are_all_locked, level_remedy, shared_location_as_cause,
 };
+use crate::cluster::topology::with_host_locations;
 use crate::failure::advice::{MaxLoads, Wording, too_low};
 use crate::system::terminal::{self, wrap};
 use crate::text::note::Note;
@@ -195,7 +196,7 @@ impl Failure {
             ReviewError::Operation(
                 Rebalance(RebalanceError::Unsatisfiable(proof))
                 | Decommission(DecommissionError::Unsatisfiable(proof)),
-            ) => Self::unsatisfiable(&proof, listed, input, ways),
+            ) => Self::unsatisfiable(&proof, setup, input, ways),
             ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
                 ways.push("more services that can get replicas".to_owned());
                 Self::impossible("no plan", &error).helped_by(&ways)
@@ -211,7 +212,7 @@ impl Failure {
     /// The failure for rules that the cluster can't satisfy. `ways` are the options that help.
     fn unsatisfiable(
         error: &Unsatisfiable,
-        listed: &Topology,
+        Setup { topology: listed, mapping, .. }: &Setup,
         Wording { cluster, max_loads, .. }: Wording<'_>,
         mut ways: Vec<String>,
     ) -> Self {
@@ -229,7 +230,9 @@ impl Failure {
             });
         }
         let unnamed = error.domains.iter().find(|domain| domain.name == "-").map(|it| it.level);
-        let unnamed = unnamed.map(|level| {
+        let is_enough = |hosts| Shares::new(&hosts, mapping.digits(), error.rules).is_ok();
+        let fits = with_host_locations(cluster).is_none_or(is_enough);
+        let unnamed = unnamed.filter(|&level| fits || level != Level::Host).map(|level| {
             format!(
                 "services without a {level} count as one {level}; {}",
                 level_remedy(cluster, level)
