@@ -100,6 +100,7 @@ impl Case<'_> {
     }
 
     fn waiting(&self, review: &Review) -> Option<Drawback> {
+        review.safety.check_before.loads().iter().find(|it| !it.is_up())?;
         let waiting = self.blocked(&review.plan).filter_map(|(base, reason)| match reason {
             WithoutSteps::PeerDown { service } => Some((base, service)),
             _ => None,
