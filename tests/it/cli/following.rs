@@ -118,9 +118,16 @@ fn is_kept(hint: &str, first: &Value, second: &Value) -> bool {
     let moves: u64 = price.split(' ').next().unwrap().parse().unwrap();
     let is_bound = price.split([',', ';']).next().unwrap().contains(" in all");
     let [was, is] = [first, second].map(|it| &it["after"]);
-    let is_less = |key: &str| is[key].as_u64() < was[key].as_u64();
+    let is_less = |key: &str| is["breaches"][key].as_u64() < was["breaches"][key].as_u64();
     let drawbacks = |it: &Value| {
         it["drawbacks"].as_array().unwrap().iter().map(|it| it["text"].clone()).collect_vec()
+    };
+    let problems = |it: &Value| {
+        let kinds = it["breaches"].as_object().unwrap();
+        (
+            kinds.values().filter_map(Value::as_u64).sum::<u64>(),
+            it["outside_band"].as_u64().unwrap_or(u64::MAX),
+        )
     };
     let promises = [
         ("prevents this,", drawbacks(first).iter().any(|it| !drawbacks(second).contains(it))),
@@ -130,10 +137,7 @@ fn is_kept(hint: &str, first: &Value, second: &Value) -> bool {
         ("allows the first", second["waves"] != 0),
         ("requires different hosts", second["min_dist"] == 2 && is["outside_band"] == 0),
         ("same load", is["outside_band"] == 0),
-        (
-            "repairs more",
-            is != was && is["without_quorum"].as_u64() <= was["without_quorum"].as_u64(),
-        ),
+        ("repairs more", problems(is) < problems(was)),
     ];
     second[if is_bound { "lower_bound" } else { "moves" }] == moves
         && promises.iter().all(|(words, is_kept)| *is_kept || !hint.contains(words))
