@@ -33,7 +33,16 @@ fn assert_sound(story: &Scenario, outcome: &Outcome) {
     let dead = story.mapping().dead_bases(story.topology());
     assert!(outcome.is_minimal(), "{} of {:?}", outcome.moves(), outcome.lower_bound());
     assert_eq!(outcome.report().dead(), dead.len() as u64);
-    if dead.is_empty() {
+    // Without a master, a base can't lose its extra replicas.
+    let (mapping, rules) = (story.mapping(), story.rules());
+    let mut excused = mapping.bases_without_quorum(story.topology());
+    excused.retain(|&base| mapping.services_of(base).len() > rules.replicas().into());
+    if dead.is_empty() && !excused.is_empty() {
+        let options = meta0::CheckOptions::new(rules).examples(usize::MAX);
+        let check = mapping.check(&outcome.plans()[0].target(story.topology()), &options);
+        let mut breaches = meta0::BreachKind::ALL.into_iter().flat_map(|it| check.examples(it));
+        assert!(breaches.all(|it| excused.contains(&it.base())), "{check}");
+    } else if dead.is_empty() {
         assert!(outcome.report().is_clean(), "{}", outcome.report());
         let drained = outcome.plans()[0].drained().filter_map(|name| story.topology().find(name));
         let cluster = story.topology().drained(&drained.collect::<Vec<_>>());
