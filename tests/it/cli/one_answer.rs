@@ -196,7 +196,20 @@ fn all_commands_and_the_library_agree() {
     };
     for_all(150, instances(Size::SMALL), &mut test);
     for_all(150, satisfiable(Size::TINY), |_, seed| test(grown(seed), seed));
-    assert_if_deep!(improved > 0);
+    // A low maximum in one site raises the share of the other a little above one replica of each base.
+    let hosts =
+        (0..9).map(|at| format!("{0}{at}={0}.r.h{at}.v", if at < 6 { 'm' } else { 'b' })).join(" ");
+    let (cluster, rules) = (topology(&hosts.replace("h0.v", "h0.v<3")), Rules::default());
+    let harmed = (0..200).filter_map(|seed| {
+        let options = BootstrapOptions::new(rules).seed(seed);
+        let mapping = PrefixMapping::bootstrap(&topology(&hosts), digits(1), &options).unwrap();
+        let options = meta0::RebalanceOptions::new(rules);
+        let safety =
+            mapping.rebalance(&cluster, &options).unwrap().safety(&mapping, &cluster, &options);
+        (!safety.unwrap().is_kept()).then(|| (Instance::new(cluster.clone(), mapping, rules), seed))
+    });
+    harmed.take(crate::depth::pick(1, 10)).for_each(|(instance, seed)| test(instance, seed));
+    assert!(improved > 0);
 }
 
 #[test]
