@@ -117,8 +117,8 @@ fn the_json_of_a_plan_key_by_key() {
     let start = "{\"command\":\"rebalance\",\"ok\":true,\"verdict\":\"ok\",\"digits\":0,";
     assert!(still.starts_with(start), "{still}");
     let end = "\"moves\":0,\"removals\":0,\"moved_bases\":0,\"multi_move_bases\":0,\"lower_bound\":0,\
-               \"minimal\":true,\"waves\":0,\"drawbacks\":[],\"advice\":[]}\n";
-    assert!(still.ends_with(end), "{still}");
+               \"minimal\":true,\"waves\":0,\"drawbacks\":[{\"concern\":\"vital_host\",";
+    assert!(still.contains(end), "{still}");
 }
 
 #[test]

@@ -136,7 +136,7 @@ fn what_a_plan_leaves_behind_is_noted() {
     let down = sites[1..].iter().fold(cluster, |all, name| all.with_up(name, false).unwrap());
     let stuck = report(&down, "rebalance --replicas 5");
     assert!(stuck.starts_with("PARTLY: "), "{stuck}");
-    let wanted = "16 bases have too few replicas up to elect a master, and stay as they are (0000";
+    let wanted = "16 bases (0000, 1000, 2000, 3000 and 12 more) can't be changed: too few replicas";
     assert!(stuck.contains(wanted), "{stuck}");
 }
 
