@@ -99,7 +99,14 @@ pub(crate) struct Inspector<'a> {
 
 /// Fails if there is a warning.
 pub(crate) fn reject(warnings: &[Note]) -> Result<(), Failure> {
-    if warnings.is_empty() { Ok(()) } else { Err(Failure::from_notes(warnings.to_vec())) }
+    match warnings {
+        [] => Ok(()),
+        // No option confirms this one, so its error has another kind.
+        [Note { about: "held", text, hint: Some(hint) }] => {
+            Err(Failure::new(text.clone()).hint(hint.clone()))
+        }
+        _ => Err(Failure::from_notes(warnings.to_vec())),
+    }
 }
 
 impl ConfirmArgs {
