@@ -76,6 +76,8 @@ pub(super) struct Member {
     pub(super) awaited_until: Duration,
     /// A former master that it follows until it leaves.
     pub(super) follows: Option<Id>,
+    /// Whether that began while no move had claimed the container.
+    pub(super) has_split_at_rest: bool,
     /// The row of a container, as the service has read it last.
     pub(super) resolved: Set,
     /// The latest time that it asked a master for its file.

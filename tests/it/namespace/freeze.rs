@@ -69,11 +69,25 @@ impl Namespace {
             && self.dice.chance(faults.split_slaves)
         {
             database.member(slave).follows = Some(service);
+            database.member(slave).has_split_at_rest = database.reference.properties.is_empty();
         }
         if self.dice.chance(faults.orphans) {
             let ahead = database.queue.iter().copied().collect();
             database.orphan = Some(Orphan { service, ahead });
         }
+    }
+
+    /// An operator makes the slaves leave that began to follow a former master outside of any move.
+    /// Returns their number.
+    pub(crate) fn mend_splits_at_rest(&mut self, base: Base) -> usize {
+        let database = &mut self.databases[base.index()];
+        let mut slaves = database.queue.clone();
+        slaves
+            .retain(|it| database.follows(*it).is_some() && database.member(*it).has_split_at_rest);
+        for slave in &slaves {
+            self.leave(base.index(), *slave);
+        }
+        slaves.len()
     }
 
     pub(crate) fn freeze_proxy(&mut self, proxy: usize, time: Duration) {
