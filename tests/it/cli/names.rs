@@ -92,6 +92,10 @@ fn services_are_named_as_an_alarm_names_them() {
         let mut report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
         if let Some(report) = report.as_object_mut() {
             report.retain(|key, _| !["drained", "held", "notes"].contains(&key.as_str()));
+            // Like its note, this drawback repeats the name.
+            if let Some(Value::Array(drawbacks)) = report.get_mut("drawbacks") {
+                drawbacks.retain(|it| it["concern"] != "drain");
+            }
         }
         (report, String::from_utf8(output.stderr).unwrap())
     };
