@@ -61,6 +61,8 @@ pub struct Workload {
     /// Whether the conscience doesn't list the service, and the service has no index. It was removed
     /// from the namespace, or its name is misspelled.
     pub unknown_service: bool,
+    /// Whether the source of a move still gets new containers. One of them could inherit an old file.
+    pub open_source: bool,
     /// Whether the receiver has the score 0, so that the namespace gives it no new containers.
     pub locked_receiver: bool,
     /// The other services on the host of the receiver. Empty for a move within one host.
@@ -69,7 +71,7 @@ pub struct Workload {
 
 impl Workload {
     /// A sentence for each fact that a person should know before the run goes on, after a word for its
-    /// subject: `only_file`, `down`, `failing`, `service`, `receiver` or `index`.
+    /// subject: `only_file`, `down`, `failing`, `service`, `source`, `receiver` or `index`.
     #[must_use]
     pub fn warnings(&self) -> Vec<(&'static str, String)> {
         let names = |names: &[String]| first_few(names.iter().map(|it| Shown(it)), 4);
@@ -88,6 +90,13 @@ impl Workload {
         warnings.extend(failing_disks(&self.failing).map(|text| ("failing", text)));
         if self.unknown_service {
             warnings.push(("service", format!("the conscience lists no meta2 service {service}")));
+        }
+        if self.open_source {
+            let text = format!(
+                "{service} still gets new containers. If a container is deleted and created there \
+                 again during its move, its deleted objects can return"
+            );
+            warnings.push(("source", text));
         }
         if self.locked_receiver {
             let text = format!("the receiver {receiver} has the score 0: it may be locked or full");

@@ -51,6 +51,8 @@ pub(super) async fn start(
         workload.failing = handle.with(|state| state.services.failing.clone());
     }
     let is_move = matches!(operation, Operation::Move { .. });
+    workload.open_source = matches!(&*operation, Operation::Move { from, .. }
+        if !workload.down.contains(from) && handle.with(|state| state.own.services.is_open(from)));
     let (source, first) = if let Some(list) = list {
         workload.total = list.size_hint().0;
         let mut list = list.peekable();

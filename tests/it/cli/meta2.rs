@@ -348,6 +348,19 @@ fn a_doubtful_receiver_gets_warnings_and_a_misspelled_source_is_no_success() {
 }
 
 #[test]
+fn a_source_gets_a_warning_unless_it_is_locked_or_down() {
+    let (lab, id) = (Lab::new(), base(1).cid());
+    lab.server.namespace().start("b:0");
+    lab.server.namespace().stop("f:1");
+    for (source, is_open) in [("a:1", true), ("b:0", false), ("f:1", false)] {
+        let run = lab.meta2(&format!("move --from {source} --patience 1s {id}")).output().unwrap();
+        let preview = String::from_utf8_lossy(&run.stderr);
+        let hint = format!("`openio cluster lock meta2 {source}` first");
+        assert_eq!(preview.contains(&hint), is_open, "{preview}");
+    }
+}
+
+#[test]
 fn a_move_and_a_rebuild_keep_their_rate() {
     let lab = Lab::new();
     for command in ["move --dry-run --from", "rebuild --service"] {

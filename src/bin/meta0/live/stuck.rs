@@ -144,8 +144,8 @@ const fn plain_hint(reason: &Hindrance) -> &'static str {
             "stop all clients, and repeat the command with --clients-stopped"
         }
         Hindrance::Undeleted => {
-            "the deletion has failed, or the container was created again. Delete it if it should be \
-             gone, and repeat the command"
+            "the deletion has failed, or the container was created again, and may list deleted \
+             objects. Delete what should be gone, and repeat the command"
         }
         Hindrance::OtherPeers => {
             "finish the plan or the move that has begun, and repeat the command"

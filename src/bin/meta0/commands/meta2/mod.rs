@@ -23,7 +23,7 @@ use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::system::terminal::wrap;
 use crate::text::note::{LAST_COPIES, Note, to_text};
-use crate::text::words::{agree, escaped};
+use crate::text::words::{agree, escaped, quoted};
 
 const HELP: &str = "\
 A container is ACCOUNT/NAME, its ID of 64 hex digits, or ID.SEQ. NS/ACCOUNT/NAME and NS|ID, which
@@ -193,6 +193,10 @@ impl CommonArgs {
 fn warnings(workload: &Workload) -> Vec<Note> {
     let note = |(about, text)| match about {
         "only_file" => Note::with_hint(LAST_COPIES, text, ONLY_FILE),
+        "source" => {
+            let service = quoted(workload.service.as_deref().unwrap_or_default());
+            Note::with_hint(about, text, format!("run `openio cluster lock meta2 {service}` first"))
+        }
         _ => Note::new(about, text),
     };
     workload.warnings().into_iter().map(note).collect()
