@@ -4,13 +4,11 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::times::MARK_LIFETIME;
 use crate::util::Shown;
 
 /// The property of meta0 that has the mark, as JSON.
 pub(super) const KEY: &str = "sys.meta0.run";
-
-/// The number of seconds for which a mark holds. A link can delay a renewal, and clocks differ.
-const LIFETIME: u64 = 300;
 
 /// Says that a plan is running on a namespace, or was interrupted. Prints as its plan and machine.
 ///
@@ -58,7 +56,7 @@ impl RunMark {
     /// it was interrupted.
     #[must_use]
     pub const fn is_running(&self, now: u64) -> bool {
-        !self.has_ended && self.time.abs_diff(now) <= LIFETIME
+        !self.has_ended && self.time.abs_diff(now) <= MARK_LIFETIME.as_secs()
     }
 
     /// Whether both are marks of one plan on one machine. The fingerprints count if both marks have one.

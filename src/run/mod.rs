@@ -11,6 +11,7 @@ mod job;
 mod mark;
 mod options;
 mod report;
+mod times;
 
 pub use bases::{Next, Run};
 pub use engine::Call;

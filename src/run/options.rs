@@ -3,11 +3,8 @@
 use std::time::Duration;
 
 use super::mark::RunMark;
+use super::times::DEFAULT_PATIENCE;
 use crate::cluster::Topology;
-
-/// The time after which a request has ended, unless its proxy or its service hangs. A proxy gives up
-/// after 60 s, and a link then takes a few more. No option changes this time.
-pub(super) const LATE_TIME: Duration = Duration::from_secs(65);
 
 /// The options of a [`Run`](crate::Run).
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +36,7 @@ impl RunOptions {
             proxies: 1,
             jobs: 8,
             batch: 200,
-            patience: Duration::from_mins(1),
+            patience: DEFAULT_PATIENCE,
             wave: None,
             back: false,
             settle: false,

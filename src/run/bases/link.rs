@@ -1,7 +1,6 @@
 //! Changes the rows of some bases in meta0, and makes proxies and services use them.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::meta0::{list, record, refresh};
 use super::running;
@@ -13,10 +12,7 @@ use crate::proxy::{Answer, DatabaseId, Request};
 use crate::run::database::permit::Link;
 use crate::run::engine::{Retry, flush};
 use crate::run::report::Hindrance;
-
-/// The time after which a link without an answer has usually ended. Links that overlap lose
-/// updates, which the run then has to make again.
-pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
+use crate::run::times::LINK_TIME;
 
 /// The number of load requests for each service of a base, if the proxy chooses which service gets
 /// a request. All requests miss a given service about once in a thousand times. That service then

@@ -6,7 +6,6 @@
 //! are a majority.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::state::Handle;
 use crate::cluster::{Base, Digits};
@@ -19,10 +18,8 @@ use crate::proxy::{
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
 use crate::run::report::Hindrance;
+use crate::run::times::MAPPING_AGE;
 use crate::util::first_few;
-
-/// The age from which the mapping is read again before it is used.
-const MAX_AGE: Duration = Duration::from_secs(30);
 
 /// The version of the table that has the mapping.
 pub(super) const VERSION_KEY: &str = "version:main.meta1";
@@ -258,7 +255,7 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
 /// Reads the mapping if somebody else, or a late request, may have changed it.
 pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
     let is_old = handle.lock(|exchange, state| {
-        let is_old = exchange.now.saturating_sub(state.own.meta0.listed) >= MAX_AGE;
+        let is_old = exchange.now.saturating_sub(state.own.meta0.listed) >= MAPPING_AGE;
         state.own.meta0.is_known && is_old || state.is_list_due(exchange.now)
     });
     if !is_old {

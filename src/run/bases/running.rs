@@ -1,16 +1,12 @@
 //! Stores, renews and removes the mark of a run. It is advice: no decision about data depends on it,
 //! so a run goes on if meta0 fails to store it.
 
-use std::time::Duration;
-
 use super::meta0;
 use super::state::Handle;
 use crate::run::engine::Retry;
 use crate::run::mark::{KEY, RunMark};
 use crate::run::report::{Hindrance, RunError, RunReport};
-
-/// The time after which a run renews its mark.
-const RENEWAL: Duration = Duration::from_mins(1);
+use crate::run::times::MARK_RENEWAL;
 
 /// The mark of this run, with the present time.
 fn own(handle: &Handle) -> Option<RunMark> {
@@ -44,7 +40,7 @@ pub(super) async fn renew(handle: &Handle) {
     let now = handle.now();
     let is_due = handle.with(|state| state.own.meta0.renew_mark_at <= now);
     if let Some(own) = own(handle).filter(|_| is_due) {
-        handle.with(|state| state.own.meta0.renew_mark_at = now.saturating_add(RENEWAL));
+        handle.with(|state| state.own.meta0.renew_mark_at = now.saturating_add(MARK_RENEWAL));
         _ = store(handle, Some(own)).await;
     }
 }

@@ -13,12 +13,7 @@ use super::task::visit;
 use crate::proxy::{AdminRequest, IndexEntry};
 use crate::run::engine::{Ending, flush};
 use crate::run::report::{Hindrance, RunReport};
-
-/// The least time between two flushes. A flush costs a proxy the services of all containers.
-const FLUSH_PAUSE: Duration = Duration::from_secs(2);
-
-/// The maximum delay that a rate-limited run catches up on.
-const BURST: Duration = Duration::from_millis(100);
+use crate::run::times::{FLUSH_PAUSE, RATE_SLACK};
 
 /// When this many nameless containers have accumulated, their index entries are removed without
 /// waiting for the end of the run.
@@ -81,7 +76,7 @@ async fn start_all(
     while let Some(container) = source.next(handle).await? {
         if let Some(rate) = rate {
             handle.sleep(due.saturating_sub(handle.now())).await;
-            due = due.max(handle.now().saturating_sub(BURST));
+            due = due.max(handle.now().saturating_sub(RATE_SLACK));
             due = due.saturating_add(Duration::from_secs(1) / rate.get());
         }
         let is_stopped = handle.until(|exchange, State { stop, own, options, .. }| {

@@ -5,8 +5,6 @@
 //! back. So a missing claim shows that a deletion has begun, and the files show how the deletion
 //! has ended.
 
-use std::time::Duration;
-
 use super::reference::{self, KEPT};
 use super::state::{Containers, Handle, Known};
 use super::system::is_live;
@@ -17,9 +15,7 @@ use crate::run::database::permit::{Link, Remains, Unlink};
 use crate::run::engine::{Retry, WaitFor, persist};
 use crate::run::job::{Properties, Replicas};
 use crate::run::report::Hindrance;
-
-/// The time in which a client usually finishes a deletion or a creation.
-pub(super) const CLIENT_TIME: Duration = Duration::from_secs(1);
+use crate::run::times::CLIENT_TIME;
 
 pub(super) struct Deletion<'a> {
     pub(super) handle: &'a Handle,

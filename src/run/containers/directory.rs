@@ -2,16 +2,17 @@
 
 use std::time::Duration;
 
-use super::deletion::{CLIENT_TIME, Deletion};
+use super::deletion::Deletion;
 use super::reference::{self, DAMAGE};
 use super::state::{Containers, Handle};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, MARK_PREFIX};
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Fact, Memory};
-use crate::run::engine::{POLL, persist};
+use crate::run::engine::persist;
 use crate::run::job::{Directory, Entry, Files, Replicas};
 use crate::run::report::{Damage, Hindrance};
+use crate::run::times::{CLIENT_TIME, POLL};
 
 pub(super) struct InMeta1 {
     replicas: Replicas<Containers>,

@@ -3,21 +3,13 @@
 //! OpenIO writes to the replicas that answer, and reads the first replica that answers. So one replica
 //! is enough for a change, and a lost replica must not be created: it would hide the complete replicas.
 
-use std::time::Duration;
-
 use super::event::IndexFault;
 use super::reference;
 use super::state::{Assignment, Handle};
 use crate::proxy::{Answer, Index, IndexEntry, Meta2Request, Reference, Request};
 use crate::run::engine::{Retry, persist};
 use crate::run::report::Hindrance;
-
-/// The time for which an rdir service that has failed isn't asked. Otherwise each container would
-/// wait for that service.
-const REST: Duration = Duration::from_secs(10);
-
-/// The age from which the rdir services of an index are read again, as OpenIO does.
-const MAX_AGE: Duration = Duration::from_mins(1);
+use crate::run::times::{ASSIGNMENT_AGE, RDIR_REST};
 
 /// The status for a replica that is lost, or was never created.
 const NO_INDEX: u16 = 404;
@@ -25,7 +17,7 @@ const NO_INDEX: u16 = 404;
 /// The replicas of the index of a service. There are none if the service has no index.
 pub(super) async fn find(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
     match handle.with(|state| state.own.indexes.get(service).cloned()) {
-        Some(known) if handle.now() < known.read.saturating_add(MAX_AGE) => known.replicas,
+        Some(known) if handle.now() < known.read.saturating_add(ASSIGNMENT_AGE) => known.replicas,
         _ => find_again(handle, service).await,
     }
 }
@@ -83,7 +75,7 @@ pub(super) async fn ask(
         let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
         if !answer.is_from_proxy() && handle.has_time() {
             // A service that hangs takes at most a tenth of the time of the run.
-            let rest = REST.max(handle.own_time().saturating_sub(start).saturating_mul(9));
+            let rest = RDIR_REST.max(handle.own_time().saturating_sub(start).saturating_mul(9));
             let rest = (handle.now().saturating_add(rest), failure.clone());
             handle.with(|state| state.own.failed_rdirs.insert(index.rdir.clone(), rest));
         }

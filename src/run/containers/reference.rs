@@ -4,7 +4,6 @@
 //! was read after all replicas that answer had the same writes, as the mapping does.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::container::Container;
 use super::event::{ContainerOutcome, LINK_BYTES};
@@ -20,19 +19,13 @@ use crate::run::database::permit::{Link, Permitted};
 use crate::run::engine::{Retry, hanging};
 use crate::run::job::{Files, Properties, Replicas};
 use crate::run::report::Hindrance;
+use crate::run::times::{COMPARISON_AGE, ROW_AGE};
 
 /// The mark that names kept copies, until the container names them itself.
 pub(super) const KEPT: &str = "kept";
 
 /// The mark that records damaged files.
 pub(super) const DAMAGE: &str = "damage";
-
-/// The age from which a row is read again before it is used.
-const MAX_AGE: Duration = Duration::from_secs(5);
-
-/// How long the comparison of a base stays valid for its other containers. Their rows count as read
-/// at the start of the comparison.
-const SHARED_AGE: Duration = Duration::from_secs(2);
 
 /// Sends a request about a reference. Returns `None` if the reference doesn't exist.
 async fn ask<T>(
@@ -96,7 +89,7 @@ pub(super) async fn find(
         known.read = handle.with(|state| {
             let Comparison { services, began, ended } =
                 state.own.compared.get(&state.own.base_of(*id))?;
-            let is_recent = *ended < asked && asked < began.saturating_add(SHARED_AGE);
+            let is_recent = *ended < asked && asked < began.saturating_add(COMPARISON_AGE);
             (is_recent && *services == known.meta1).then_some(*began)
         });
     }
@@ -113,7 +106,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     let (database, before) = (DatabaseId::Container(id), handle.now());
     let (mut known, has_late) =
         handle.with(|state| (state.own.reference(id).clone(), !state.late.of(database).is_empty()));
-    if !has_late && known.read.is_some_and(|read| before < read.saturating_add(MAX_AGE)) {
+    if !has_late && known.read.is_some_and(|read| before < read.saturating_add(ROW_AGE)) {
         return Ok(());
     }
     if let Some(proxy) = handle.with(|state| state.late.silent_proxy()).filter(|_| has_late) {
@@ -144,7 +137,7 @@ pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hind
     }
     let ended = handle.now();
     handle.with(|state| {
-        state.own.compared.retain(|_, it| ended < it.began.saturating_add(SHARED_AGE));
+        state.own.compared.retain(|_, it| ended < it.began.saturating_add(COMPARISON_AGE));
         if held == known.meta1 {
             let comparison = Comparison { services: held.clone(), began: asked, ended };
             state.own.compared.insert(state.own.base_of(id), comparison);

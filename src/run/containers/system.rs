@@ -1,12 +1,9 @@
 //! What the system properties of a file say about its container.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::event::ContainerOutcome as Outcome;
-
-/// The highest time-out that OpenIO allows for a sharding.
-const SHARDING_TIME: Duration = Duration::from_hours(1);
+use crate::run::times::SHARDING_TIME;
 
 pub(super) type System = BTreeMap<String, String>;
 

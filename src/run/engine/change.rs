@@ -1,10 +1,11 @@
 //! The one sender of the requests that change a database or its entry in the directory.
 
-use super::late::{RESEND_TIME, Wait};
+use super::late::Wait;
 use super::state::Handle;
 use crate::proxy::{Answer, Request};
 use crate::run::database::permit::Permitted;
 use crate::run::database::{Effect, Late};
+use crate::run::times::RESEND_TIME;
 
 impl<O: Send> Handle<O> {
     /// Sends a request once. Unless the answer shows that it has ended, records it as a late request.

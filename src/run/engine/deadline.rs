@@ -11,27 +11,7 @@ use std::time::Duration;
 
 use super::state::{Handle, State, WaitFor};
 use crate::run::report::Hindrance;
-
-/// The time that a database has to make progress, in addition to the patience. It is enough for a
-/// request that times out, and for the wait until that request can't take effect.
-const ALLOWANCE: Duration = Duration::from_secs(150);
-
-/// The further time for taking a change back. The 4 minutes of
-/// [`RunOptions::patience`](crate::RunOptions::patience) are the sum of this time, the time for
-/// progress, and 20 s for the end of the run.
-const RESERVE: Duration = Duration::from_secs(70);
-
-/// The minimum patience. An election needs some attempts even if nothing fails.
-const LEAST: Duration = Duration::from_secs(3);
-
-/// The patience for a request on which little depends, or for which a person waits.
-const BRIEF: Duration = Duration::from_millis(300);
-
-/// The pause between two attempts doubles from the first of these to the second.
-const PAUSES: [Duration; 2] = [Duration::from_millis(125), Duration::from_secs(2)];
-
-/// The pause between two looks at the state of the run.
-pub(in crate::run) const POLL: Duration = Duration::from_millis(500);
+use crate::run::times::{ALLOWANCE, BRIEF_PATIENCE, MIN_PATIENCE, POLL, RESERVE, RETRY_PAUSES};
 
 /// Repeated attempts at one operation.
 pub(in crate::run) struct Retry {
@@ -48,12 +28,12 @@ impl Retry {
     }
 
     pub(in crate::run) fn lasting(patience: Duration) -> Self {
-        Self { patience: patience.max(LEAST), ..Self::brief() }
+        Self { patience: patience.max(MIN_PATIENCE), ..Self::brief() }
     }
 
     /// Allows three quick attempts, or two slow ones.
     pub(in crate::run) const fn brief() -> Self {
-        Self { patience: BRIEF, since: None, pause: PAUSES[0] }
+        Self { patience: BRIEF_PATIENCE, since: None, pause: RETRY_PAUSES[0] }
     }
 
     /// Counts from now on, for attempts that follow a failure.
@@ -69,18 +49,18 @@ impl Retry {
     pub(in crate::run) async fn again<O: Send>(&mut self, handle: &Handle<O>) -> bool {
         let (now, own) = (handle.now(), handle.own_time());
         let spent = own.saturating_sub(*self.since.get_or_insert(own));
-        let is_cut = spent >= LEAST && handle.with(|state| state.has_given_up(now));
+        let is_cut = spent >= MIN_PATIENCE && handle.with(|state| state.has_given_up(now));
         if spent >= self.patience || is_cut || !handle.has_time() {
             return false;
         }
-        if spent >= LEAST {
+        if spent >= MIN_PATIENCE {
             handle.show_wait(
                 WaitFor::Success,
                 now.saturating_add(self.patience.saturating_sub(spent)),
             );
         }
         handle.sleep(self.pause).await;
-        self.pause = PAUSES[1].min(2 * self.pause);
+        self.pause = RETRY_PAUSES[1].min(2 * self.pause);
         true
     }
 

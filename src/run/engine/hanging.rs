@@ -5,20 +5,14 @@
 
 use std::time::Duration;
 
-use super::deadline::POLL;
 use super::state::Handle;
 use crate::plan::Peers;
 use crate::proxy::status::{AVOIDED, OK, READ_TIMEOUT, is_silence};
 use crate::proxy::{Answer, Cause, DatabaseId, Request};
-
-/// The time in which a service that works answers for one file. `Info` times out after 5 s.
-const SHORT: Duration = Duration::from_secs(6);
+use crate::run::times::{POLL, PROBE_TIME, SLOW_FAILURE};
 
 /// If a service answers `Info` this often in a row and no `Has`, its disk counts as the cause.
 const CERTAIN: u32 = 10;
-
-/// The time after which a request that failed has probably waited for a service.
-const LONG: Duration = Duration::from_secs(10);
 
 /// Returns the services that a job may ask about a database, and watches the others.
 pub(in crate::run) fn askable<O: Send + 'static>(
@@ -153,14 +147,14 @@ pub(in crate::run) async fn find<O: Send + 'static>(
     if answer.cause() == Some(Cause::DiskFails) {
         probe(handle, services).await;
     }
-    if handle.own_time() < start.saturating_add(LONG) {
+    if handle.own_time() < start.saturating_add(SLOW_FAILURE) {
         return;
     }
     let mut open: Peers = services.iter().cloned().collect();
     for service in services {
         watch(handle, id, service);
     }
-    let end = handle.now().saturating_add(SHORT);
+    let end = handle.now().saturating_add(PROBE_TIME);
     while !open.is_empty() && handle.now() < end {
         handle.sleep(POLL).await;
         handle.with(|state| open.retain(|it| state.is_watched(it) && !state.is_silent(it)));
@@ -181,7 +175,7 @@ pub(super) async fn hung_disks<O: Send + 'static>(
         hanging.iter().filter_map(|it| state.services.watched.get(it).copied()).max()
     });
     if let Some(since) = latest {
-        handle.sleep(since.saturating_add(SHORT).saturating_sub(handle.now())).await;
+        handle.sleep(since.saturating_add(PROBE_TIME).saturating_sub(handle.now())).await;
     }
     handle.with(|state| &hanging & &state.services.diskless)
 }

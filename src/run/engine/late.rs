@@ -6,10 +6,7 @@ use std::time::Duration;
 use crate::plan::Peers;
 use crate::proxy::DatabaseId;
 use crate::run::database::{Effect, Late};
-use crate::run::options::LATE_TIME;
-
-/// The time after which a proxy gives up waiting for a meta0, and sends a link to the next one too.
-pub(in crate::run) const RESEND_TIME: Duration = Duration::from_secs(10);
+use crate::run::times::{LATE_TIME, RESEND_TIME};
 
 #[derive(Default)]
 pub(in crate::run) struct LateRequests {

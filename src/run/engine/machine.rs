@@ -9,6 +9,7 @@ use super::state::{Handle, State, WaitFor};
 use crate::proxy::Answer;
 use crate::run::options::RunOptions;
 use crate::run::report::{RunError, RunProgress, RunReport};
+use crate::run::times::CALLER_WAIT;
 
 pub(in crate::run) type Ending = Result<RunReport, RunError>;
 
@@ -64,8 +65,9 @@ impl<O: Send> Machine<O> {
     /// The next request, or else the time to wait.
     pub(in crate::run) fn next_call(&self) -> Result<Call, Duration> {
         self.handle.lock(|exchange, _| {
-            let second = Duration::from_secs(1);
-            exchange.next_call().ok_or_else(|| exchange.next_alarm().unwrap_or(second).min(second))
+            exchange
+                .next_call()
+                .ok_or_else(|| exchange.next_alarm().unwrap_or(CALLER_WAIT).min(CALLER_WAIT))
         })
     }
 

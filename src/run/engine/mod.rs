@@ -12,9 +12,9 @@ mod late;
 mod machine;
 mod state;
 
-pub(super) use deadline::{POLL, Retry, persist};
+pub(super) use deadline::{Retry, persist};
 pub(super) use diagnosis::diagnose;
 pub use exchange::Call;
 pub(super) use exchange::{MAIN, Task};
 pub(super) use machine::{Ending, Machine};
-pub(super) use state::{GRACE, Handle, State, WaitFor};
+pub(super) use state::{Handle, State, WaitFor};

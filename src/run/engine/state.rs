@@ -8,11 +8,9 @@ use crate::plan::Peers;
 use crate::proxy::status::{is_hanging, is_silence};
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunProgress, RunReport};
+use crate::run::times::GRACE;
 
 pub(in crate::run) type Handle<O> = super::exchange::Handle<State<O>>;
-
-/// The maximum wait for a service after a stop, and the maximum of any wait after the run gives up.
-pub(in crate::run) const GRACE: Duration = Duration::from_secs(10);
 
 /// The number of consecutive databases whose requests fail, after which a run gives up.
 const MAX_FAILURES: usize = 200;

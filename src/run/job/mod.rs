@@ -22,8 +22,9 @@ use super::database::{
     Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Replica, Step, Then, decide,
     earlier_effects, only,
 };
-use super::engine::{GRACE, Handle, Retry, WaitFor, diagnose};
+use super::engine::{Handle, Retry, WaitFor, diagnose};
 use super::report::{Damage, Hindrance, Retention};
+use super::times::GRACE;
 use crate::plan::{Course, CoursePoint, Peers};
 
 /// The parts of a change in the progress of a run: its two links, and the work around them.

@@ -3,8 +3,9 @@
 use super::directory::Directory;
 use super::replicas::Replicas;
 use crate::plan::Peers;
-use crate::run::engine::{POLL, State, WaitFor};
+use crate::run::engine::{State, WaitFor};
 use crate::run::report::Hindrance;
+use crate::run::times::POLL;
 
 /// Waits for the end of a hindrance, if an end is expected. Returns whether it has waited.
 /// `awaited` are the silent services that the job may wait for.

@@ -16,15 +16,10 @@ use crate::run::bases::{link, meta0, running};
 use crate::run::engine::{MAIN, WaitFor, hanging};
 use crate::run::job::{Job, Outcome, PARTS};
 use crate::run::report::{Hindrance, RunReport};
+use crate::run::times::{BATCH_LULL, BATCH_WAIT, LINK_TIME};
 
 /// The number of batches that can be under way: adding, dropping, and removing.
 const OPEN_BATCHES: usize = 3;
-
-/// The time without progress after which a link is sent without the bases that are late.
-const LULL: Duration = Duration::from_secs(2);
-
-/// The maximum time that a base waits for the other bases of its link.
-const MAX_WAIT: Duration = Duration::from_secs(30);
 
 /// The number of times that a run returns to unfinished bases. A return renews no deadline.
 const RETURNS: usize = 2;
@@ -78,8 +73,8 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     }
     if agenda.is_resumed {
         // The last link of the earlier run would overlap with ours.
-        if handle.with(|state| state.own.meta0.listed < link::LINK_TIME) {
-            handle.sleep(link::LINK_TIME.saturating_sub(handle.now())).await;
+        if handle.with(|state| state.own.meta0.listed < LINK_TIME) {
+            handle.sleep(LINK_TIME.saturating_sub(handle.now())).await;
             meta0::list(handle).await?;
         }
         link::announce(handle, &handle.with(|state| agenda.last_links(&state.own.mapping))).await;
@@ -161,11 +156,11 @@ async fn wait_for_jobs(handle: &Handle) {
         .until(|exchange, state| {
             let now = exchange.now;
             let is_lull = !exchange.has_unsent()
-                && now >= state.own.jobs.last_event.max(start).saturating_add(LULL);
+                && now >= state.own.jobs.last_event.max(start).saturating_add(BATCH_LULL);
             let is_overdue = !state.own.jobs.links.is_empty()
-                && now >= state.own.jobs.first_link.saturating_add(MAX_WAIT);
+                && now >= state.own.jobs.first_link.saturating_add(BATCH_WAIT);
             if now >= alarm {
-                alarm = now.saturating_add(LULL / 4);
+                alarm = now.saturating_add(BATCH_LULL / 4);
                 exchange.set_alarm(alarm, MAIN);
             }
             let is_ready =

@@ -20,7 +20,8 @@ use super::state::Handle;
 use super::state::Known;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
-use crate::run::engine::{POLL, diagnose, persist};
+use crate::run::engine::{diagnose, persist};
+use crate::run::times::POLL;
 
 /// Returns `None` if the run stops before the operation has begun.
 pub(super) async fn visit(

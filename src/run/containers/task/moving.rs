@@ -4,7 +4,7 @@ use super::claim::{self, Claim, Claims};
 use super::subject::{Attempt, Subject};
 use super::{leftovers, receiver};
 use crate::plan::{Method, Peers};
-use crate::run::containers::deletion::{CLIENT_TIME, Deletion};
+use crate::run::containers::deletion::Deletion;
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
 use crate::run::containers::reference::{self, KEPT};
@@ -12,6 +12,7 @@ use crate::run::database::permit::Leftovers;
 use crate::run::database::{Kind, only};
 use crate::run::job::{self, Job};
 use crate::run::report::{Hindrance, Retention};
+use crate::run::times::CLIENT_TIME;
 
 struct Move<'a, 'b> {
     subject: &'a mut Subject<'b>,

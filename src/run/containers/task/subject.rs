@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, IndexEntry};
 use crate::run::containers::container::Container;
-use crate::run::containers::deletion::CLIENT_TIME;
 use crate::run::containers::directory::InMeta1;
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index;
@@ -15,6 +14,7 @@ use crate::run::containers::system::{System, is_initialized, sharding};
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Damage, Hindrance, Retention};
+use crate::run::times::CLIENT_TIME;
 
 /// An operation that ends early returns its outcome as `Err`.
 pub(super) type Attempt<T> = Result<T, Outcome>;
