@@ -9,7 +9,7 @@
 //!
 //! # Folders
 //!
-//! Each folder uses only those before it in this list. `tests/it/architecture.rs` checks the order.
+//! Each folder uses only those before it in this list. `tests/project/architecture.rs` checks the order.
 //!
 //! - `system/`: the terminal, signals and threads.
 //! - `text/`: numbers and names in sentences, and the type of a note.

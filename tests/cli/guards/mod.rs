@@ -1,0 +1,6 @@
+//! Mistakes and outages must not lose data.
+
+mod confirmations;
+mod emergencies;
+mod suspect_input;
+mod undamaged;

@@ -1,0 +1,51 @@
+//! A hint that guesses a cause appears only if the guess fits.
+
+use std::fs;
+
+use crate::notation::filled;
+use crate::program::{cluster_files, complaint, meta0};
+
+#[test]
+fn a_guess_appears_only_where_it_fits() {
+    let services = "a=dc1.r1.node-a.v b=dc1.r1.h12.v c=paris.r2.h3.v";
+    let (folder, input) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
+    for (guess, fitting, other) in [
+        ("did you mean dc1?", "rebalance --drain DC1", "rebalance --drain dc2"),
+        ("did you mean paris.r2?", "rebalance --drain R2", "rebalance --drain R3"),
+        ("did you mean", "rebalance --drain dc1.r1.nod-a", "rebalance --drain dc1.r1.node-b"),
+        ("did you mean", "explain pariss", "explain dc1.r11.h2"),
+        ("--digits 2", "explain 0A", "explain nowhere"),
+        ("--hold-base", "rebalance --hold F", "rebalance --hold FFF"),
+        ("is missing", "rebalance --at-most --spread", "rebalance --at-most site"),
+        ("empties a service", "drain a", "rebalance --unheard --hold drain"),
+        ("output files", "bootstrap --force", "bootstrap --upload --force"),
+        ("--timeout limits", "bootstrap --meta0-timeout 5", "bootstrap --upload --no-rdir"),
+        ("ranges or lists", "rebalance --drain h[1-3]", "rebalance --drain [::1]:6001"),
+        ("needs braces", "rebalance --add n[9-12].v", "rebalance --add n{9-12}.v"),
+        ("needs braces", "grow n9.v,n10.v", "grow n9..v"),
+    ] {
+        let texts = [fitting, other]
+            .map(|it| complaint(meta0(&format!("{it} {input}")).current_dir(&folder), 2));
+        assert_eq!(texts.each_ref().map(|it| it.contains(guess)), [true, false], "{texts:?}");
+    }
+}
+
+#[test]
+fn the_digits_of_a_hint_read_the_mapping() {
+    let (folder, input) = cluster_files("a=h1.v b=h2.v", &filled(2, &["a"], "01: b"));
+    let text = complaint(meta0(&format!("check {input}")).current_dir(&folder), 2);
+    assert!(text.contains("hint: --digits 2 "), "{text}");
+}
+
+#[test]
+fn a_tag_that_some_services_lack_is_not_taken_for_misspelled() {
+    let (folder, input) = cluster_files("a=h1.v b=h2.v", &filled(1, &["a", "b"], ""));
+    let list = r#"[{"addr": "a", "score": 9, "tags": {"tag.loc": "h1.v", "tag.size": 1}},
+        {"addr": "b", "score": 9, "tags": {"tag.loc": "h2.v"}}]"#;
+    fs::write(folder.path().join("s.json"), list).unwrap();
+    for (tag, hint) in [("tag.size", "a weight of their own"), ("tag.sise", "numbers: tag.size")] {
+        let text =
+            complaint(meta0(&format!("check {input} --weight-from {tag}")).current_dir(&folder), 2);
+        assert!(text.contains(hint), "{text}");
+    }
+}

@@ -1,0 +1,47 @@
+//! Answers and hints say what they do to the loads.
+
+use std::fs;
+
+use meta0::{BootstrapOptions, MinDist, PrefixMapping, Rules};
+use serde_json::Value;
+
+use crate::notation::{digits, filled, topology};
+use crate::program::{answer, cluster_files, meta0};
+
+#[test]
+fn a_way_to_outlive_a_loss_has_its_loads_in_the_text_and_on_the_page() {
+    let services =
+        "a=r1.h1.v b=r1.h2.v c=r1.h3.v d=r1.h4.v e=r2.h5.v f=r2.h6.v g=r2.h7.v h=r3.h8.v";
+    let options = BootstrapOptions::new(Rules::default().min_dist(MinDist::HOST));
+    let mapping = PrefixMapping::bootstrap(&topology(services), digits(1), &options).unwrap();
+    let (folder, files) = cluster_files(services, &mapping);
+    let command = format!("outlive 1 rack {files} --min-dist 2 --html o.html --svg o.svg");
+    let text = answer(meta0(&command).current_dir(&folder), 0);
+    let [page, picture] =
+        ["o.html", "o.svg"].map(|it| fs::read_to_string(folder.path().join(it)).unwrap());
+    // Each rack holds 16 replicas: r3 on one service, and r1 on four.
+    for report in [&text, &page] {
+        assert!(report.contains("r3 goes from 6 to 16 bases, 4 times the load"), "{report}");
+    }
+    assert!(picture.contains("at most 1 replica of a base in a rack</title>"), "{picture}");
+}
+
+/// Only `d` has room for the replicas of `x`, but it shares a rack with `c`.
+#[test]
+fn a_hint_after_a_decommission_says_that_loads_become_uneven() {
+    let services = "x=r1.h0.v a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r2.h4.v";
+    let rows = (0..8).map(|base| format!("{base}: a b")).collect::<Vec<_>>().join("|");
+    let (folder, files) = cluster_files(services, &filled(1, &["x", "c"], &rows));
+    let run = |more: &str| {
+        let command = format!("decommission x {files} --replicas 2 --min-dist 2 {more}");
+        answer(meta0(&command).current_dir(&folder), 0)
+    };
+    let outside = |more: &str| {
+        let report: Value = serde_json::from_str(&run(&format!("--format json {more}"))).unwrap();
+        report["after"]["outside_band"].as_u64().unwrap()
+    };
+    assert_eq!((outside(""), outside("--spread")), (0, 16));
+    let text = run("");
+    let hint = text.lines().find(|line| line.starts_with("hint: --spread")).unwrap();
+    assert!(hint.contains("uneven") && hint.contains("16 replicas instead of 0"), "{hint}");
+}

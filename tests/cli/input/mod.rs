@@ -1,0 +1,6 @@
+//! How files, names and values are read.
+
+mod encodings;
+mod file_values;
+mod names;
+mod short_forms;

@@ -1,0 +1,23 @@
+//! The program, with files as its input. `tests/runs/cli/` has the commands that contact a namespace.
+#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
+
+mod guards;
+mod hints;
+mod input;
+mod operations;
+mod plans;
+mod questions;
+mod reports;
+mod rules;
+mod usage;
+
+#[path = "../../src/util/depth.rs"]
+mod depth;
+#[path = "../support/notation.rs"]
+#[expect(dead_code, reason = "other test programs use the rest")]
+mod notation;
+#[path = "../support/program.rs"]
+mod program;
+#[cfg(unix)]
+#[path = "../support/terminal.rs"]
+mod terminal;

@@ -1,0 +1,157 @@
+//! `plan rest` and `plan undo` after the cluster or the mapping has changed.
+
+use std::fs;
+
+use hmac_sha256::Hash;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::notation::{filled, mapping, topology};
+use crate::program::{answer, complaint, meta0};
+
+const RULES: &str = "--digits 1 --replicas 2 --min-dist 2";
+
+/// A folder with `m.json`, `s.json` and a plan that drains a service as `p.json`.
+fn folder_with_drain(services: &str, rows: &[&str], special: &str) -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    write_mapping(&folder, "m.json", rows, special);
+    write_services(&folder, "s.json", services);
+    let drain =
+        "rebalance --mapping m.json --services s.json --drain a:1 --plan p.json -o new.json";
+    run(&folder, &format!("{drain} {RULES}"));
+    folder
+}
+
+fn write_mapping(folder: &TempDir, name: &str, rows: &[&str], special: &str) {
+    let mapping = if rows.is_empty() { mapping(1, special) } else { filled(1, rows, special) };
+    fs::write(folder.path().join(name), mapping.to_json()).unwrap();
+}
+
+fn write_services(folder: &TempDir, name: &str, services: &str) {
+    let list = json!(topology(services).services()).to_string();
+    fs::write(folder.path().join(name), list).unwrap();
+}
+
+fn run(folder: &TempDir, command: &str) -> Value {
+    let text = answer(meta0(&format!("{command} --format json")).current_dir(folder), 0);
+    serde_json::from_str(&text).unwrap()
+}
+
+/// The texts of all notes.
+fn notes(report: &Value) -> String {
+    let notes = report["notes"].as_array().into_iter().flatten();
+    notes.map(|note| note["text"].as_str().unwrap()).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn replicas_that_go_to_a_locked_service_are_noted() {
+    let services = "a:1=h1.v b:1=h2.v c:1=h3.v";
+    let folder = folder_with_drain(services, &["a:1", "b:1"], "");
+    for state in ["0", "locked"] {
+        write_services(&folder, "now.json", &format!("{services}!{state}"));
+        let rest = run(&folder, "plan rest p.json --mapping m.json --services now.json");
+        assert_eq!(rest["moves"], 16);
+        assert!(notes(&rest).starts_with("16 replicas go to locked "), "{rest}");
+    }
+    let rest = run(&folder, "plan rest p.json --mapping m.json --services s.json");
+    assert_eq!(notes(&rest), "");
+}
+
+/// The mapping doesn't say that the peers of some bases are half set.
+#[test]
+fn a_wave_that_was_interrupted_comes_first() {
+    let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["a:1", "b:1"], "");
+    let steps = "plan rest p.json --mapping m.json --services s.json --plan steps.json --steps";
+    run(&folder, steps);
+    let plan = fs::read(folder.path().join("steps.json")).unwrap();
+    let digest = Hash::hash(&plan).map(|byte| format!("{byte:02x}")).concat();
+    let status = "plan status steps.json --mapping m.json";
+    for (lines, is_interrupted) in [("", false), ("begun 0\ndone 0\n", true)] {
+        let journal = format!("meta0-journal/1 {digest}\n{lines}");
+        fs::write(folder.path().join("steps.json.journal"), journal).unwrap();
+        let report = answer(meta0(status).current_dir(&folder), 1);
+        assert_eq!(report.contains("interrupted in wave 1, and some"), is_interrupted, "{report}");
+        for command in ["rest", "undo"] {
+            let command = format!("plan {command} steps.json --mapping m.json");
+            let notes = notes(&run(&folder, &command));
+            let is_noted = notes.contains("`meta0 plan run steps.json --settle`");
+            assert_eq!(is_noted, is_interrupted, "{notes}");
+        }
+    }
+}
+
+/// The base is still on the drained service when somebody else moves its other replica beside the
+/// service that the plan gives it.
+#[test]
+fn a_rest_breaks_no_rule_that_a_drained_base_keeps() {
+    let services = "a:1=h1.v b:1=h2.v c:1=h3.v1 d:1=h3.v2";
+    let folder = folder_with_drain(services, &["a:1", "b:1"], "");
+    let planned: Value =
+        serde_json::from_str(&fs::read_to_string(folder.path().join("new.json")).unwrap()).unwrap();
+    let to_c = planned["0000"].as_array().unwrap().contains(&json!("c:1"));
+    let beside = if to_c { "a:1 d:1" } else { "a:1 c:1" };
+    write_mapping(&folder, "now.json", &["a:1", "b:1"], &format!("0: {beside}"));
+    let rest = run(&folder, "plan rest p.json --mapping now.json --services s.json -o rest.json");
+    assert_eq!(rest["moves"], 15);
+    assert!(notes(&rest).contains("would break a rule there (0000)"), "{rest}");
+}
+
+/// The plan emptied `a`. Then somebody moves a replica of base 0 to another service on the same host.
+#[test]
+fn an_undo_names_only_the_bases_that_break_a_rule() {
+    let services = "a:1=h1.v1 b:1=h2.v c:1=h3.v e:1=h1.v2!0";
+    let folder = folder_with_drain(services, &["a:1", "b:1"], "");
+    write_mapping(&folder, "now.json", &["b:1", "c:1"], "0: c:1 e:1");
+    let undo = run(&folder, "plan undo p.json --mapping now.json --services s.json");
+    assert_eq!(undo["moves"], 16);
+    assert!(
+        notes(&undo).contains("1 base keeps a rule now, but breaks it after the way back (0000)")
+    );
+}
+
+#[test]
+fn no_base_returns_to_an_address_that_is_gone() {
+    let folder = tempfile::tempdir().unwrap();
+    write_mapping(&folder, "m.json", &["a:1", "b:1", "c:1"], "");
+    write_services(&folder, "s.json", "x:1=h1.v b:1=h2.v c:1=h3.v");
+    let new = "replace a:1 x:1 --no-copy --digits 1 --mapping m.json --services s.json";
+    run(&folder, &format!("{new} --plan p.json -o now.json"));
+    let undo = run(&folder, "plan undo p.json --mapping now.json --services s.json");
+    assert_eq!(undo["moves"], 0);
+    assert!(notes(&undo).starts_with("16 bases stay as they are, "), "{undo}");
+}
+
+/// Two of three servers have a new address. With one at a time, no base would have a master.
+#[test]
+fn servers_with_new_addresses_are_named_together() {
+    let folder = tempfile::tempdir().unwrap();
+    write_mapping(&folder, "m.json", &["a:1", "b:1", "c:1"], "");
+    write_services(&folder, "s.json", "x:1=h1.v y:1=h2.v c:1=h3.v!down");
+    let files = "--digits 1 --mapping m.json --services s.json --plan p.json --steps";
+    let one = run(&folder, &format!("replace a:1 x:1 --no-copy {files}"));
+    assert!(notes(&one).ends_with("name all of them in one command"), "{one}");
+    let both = run(&folder, &format!("replace a:1 x:1 b:1 y:1 --no-copy {files}"));
+    assert_eq!(notes(&both), "");
+}
+
+#[test]
+fn a_truncated_dump_is_not_taken_for_changes_by_others() {
+    let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["a:1", "b:1"], "");
+    write_mapping(&folder, "half.json", &[], "0: a:1 b:1 | 1: a:1 b:1");
+    for command in ["status", "rest", "undo"] {
+        let command = format!("plan {command} p.json --mapping half.json");
+        let text = complaint(meta0(&command).current_dir(&folder), 2);
+        assert!(
+            text.starts_with("error: 14 bases of the plan are missing from half.json"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_plan_is_done_whatever_happens_elsewhere_later() {
+    let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["b:1", "c:1"], "0: a:1 b:1");
+    write_mapping(&folder, "later.json", &["b:1", "c:1"], "1: b:1 x:1");
+    let status = run(&folder, "plan status p.json --mapping later.json");
+    assert_eq!((&status["verdict"], &status["elsewhere_changed"]), (&json!("done"), &json!(true)));
+}

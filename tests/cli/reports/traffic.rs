@@ -1,0 +1,31 @@
+//! The copies that cross sites, in each report of a plan.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::notation::filled;
+use crate::program::{answer, cluster_files, meta0};
+
+#[test]
+fn reports_count_the_copies_that_cross_sites() {
+    let services = "a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v n=x.r.h4.v";
+    let (folder, files) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
+    let run = |command: &str| answer(meta0(command).current_dir(&folder), 0);
+    let count = |command: &str| {
+        let report: Value =
+            serde_json::from_str(&run(&format!("{command} --format json"))).unwrap();
+        report["cross_site_copies"].as_u64()
+    };
+    let files = format!("{files} --min-dist 4");
+    assert_eq!(count(&format!("rebalance --drain a -o n.json {files}")), Some(0));
+    assert_eq!(count("diff m.json n.json --digits 1 --services s.json"), Some(0));
+    for command in
+        ["rebalance --down a", "decommission a --down a", "replace a n --down a", "lose a"]
+    {
+        assert_eq!(count(&format!("{command} {files}")), Some(16), "{command}");
+    }
+    let text = run(&format!("rebalance --down a --html p.html {files}"));
+    let page = fs::read_to_string(folder.path().join("p.html")).unwrap();
+    assert!([text, page].iter().all(|report| report.contains("16 of 16 copies")));
+}

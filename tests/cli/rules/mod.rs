@@ -1,0 +1,9 @@
+//! Rules, as options and in a file.
+
+mod at_most;
+mod file;
+mod options;
+mod retired;
+mod sites;
+mod spread;
+mod weights;

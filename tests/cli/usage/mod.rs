@@ -1,0 +1,7 @@
+//! The program as a process: help, exit statuses, files and terminals.
+
+mod files;
+mod help;
+mod statuses;
+#[cfg(unix)]
+mod terminal;

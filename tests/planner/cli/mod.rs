@@ -1,0 +1,7 @@
+//! The plans, verdicts and hints of the program, mostly on random clusters.
+
+mod agreement;
+mod hard_hints;
+mod hints;
+mod safer_plans;
+mod verdict;

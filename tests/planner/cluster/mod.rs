@@ -1,0 +1,8 @@
+//! The input: services, locations, rules and options.
+
+mod guards;
+mod options;
+mod pattern;
+mod rules;
+mod rules_file;
+mod services;

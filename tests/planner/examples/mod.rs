@@ -1,0 +1,6 @@
+//! Fixed clusters: worked examples, extreme input and large sizes.
+
+mod extremes;
+mod notation;
+mod scale;
+pub(crate) mod vectors;

@@ -1,0 +1,41 @@
+//! Properties of the planner. Start with the four operations, in the files beside this one.
+//! `instance/` draws their random clusters, and `judges/` judges their results.
+#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
+
+/// Asserts how often a kind of case has occurred. A quick run has too few cases for that.
+macro_rules! assert_if_deep {
+    ($($assertion:tt)+) => {
+        if crate::depth::is_deep() {
+            assert!($($assertion)+);
+        }
+    };
+}
+
+mod bootstrap;
+mod check;
+mod decommission;
+mod rebalance;
+
+#[cfg(feature = "cli")]
+mod cli;
+mod cluster;
+mod examples;
+mod mapping;
+mod placement;
+mod plan;
+mod questions;
+mod restricted;
+mod verify;
+
+#[path = "../../src/util/depth.rs"]
+mod depth;
+mod instance;
+mod judges;
+#[path = "../support/notation.rs"]
+mod notation;
+#[cfg(feature = "cli")]
+#[path = "../support/program.rs"]
+#[expect(dead_code, reason = "other test programs use the rest")]
+mod program;
+
+use self::judges::{bands, exhaustive, judge, oracle};

@@ -1,0 +1,8 @@
+//! Where replicas belong: fair shares, and the rules that all operations obey.
+
+mod max_load;
+mod put_locked;
+mod remedy;
+pub(crate) mod share;
+mod spread;
+mod weights;

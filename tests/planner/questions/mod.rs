@@ -1,0 +1,8 @@
+//! Questions about a cluster, whose answers are compared with plans and recounts.
+
+mod comparison;
+mod curve;
+mod explain;
+mod impact;
+mod outlive;
+mod scenario;

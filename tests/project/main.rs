@@ -1,0 +1,17 @@
+//! The repository agrees with its documents: modules, public names, fixtures and the README.
+#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
+
+mod architecture;
+mod fixtures;
+mod openio_names;
+mod public_api;
+mod readme;
+
+#[cfg(feature = "cli")]
+#[path = "../support/notation.rs"]
+#[expect(dead_code, reason = "other test programs use the rest")]
+mod notation;
+#[cfg(feature = "cli")]
+#[path = "../support/program.rs"]
+#[expect(dead_code, reason = "other test programs use the rest")]
+mod program;

@@ -1,0 +1,104 @@
+//! The commands and examples of the README work, in the repository and in the package.
+
+use itertools::Itertools;
+use std::fs;
+use std::path::Path;
+
+fn read(path: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
+}
+
+/// The blocks of a language in a Markdown text.
+fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
+    let fence = format!("\n```{language}\n");
+    text.split(&fence).skip(1).map(|rest| rest.split("```").next().unwrap()).collect()
+}
+
+/// The commands of a shell script, one a line.
+fn commands(script: &str) -> Vec<String> {
+    let script = script.replace("\\\n", " ");
+    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    script.lines().map(words).filter(|line| !line.is_empty()).collect()
+}
+
+/// The README's two that CI runs: the main job, and the tests.
+fn readme_commands() -> [String; 2] {
+    let readme = read("README.md");
+    let commands: Vec<_> = blocks(&readme, "sh").into_iter().flat_map(commands).collect();
+    commands.try_into().expect("two commands do it all")
+}
+
+#[test]
+fn ci_runs_the_commands_of_the_readme() {
+    let script = commands(&read(".ci/run"));
+    for command in readme_commands() {
+        assert!(script.contains(&command), "{command}");
+    }
+}
+
+#[test]
+fn the_example_of_the_readme_is_that_of_the_crate() {
+    let readme = read("README.md");
+    let [example] = blocks(&readme, "rust")[..] else { panic!("one example") };
+    let docs = read("src/lib.rs")
+        .lines()
+        .filter_map(|line| line.strip_prefix("//!"))
+        .map(|line| line.strip_prefix(' ').unwrap_or(line))
+        .join("\n");
+    assert!(docs.contains(&format!("```\n{example}```\n")));
+}
+
+#[test]
+fn the_package_has_what_its_examples_read() {
+    let chapters = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/guide")).unwrap();
+    let chapters = chapters.map(|chapter| fs::read_to_string(chapter.unwrap().path()).unwrap());
+    let texts = [read("README.md"), read("src/lib.rs")].into_iter().chain(chapters).join("\n");
+    let files = texts.split("fixtures/").skip(1).map(|rest| rest.split(['"', ' ']).next().unwrap());
+    let files: Vec<_> = files.sorted().dedup().collect();
+    assert!(files.len() > 2, "{files:?}");
+    let manifest = read("Cargo.toml");
+    for file in files {
+        assert!(manifest.contains(&format!("\n  \"/fixtures/{file}\",\n")), "{file}");
+    }
+}
+
+#[cfg(feature = "cli")]
+#[test]
+fn the_readme_shows_what_its_commands_print() {
+    let (readme, folder) = (read("README.md"), tempfile::tempdir().unwrap());
+    let [command, _] = readme_commands();
+    let command = command.split(" -- ").nth(1).unwrap();
+    let [shown] = blocks(&readme, "text")[..] else { panic!("one output") };
+    let printed = print_of(folder.path(), command);
+    assert!(printed.starts_with(shown), "README.md is to show the first lines of:\n{printed}");
+}
+
+#[cfg(feature = "cli")]
+#[test]
+fn the_picture_of_the_readme_is_what_the_program_draws() {
+    let folder = tempfile::tempdir().unwrap();
+    let command = "rebalance --services fixtures/services-12.conscience.json \
+        --mapping fixtures/mapping-12-slices.digits2.json --digits 2 --min-dist 3 \
+        --add par1.r04.h{01,02}.d{1,2} --svg growth.svg";
+    print_of(folder.path(), command);
+    let drawn = fs::read_to_string(folder.path().join("growth.svg")).unwrap();
+    if std::env::var_os("UPDATE_REPORTS").is_some() {
+        fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/growth.svg"), &drawn).unwrap();
+    }
+    assert!(drawn == read("docs/growth.svg"), "run this test with UPDATE_REPORTS=1");
+}
+
+/// Runs the program in a folder, and returns all that it prints: its report, or why
+/// there is none.
+#[cfg(feature = "cli")]
+fn print_of(folder: &Path, arguments: &str) -> String {
+    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/");
+    let paths = |word: &str| word.replace("fixtures/", fixtures.to_str().unwrap());
+    let output = crate::program::program()
+        .current_dir(folder)
+        .args(arguments.split_whitespace().map(paths))
+        .output()
+        .unwrap();
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    printed.replace(fixtures.to_str().unwrap(), "fixtures/")
+}

@@ -1,0 +1,291 @@
+//! Commands that read a running namespace in place of files.
+
+use std::fs;
+
+use meta0::PrefixMapping;
+use serde_json::{Value, json};
+
+use super::{GROWTH, LINK_TIME, Lab, before};
+use crate::namespace::{Fate, Namespace, Release, Reply, Server, Settings};
+use crate::notation::{base, digits, filled};
+use crate::program::{answer, complaint, names_in};
+
+impl Lab {
+    /// A command whose rules file, named by the environment, has the namespace and its proxies.
+    pub(super) fn live(&self, arguments: &str) -> assert_cmd::Command {
+        let proxies = [0, 1].map(|proxy| self.server.address(proxy));
+        let rules = json!({"namespace": "NS", "proxies": proxies, "min_dist": 2});
+        self.write("rules.json", &rules.to_string());
+        let mut command = self.meta0(arguments);
+        command.env("META0_RULES", "rules.json");
+        command
+    }
+
+    #[track_caller]
+    pub(super) fn json(&self, arguments: &str, status: i32) -> Value {
+        let output = self.live(&format!("{arguments} --format json")).assert().code(status);
+        serde_json::from_slice(&output.get_output().stdout).unwrap()
+    }
+
+    pub(super) fn stdout(&self, arguments: &str, status: i32) -> String {
+        let output = self.live(arguments).assert().code(status);
+        String::from_utf8(output.get_output().stdout.clone()).unwrap()
+    }
+}
+
+#[test]
+fn two_commands_change_a_namespace() {
+    let lab = Lab::new();
+    let report = lab.stdout("rebalance --drain a:1 --plan plan.json", 0);
+    assert!(report.contains("input: services, mapping and digits of the namespace NS"), "{report}");
+    assert!(report.contains("next: `meta0 plan run plan.json`"), "{report}");
+    assert_eq!(lab.json("plan verify plan.json", 0)["ok"], true);
+    assert_eq!(lab.json("plan status plan.json", 1)["verdict"], "open");
+    lab.assert_no_changing_request();
+    lab.live("plan run plan.json").assert().code(0);
+    lab.assert_at(&lab.planned());
+    assert_eq!(lab.json("plan status plan.json", 0)["verdict"], "done");
+    lab.live("plan undo plan.json --plan undo.json").assert().code(0);
+    lab.live("plan run undo.json").assert().code(0);
+    lab.assert_at(&before());
+}
+
+#[test]
+fn a_namespace_and_its_dump_give_the_same_answers() {
+    let lab = Lab::new();
+    lab.live("dump saved").assert().code(0);
+    assert!(!lab.read("saved/rules.json").contains("127.0.0.1"));
+    let files =
+        "--services saved/services.json --mapping saved/mapping.json --rules saved/rules.json";
+    for command in ["rebalance", "decommission a:1", "lose a:1", "explain 3", "replace a:1 d:1"] {
+        let [live, saved] = [String::new(), files.to_owned()].map(|input| {
+            let output = lab.live(&format!("{command} {input} --format json")).output().unwrap();
+            let mut report: Value = serde_json::from_slice(&output.stdout).unwrap();
+            let keys = report.as_object_mut().unwrap();
+            assert_eq!(keys.remove("input").is_some(), input.is_empty());
+            keys.retain(|_, value| value.get("file").is_none());
+            report
+        });
+        assert_eq!(live, saved, "{command}");
+    }
+}
+
+#[test]
+fn a_dump_fills_the_working_directory() {
+    let (lab, empty) = (Lab::new(), tempfile::tempdir().unwrap());
+    let dump = format!("dump . --namespace NS --proxy {}", lab.server.address(0));
+    answer(lab.meta0(&dump).current_dir(&empty), 0);
+    assert_eq!(names_in(empty.path()), ["mapping.json", "rules.json", "services.json"]);
+    complaint(lab.meta0(&dump).current_dir(&empty), 2);
+}
+
+#[test]
+fn statistics_are_requested_only_for_weights() {
+    let lab = Lab::new();
+    let mut list: Vec<Value> = serde_json::from_str(&lab.read("services.json")).unwrap();
+    for service in &mut list {
+        service["tags"]["stat.space"] = json!(if service["addr"] == "a:1" { 80.5 } else { 40.25 });
+    }
+    lab.server.before_request(move |_, request| match request.parameter("full").as_deref() {
+        Some("1") => Fate::Answered(Reply::new(200, json!(list).to_string())),
+        _ => Fate::Served,
+    });
+    lab.json("rebalance --weight-from stat.space --plan plan.json", 0);
+    let plan: Value = serde_json::from_str(&lab.read("plan.json")).unwrap();
+    assert_eq!(plan["weight"], json!({"a:1": 2}));
+    lab.json("plan verify plan.json --weight-from stat.space", 0);
+    lab.write("old.json", r#"{"weight_from": "stat.space"}"#);
+    lab.json("compare --from-rules old.json", 0);
+
+    lab.live("dump saved").assert().code(0);
+    assert!(!lab.read("saved/services.json").contains("stat.space"));
+}
+
+#[test]
+fn files_keep_a_command_from_contacting_anything() {
+    let lab = Lab::new();
+    lab.live(GROWTH).assert().code(0);
+    lab.live("plan status plan.json --mapping mapping.json").assert().code(1);
+    lab.live("rules --drain a:1 -o rules.json").assert().code(0);
+    assert!(lab.read("rules.json").contains("a:1") && lab.read("rules.json").contains("proxies"));
+    let error = complaint(&mut lab.meta0("plan run plan.json"), 2);
+    assert!(error.contains("needs a running namespace"), "{error}");
+    let routes = ["config", "conscience/list", "admin/meta0_list"];
+    assert_eq!(routes.map(|route| lab.server.requests(route)), [0; 3]);
+}
+
+#[test]
+fn wrong_digits_and_names_are_refused() {
+    let lab = Lab::growing();
+    for (arguments, expected) in [
+        ("check --digits 2", "has 1 digits, not 2"),
+        ("plan run plan.json --namespace OTHER", "is for the namespace NS"),
+    ] {
+        let error = complaint(&mut lab.live(arguments), 2);
+        assert!(error.contains(expected), "{error}");
+    }
+    let other = format!("check --namespace OTHER --proxy {}", lab.server.address(0));
+    assert!(complaint(&mut lab.meta0(&other), 2).contains("proxy of the namespace OTHER"));
+}
+
+#[test]
+fn a_namespace_alone_has_the_proxy_of_its_configuration() {
+    let lab = Lab::new();
+    fs::create_dir(lab.path().join(".oio")).unwrap();
+    let address = lab.server.address(1);
+    lab.write(".oio/sds.conf", &format!("\u{FEFF}# a note\r\n[NS]\r\nproxy = {address}\r\n"));
+    let report = answer(lab.meta0("rebalance --namespace NS").env("HOME", lab.path()), 0);
+    assert!(report.contains(&format!("http://{address} (from sds.conf)")), "{report}");
+}
+
+#[test]
+fn the_configuration_can_name_a_fallback() {
+    let lab = Lab::new();
+    fs::create_dir(lab.path().join(".oio")).unwrap();
+    let [first, second] = [0, 1].map(|proxy| lab.server.address(proxy));
+    lab.write(".oio/sds.conf", &format!("[DEFAULT]\nProxy: {first};{second}\n[NS]\n"));
+    lab.server.before_request(|_, request| match request.proxy {
+        0 => Fate::Answered(Reply::page(502)),
+        _ => Fate::Served,
+    });
+    lab.meta0("rebalance --namespace NS").env("HOME", lab.path()).assert().code(0);
+}
+
+#[test]
+fn a_first_mapping_is_uploaded_once() {
+    let empty = PrefixMapping::new(digits(1));
+    let namespace = Namespace::new(["a:1", "b:1", "c:1", "d:1"], &empty, Settings::default());
+    let lab =
+        Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() };
+    assert!(complaint(&mut lab.live("check"), 2).contains("has no mapping yet"));
+    assert!(lab.stdout("bootstrap", 0).contains("nothing changed"));
+    lab.assert_no_changing_request();
+    assert!(lab.stdout("bootstrap --upload -o first.json", 0).contains("within a minute"));
+    assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());
+    assert!(complaint(&mut lab.live("bootstrap --upload"), 2).contains("has a mapping already"));
+    assert_eq!(lab.server.requests("admin/meta0_force"), 1);
+}
+
+#[test]
+fn an_audit_finds_and_repairs_deleted_files() {
+    let lab = Lab::new();
+    assert_eq!(lab.json("audit", 0)["missing"], json!({}));
+    // Otherwise the election would replace the files at once.
+    lab.send("POST", &format!("admin/leave?type=meta1&cid={}", base(digits(1), "3").cid()), "");
+    for service in ["a:1", "b:1"] {
+        lab.server.namespace().delete_file(base(digits(1), "3"), service);
+    }
+    let report = lab.stdout("audit", 1);
+    assert!(report.starts_with("NOT OK: 2 missing files and 0 stray files"), "{report}");
+    assert!(report.contains("no majority") && report.contains("--repair"), "{report}");
+    lab.assert_no_changing_request();
+    assert_eq!(lab.json("audit --repair", 0)["repair"]["done"], 1);
+    lab.live("audit").assert().code(0);
+    lab.assert_at(&before());
+}
+
+#[test]
+fn monitors_get_the_statuses_that_they_expect() {
+    let lab = Lab::new();
+    let cron = "check --cron --fail-on rules";
+    assert_eq!(lab.stdout(cron, 0), "");
+    assert!(lab.stdout(&format!("{cron} --down a:1"), 1).contains("is down"));
+    for (options, status, word) in [
+        ("--fail-on rules", 0, "OK"),
+        ("--down a:1", 1, "WARNING"),
+        ("--down a:1 --down b:1", 2, "CRITICAL"),
+        ("--mapping none.json", 3, "UNKNOWN"),
+    ] {
+        let lines = lab.stdout(&format!("check --format nagios {options}"), status);
+        assert!(lines.starts_with(&format!("META0 {word} - ")), "{lines}");
+    }
+    lab.live("check --format nagios --unheard-of").assert().code(3);
+    let metrics = lab.stdout("check --format prometheus --down a:1 --down b:1", 0);
+    for sample in [
+        r#"meta0_ok{oio_namespace="NS"} 0"#,
+        r#"meta0_breaches{oio_namespace="NS",kind="without_quorum"} 16"#,
+    ] {
+        assert!(metrics.lines().any(|line| line == sample), "{metrics}");
+    }
+}
+
+#[test]
+fn a_host_that_has_gone_from_the_list_gets_a_note() {
+    let lab = Lab::new();
+    let rules = json!({"digits": "1", "drained": ["h8"], "held": ["h9"], "weight": {"h7": 2}});
+    lab.write("old.json", &rules.to_string());
+    let command = "rebalance --services services.json --mapping mapping.json --rules old.json";
+    let report = answer(&mut lab.meta0(command), 0);
+    assert!(report.contains("old.json names h7, h8"), "{report}");
+    let error = complaint(&mut lab.meta0(&format!("{command} --drain h8")), 2);
+    assert!(error.contains("no service or location"), "{error}");
+}
+
+/// A namespace in which one meta0 has missed a link.
+fn with_stale_meta0() -> Lab {
+    let lab = Lab::new();
+    lab.server.namespace().drop_a_push(1);
+    lab.send("POST", "admin/meta0_force", "{}");
+    lab
+}
+
+#[test]
+fn a_stale_meta0_is_reported_and_an_audit_updates_it() {
+    let lab = with_stale_meta0();
+    assert_eq!(lab.json("check --fail-on rules", 0)["verdict"], "ok_but");
+    for command in ["check --fail-on stale_meta0", "audit"] {
+        assert_eq!(lab.json(command, 1)["stale_meta0"], json!(["m1:1"]));
+        assert!(lab.stdout(command, 1).contains("m1:1"));
+    }
+    lab.assert_no_changing_request();
+    lab.live("audit --repair").assert().code(0);
+    assert_eq!(lab.json("check --fail-on stale_meta0", 0).get("stale_meta0"), None);
+}
+
+#[test]
+fn a_run_updates_a_stale_meta0_or_names_it() {
+    let lab = with_stale_meta0();
+    answer(&mut lab.meta0(&format!("{GROWTH} --namespace NS")), 0);
+    lab.server.before_request(|_, request| match request.route() {
+        "admin/leave" => Fate::RequestLost,
+        _ => Fate::Served,
+    });
+    let report = lab.report("--patience 1s", 1);
+    assert!(report["failure"].as_str().unwrap().contains("m1:1"), "{report}");
+    assert_eq!((&report["done"], lab.server.requests("admin/copy")), (&json!(0), 0));
+
+    lab.server.before_request(|_, _| Fate::Served);
+    assert_eq!(lab.report("", 0)["stale_meta0"], json!(["m1:1"]));
+    lab.assert_at(&lab.planned());
+}
+
+#[test]
+fn a_run_does_not_start_unless_it_can_compare_the_meta0_services() {
+    let lab = Lab::growing();
+    lab.server.before_request(|_, request| {
+        if request.path.contains("meta0&") {
+            Fate::Answered(Reply::page(502))
+        } else {
+            Fate::Served
+        }
+    });
+    assert!(complaint(&mut lab.run(""), 2).contains("0 of 3 meta0"));
+    lab.assert_no_changing_request();
+}
+
+#[test]
+fn a_single_replica_on_openio_4_moves_only_with_a_confirmation() {
+    let with = |rows| filled(1, &["a:1"], rows);
+    let settings = Settings { release: Release::V4_8, ..Settings::default() };
+    let server = Server::start(Namespace::new(["b:1"], &with(""), settings), LINK_TIME);
+    let lab = Lab { server, folder: tempfile::tempdir().unwrap() };
+    lab.write_to_all_bases();
+    lab.write("plan.json", &with("").diff(&with("0: b:1")).unwrap().to_json());
+    let report = lab.report("--namespace NS", 1);
+    assert_eq!(report["single"], json!(["0000"]));
+    assert_eq!(report["stuck"][0]["reason"]["kind"], "single_replica");
+    assert_eq!(["admin/copy", "admin/meta0_force"].map(|it| lab.server.requests(it)), [0, 0]);
+
+    lab.report("--namespace NS --clients-stopped", 0);
+    lab.assert_at(&with("0: b:1"));
+}

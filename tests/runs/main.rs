@@ -1,0 +1,22 @@
+//! How plans are carried out. `namespace` simulates OpenIO, and `carried_out` plays faults against it.
+#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
+
+mod carried_out;
+#[cfg(feature = "cli")]
+mod cli;
+mod requests;
+mod steps;
+
+#[path = "../../src/util/depth.rs"]
+mod depth;
+mod namespace;
+#[path = "../support/notation.rs"]
+#[expect(dead_code, reason = "other test programs use the rest")]
+mod notation;
+#[cfg(feature = "cli")]
+#[path = "../support/program.rs"]
+#[expect(dead_code, reason = "other test programs use the rest")]
+mod program;
+#[cfg(all(feature = "cli", unix))]
+#[path = "../support/terminal.rs"]
+mod terminal;

@@ -1,0 +1,166 @@
+//! Starts the program, writes its input and reads its answers.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{self, Stdio};
+
+use assert_cmd::Command;
+use meta0::{Base, Digits, PrefixMapping};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::notation::topology;
+
+/// All commands. The empty name stands for the program itself.
+pub(crate) const COMMANDS: [&str; 33] = [
+    "",
+    "bootstrap",
+    "check",
+    "rebalance",
+    "decommission",
+    "diff",
+    "explain",
+    "lose",
+    "replace",
+    "compare",
+    "outlive",
+    "grow",
+    "scenario",
+    "rules",
+    "completions",
+    "man",
+    "plan",
+    "plan show",
+    "plan verify",
+    "plan run",
+    "plan runner",
+    "plan status",
+    "plan apply",
+    "plan rest",
+    "plan undo",
+    "plan waves",
+    "audit",
+    "dump",
+    "meta2",
+    "meta2 move",
+    "meta2 rebuild",
+    "meta2 index",
+    "help",
+];
+
+/// Three services: two volumes of one host in one rack, and another rack.
+pub(crate) const THREE: &str = r#"[
+  {"address": "a:1", "location": "r1.h1.d1", "score": 9},
+  {"address": "b:1", "location": "r1.h1.d2", "score": 9},
+  {"address": "c:1", "location": "r2.h1.d1", "score": 9}
+]"#;
+
+/// A command that inherits neither standard input nor the variables that change what `meta0` does.
+pub(crate) fn isolated(name: &str) -> process::Command {
+    let mut command = process::Command::new(name);
+    for variable in ["META0_RULES", "NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLUMNS", "LINES"] {
+        command.env_remove(variable);
+    }
+    command.env("TERM", "xterm").stdin(Stdio::null());
+    command
+}
+
+/// `meta0` without arguments. It doesn't see the user's `~/.oio/sds.conf`.
+pub(crate) fn program() -> process::Command {
+    let mut command = isolated(env!("CARGO_BIN_EXE_meta0"));
+    command.env("HOME", env!("CARGO_TARGET_TMPDIR"));
+    command
+}
+
+/// The path of a file in `fixtures/`.
+pub(crate) fn fixture(name: &str) -> PathBuf {
+    [env!("CARGO_MANIFEST_DIR"), "fixtures", name].iter().collect()
+}
+
+/// `meta0` with arguments separated by blanks; `@name` is a fixture.
+pub(crate) fn meta0(arguments: &str) -> Command {
+    let mut command = Command::from_std(program());
+    for argument in arguments.split_whitespace() {
+        match argument.strip_prefix('@') {
+            Some(name) => command.arg(fixture(name)),
+            None => command.arg(argument.trim_matches('\'')),
+        };
+    }
+    command
+}
+
+/// What a run says on standard error. Standard output is empty, or has the error as JSON.
+#[track_caller]
+pub(crate) fn complaint(command: &mut Command, status: i32) -> String {
+    let output = command.assert().code(status).get_output().clone();
+    let printed = String::from_utf8_lossy(&output.stdout);
+    if printed.is_empty() || command.get_args().all(|word| word != "json") {
+        assert_eq!(printed, "");
+    } else {
+        assert!(serde_json::from_str::<Value>(&printed).unwrap()["error"].is_object(), "{printed}");
+    }
+    String::from_utf8(output.stderr).unwrap()
+}
+
+/// What a run prints on standard output; nothing on standard error.
+#[track_caller]
+pub(crate) fn answer(command: &mut Command, status: i32) -> String {
+    let output = command.assert().code(status).stderr("").get_output().clone();
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// A folder with one file in it.
+pub(crate) fn folder_with(name: &str, text: &str) -> (TempDir, PathBuf) {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join(name);
+    fs::write(&path, text).unwrap();
+    (folder, path)
+}
+
+/// The services of a mapping as a report judges it, by their addresses.
+pub(crate) fn services(state: &Value) -> BTreeMap<&str, &Value> {
+    let services = state["services"].as_array().unwrap();
+    services.iter().map(|service| (service["addr"].as_str().unwrap(), service)).collect()
+}
+
+/// The kinds of the steps in a plan file that change peers, files or rows.
+pub(crate) fn changing_kinds(plan: &Value) -> Vec<&str> {
+    let kinds = plan["steps"].as_array().unwrap().iter().map(|it| it["kind"].as_str().unwrap());
+    kinds.filter(|kind| ["set peers", "copy", "link", "remove"].contains(kind)).collect()
+}
+
+pub(crate) fn names_in(folder: &Path) -> Vec<String> {
+    let entries = fs::read_dir(folder).unwrap();
+    let mut names: Vec<_> =
+        entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    names.sort();
+    names
+}
+
+/// A folder with the services and the mapping of one digit, and their names as arguments.
+pub(crate) fn cluster_files(services: &str, mapping: &PrefixMapping) -> (TempDir, &'static str) {
+    let folder = tempfile::tempdir().unwrap();
+    let services = json!(topology(services).services());
+    fs::write(folder.path().join("s.json"), services.to_string()).unwrap();
+    fs::write(folder.path().join("m.json"), mapping.to_json()).unwrap();
+    (folder, "--services s.json --mapping m.json --digits 1")
+}
+
+/// The list of some services, `a b!down`, as the command line of `OpenIO` prints it.
+pub(crate) fn list(services: &str) -> String {
+    let service = |text: &str| {
+        let (name, state) = text.split_once('!').unwrap_or((text, "up"));
+        json!({"Type": "meta1", "Addr": format!("{name}:1"), "Location": format!("h{name}.d"),
+               "Score": 80, "Up": state == "up"})
+    };
+    Value::from(services.split(' ').map(service).collect::<Vec<_>>()).to_string()
+}
+
+/// A mapping in which each base has the next services of a circle.
+pub(crate) fn circle(digits: u8, services: &str, replicas: usize) -> PrefixMapping {
+    let digits = Digits::new(digits).unwrap();
+    let names: Vec<_> = services.split(' ').map(|name| format!("{name}:1")).collect();
+    let row = |base: Base| names.iter().cycle().skip(base.index() % names.len()).take(replicas);
+    PrefixMapping::from_rows(digits, digits.bases().map(|base| (base, row(base)))).unwrap()
+}
