@@ -7,7 +7,7 @@
 
 use super::reference::{self, KEPT};
 use super::state::{Containers, Handle, Known};
-use super::system::is_live;
+use super::system::is_initialized;
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::{Answer, ContainerId, DatabaseId, mark_in};
 use crate::run::database::only;
@@ -115,8 +115,10 @@ impl Deletion<'_> {
         for service in files.held {
             let system = self.replicas().system(&service).await?;
             // A proxy answers without properties if the service has failed.
-            let Some(Properties { peers, .. }) = Properties::new(&system) else { continue };
-            if is_live(&system) {
+            let Some(Properties { peers, is_frozen, .. }) = Properties::new(&system) else {
+                continue;
+            };
+            if is_initialized(&system) && !is_frozen {
                 remains.live.insert(service.clone(), peers.unwrap_or_else(|| only(&service)));
             } else {
                 remains.dead.insert(service);

@@ -8,7 +8,7 @@ use super::state::{Containers, Handle};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, MARK_PREFIX};
 use crate::run::database::permit::Link;
-use crate::run::database::{Effect, Fact, Memory};
+use crate::run::database::{Effect, Fact, Facts, Memory};
 use crate::run::engine::persist;
 use crate::run::job::{Directory, Entry, Files, Replicas};
 use crate::run::report::{Damage, Hindrance};
@@ -87,6 +87,21 @@ impl Directory for InMeta1 {
         }
         let silent = handle.with(|state| state.own.reference(id).silent_meta1.clone());
         Ok(Entry { row: Fact::Known(self.row()), silent })
+    }
+
+    async fn confirm(&self, facts: &Facts) -> Result<(), Hindrance> {
+        let (handle, id) = (&self.replicas.handle, self.id);
+        // A deletion that has begun would miss a copy. A container that stays frozen moves at the next look.
+        if facts.is_frozen() && facts.memory.attempts == 0 {
+            handle.sleep(CLIENT_TIME).await;
+            reference::read_again(handle, id).await?;
+            return Err(Hindrance::Failed { message: "the container is frozen".to_owned() });
+        }
+        // Other peers may be those of a new container with this name, or the work of another tool.
+        if facts.is_changing() == Fact::Known(true) {
+            reference::expect_row(handle, id, &self.row()).await?;
+        }
+        Ok(())
     }
 
     async fn link(&self, permit: Link) -> Result<(), Hindrance> {

@@ -218,24 +218,34 @@ pub(super) fn fits(row: &Peers) -> bool {
     Vec::from_iter(row.clone()).join(",").len() <= LINK_BYTES
 }
 
+/// Returns a link of a container that still has this row. Otherwise the next look reads the row again.
+pub(super) async fn expect_row(
+    handle: &Handle,
+    id: ContainerId,
+    row: &Peers,
+) -> Result<LinkedService, Hindrance> {
+    let link = show_links(handle, id).await.and_then(|shown| {
+        let link = shown.links.first().filter(|_| shown.row() == *row).cloned();
+        link.ok_or_else(|| failure("the services of the container have changed meanwhile"))
+    });
+    link.inspect_err(|_| handle.with(|state| state.own.reference(id).read = None))
+}
+
 /// Sends one link. Without a clear answer, the link may still arrive.
 pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Result<(), Hindrance> {
     if !fits(permit.new_row()) {
         return Err(failure(ContainerOutcome::LinkTooLong.to_string()));
     }
-    let read = handle.with(|state| state.own.reference(id).read.take());
     // A permit holds only for the row that it was made for. A client may have deleted the container.
-    let shown = show_links(handle, id).await?;
-    let Some(old) = shown.links.first().filter(|_| shown.row() == *permit.old_row()).cloned()
-    else {
-        return Err(failure("the services of the container have changed before a link"));
-    };
-    let (new, drops) = (permit.new_row().clone(), !permit.old_row().is_subset(permit.new_row()));
+    let (row, new) = (permit.old_row().clone(), permit.new_row().clone());
+    let old = expect_row(handle, id, &row).await?;
+    let (read, drops) =
+        (handle.with(|state| state.own.reference(id).read.take()), !row.is_subset(&new));
     let (request, answer) = handle.change(permit.container_request(id, old.clone())).await;
     handle.with(|state| {
         // After a link that only adds a service, the old row in a proxy still works.
         state.needs_flush |= drops;
-        state.own.reference(id).unchecked_links.insert(new.clone(), shown.row());
+        state.own.reference(id).unchecked_links.insert(new.clone(), row);
         if answer != Answer::Done {
             return Err(Hindrance::failed(&request, answer));
         }

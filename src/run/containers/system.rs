@@ -23,8 +23,3 @@ pub(super) fn sharding(system: &System, time: u64) -> Option<Outcome> {
         micros.is_some_and(|it| time.saturating_sub(it / 1_000_000) > SHARDING_TIME.as_secs());
     Some(if is_stalled { Outcome::ShardingStalled } else { Outcome::Sharded })
 }
-
-/// Whether the file takes writes. A deletion begins by freezing the container.
-pub(super) fn is_live(system: &System) -> bool {
-    is_initialized(system) && system.get("sys.status").is_none_or(|status| status == "0")
-}

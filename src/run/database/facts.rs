@@ -89,6 +89,8 @@ pub(in crate::run) struct Content {
     pub(in crate::run) version: Fact<Version>,
     /// The sum of the versions of its tables.
     pub(in crate::run) writes: u64,
+    /// Whether it takes no writes of clients.
+    pub(in crate::run) is_frozen: bool,
 }
 
 /// The version of a copy, compared with that of the master.
@@ -269,6 +271,10 @@ impl Facts {
 
     pub(in crate::run) fn content(&self, service: &str) -> Option<&Content> {
         self.replicas.get(service)?.content.known()
+    }
+
+    pub(in crate::run) fn is_frozen(&self) -> bool {
+        self.replicas.values().filter_map(|it| it.content.known()).any(|it| it.is_frozen)
     }
 
     pub(super) fn has_version(&self, service: &str, version: Version) -> bool {

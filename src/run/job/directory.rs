@@ -3,11 +3,11 @@
 use super::replicas::{Files, Replicas};
 use crate::plan::Peers;
 use crate::run::database::permit::Link;
-use crate::run::database::{Fact, Memory};
+use crate::run::database::{Fact, Facts, Memory};
 use crate::run::engine::State;
 use crate::run::report::{Damage, Hindrance};
 
-/// What a look shows of the directory. See [`Facts`](crate::run::database::Facts).
+/// What a look shows of the directory. See [`Facts`].
 pub(in crate::run) struct Entry {
     pub(in crate::run) row: Fact<Peers>,
     pub(in crate::run) silent: Option<String>,
@@ -35,6 +35,11 @@ pub(in crate::run) trait Directory: Send + Sync {
 
     /// The row, if the directory is up to date.
     fn look(&self, memory: &mut Memory) -> impl Future<Output = Result<Entry, Hindrance>> + Send;
+
+    /// Fails if the copies suggest that somebody else has changed the row since the look, or is about to.
+    fn confirm(&self, _: &Facts) -> impl Future<Output = Result<(), Hindrance>> + Send {
+        async { Ok(()) }
+    }
 
     /// Changes the row.
     fn link(&self, permit: Link) -> impl Future<Output = Result<(), Hindrance>> + Send;

@@ -175,7 +175,8 @@ async fn add_copies(
 fn set_content(facts: &mut Facts, service: &str, read: Option<Properties>, version: Fact<Version>) {
     if let Some((replica, read)) = facts.replicas.get_mut(service).zip(read) {
         let writes = read.writes();
-        let Properties { peers, kept, receiver, .. } = read;
-        replica.content = Fact::Known(Content { peers, kept, receiver, version, writes });
+        let Properties { peers, kept, receiver, is_frozen, .. } = read;
+        replica.content =
+            Fact::Known(Content { peers, kept, receiver, version, writes, is_frozen });
     }
 }

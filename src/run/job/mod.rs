@@ -370,6 +370,7 @@ impl<D: Directory> Job<D> {
             match then {
                 Then::Inspect(inspection) => {
                     inspect(self.directory.replicas(), &mut facts, inspection).await?;
+                    self.directory.confirm(&facts).await?;
                 }
                 Then::Copied(receiver) => {
                     facts

@@ -54,6 +54,8 @@ pub(in crate::run) struct Properties {
     pub(in crate::run) kept: Peers,
     /// The receiver of the latest copy.
     pub(in crate::run) receiver: Option<String>,
+    /// Whether it takes no writes of clients. A deletion begins by freezing the container.
+    pub(in crate::run) is_frozen: bool,
     /// The number of writes to each table.
     versions: BTreeMap<String, u64>,
 }
@@ -69,6 +71,7 @@ impl Properties {
             peers: names(PEERS_KEY),
             kept: names(KEPT_KEY).unwrap_or_default(),
             receiver: system.get(RECEIVER_KEY).filter(|name| !name.is_empty()).cloned(),
+            is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),
             versions: versions.collect::<Option<BTreeMap<_, _>>>().filter(|it| !it.is_empty())?,
         })
     }

@@ -79,7 +79,8 @@ fn assert_stays_in_use(requests: usize, takes: Duration, sequel: Sequel) {
         format!("{}{requests}: {handled:?} {:?}", namespace.trace.take().unwrap(), runs.handled);
     let row = namespace.row(base(0));
     let first = if let Sequel::Recreated(services) = sequel { services } else { (0..3).collect() };
-    assert_eq!(row, (first | Set::of(3)) - Set::of(0), "{story}");
+    let expected = if first.has(0) { (first | Set::of(3)) - Set::of(0) } else { first };
+    assert_eq!(row, expected, "{story}");
     assert_eq!(namespace.on_disks(base(0), row), namespace.acknowledged(base(0)), "{story}");
     assert!(namespace.reference(base(0)).properties.is_empty(), "{story}");
 }
@@ -110,6 +111,25 @@ fn assert_recreated(in_gaps: bool) {
 #[test]
 fn a_container_that_is_created_again_does_not_get_its_old_data() {
     assert_recreated(false);
+}
+
+#[test]
+fn a_container_that_is_created_on_other_services_during_an_election_is_left_alone() {
+    let link = requests_before("reference/force");
+    for (requests, services) in iproduct!(link + 1..link + 8, [[1, 2, 4], [1, 3, 4], [3, 4, 5]]) {
+        let sequel = Sequel::Recreated(services.into_iter().collect());
+        assert_stays_in_use(requests, Duration::ZERO, sequel);
+    }
+}
+
+#[test]
+fn a_container_whose_deletion_has_begun_is_not_copied() {
+    for requests in requests_before("admin/has")..=requests_before("admin/debug") {
+        let takes = Duration::from_millis(900);
+        let deletion = Deletion::Planned { requests, takes, sequel: Sequel::Deleted };
+        let (player, _) = disturbed(deletion, Release::Master, &[]);
+        assert!(!player.routes.iter().any(|route| route == "admin/copy"), "{requests}");
+    }
 }
 
 #[test]

@@ -145,6 +145,7 @@ impl World<'_> {
                 kept: peers(self.also.kept[0]),
                 receiver: self.also.receiver.map(name),
                 writes: 0,
+                is_frozen: false,
                 version: if self.master.is_some() { Fact::Known(version) } else { Fact::Unknown },
             }),
         };
