@@ -9,7 +9,7 @@ use super::tolerated::Tolerated;
 use crate::cluster::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::{DomainCaps, RuleCaps, Shares};
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// The service that a name in the mapping stands for. Known services come first, ascending by
 /// address.
@@ -17,7 +17,7 @@ use crate::util::Name;
 enum Peer {
     Known(ServiceIndex),
     /// No service of the topology has this name.
-    Unknown(Name),
+    Unknown(MappingIndex),
 }
 
 /// The names of services in breaches: the address of a known one, and the name in the mapping of an
@@ -85,7 +85,7 @@ pub(super) struct Inspection<'a> {
     tolerated: Tolerated,
     looked_at: usize,
     /// The replicas of the current base, each service once.
-    replicas: Vec<(Peer, Name)>,
+    replicas: Vec<(Peer, MappingIndex)>,
     /// The replicas of the current base on known services, in the order of location.
     known: Vec<Located>,
     sizes: Vec<usize>,
@@ -99,7 +99,7 @@ impl<'a> Inspection<'a> {
     ) -> Self {
         let places = topology.locate(mapping.boxed_names());
         let found: Vec<_> = places.into_iter().map(|place| topology.index_at(place)).collect();
-        let peer = |(name, found): (Name, &Option<ServiceIndex>)| {
+        let peer = |(name, found): (MappingIndex, &Option<ServiceIndex>)| {
             found.map_or(Peer::Unknown(name), Peer::Known)
         };
         let mut inspection = Self {
@@ -109,7 +109,7 @@ impl<'a> Inspection<'a> {
             caps: Vec::new(),
             tally: Tally::new(found.len()),
             codes: found.iter().map(|&found| ServiceCode::new(topology, found)).collect(),
-            peers: Name::all(found.len()).zip(&found).map(peer).collect(),
+            peers: MappingIndex::all(found.len()).zip(&found).map(peer).collect(),
             shapes: Shapes::new(),
             wide: (usize::from(options.rules.replicas()) > SHAPE_WIDTH)
                 .then(|| WideBases::new(topology, options.rules, &found)),
@@ -170,7 +170,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// Inspects a base of any kind. If its shape has been examined before, it is only counted.
-    fn look_at(&mut self, base: Base, row: &[Name]) {
+    fn look_at(&mut self, base: Base, row: &[MappingIndex]) {
         let shape = Shape::from_any_row(row, &self.codes);
         if shape.is_some_and(|shape| self.shapes.count(shape)) {
             for &name in row {
@@ -188,7 +188,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// Inspects a base rule by rule.
-    fn examine(&mut self, base: Base, row: &[Name]) {
+    fn examine(&mut self, base: Base, row: &[MappingIndex]) {
         self.gather(row);
         self.judge_names(base);
         self.judge_quorum(base);
@@ -213,7 +213,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// Fills `replicas`, including repeated services, and `known`.
-    fn gather(&mut self, row: &[Name]) {
+    fn gather(&mut self, row: &[MappingIndex]) {
         self.replicas.clear();
         self.replicas.extend(row.iter().map(|&name| (self.peers[name.index()], name)));
         self.replicas.sort_unstable();
@@ -231,7 +231,7 @@ impl<'a> Inspection<'a> {
     /// Counts the base for each of its services, and removes repeated services from `replicas`.
     fn judge_names(&mut self, base: Base) {
         let names = self.names;
-        let is_repeat = |pair: &&[(Peer, Name)]| pair[0].0 == pair[1].0;
+        let is_repeat = |pair: &&[(Peer, MappingIndex)]| pair[0].0 == pair[1].0;
         if self.replicas.windows(2).any(|pair| is_repeat(&pair)) {
             self.breaches.add(BreachKind::Duplicate, || {
                 let mut twice: Vec<_> =

@@ -11,7 +11,7 @@ use super::shape::{SHAPE_WIDTH, ServiceCode, Shape, Shapes};
 use super::tolerated::Tolerated;
 use crate::cluster::{Level, Rules, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, by_width};
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// The data of a name. One load reads it, and one store counts a base.
 #[derive(Debug, Clone, Copy)]
@@ -76,7 +76,7 @@ impl Tally {
     }
 
     #[inline]
-    pub(super) fn add(&mut self, name: Name) {
+    pub(super) fn add(&mut self, name: MappingIndex) {
         self.lines[name.index()].load += 1;
     }
 
@@ -123,7 +123,7 @@ fn pass<const REPLICAS: usize, const IS_CROWDED: bool>(
     }
     let (lines, slack) = (&mut tally.lines[..], tally.slack);
     let mut rows = mapping.table()[first * width..].chunks_exact(width);
-    let is_other = |row: &[Name]| {
+    let is_other = |row: &[MappingIndex]| {
         let Some((row, rest)) = row.split_first_chunk::<REPLICAS>() else { return true };
         if rest.first().is_some_and(|cell| cell.is_some()) {
             return true;
@@ -143,7 +143,7 @@ fn pass<const REPLICAS: usize, const IS_CROWDED: bool>(
 /// loop would have fewer registers.
 #[inline(never)]
 fn is_known<const REPLICAS: usize>(
-    row: &[Name; REPLICAS],
+    row: &[MappingIndex; REPLICAS],
     codes: &[ServiceCode],
     shapes: &mut Shapes,
 ) -> bool {
@@ -154,7 +154,7 @@ fn is_known<const REPLICAS: usize>(
 /// limits.
 #[inline]
 fn is_plain<const REPLICAS: usize, const IS_CROWDED: bool>(
-    row: &[Name; REPLICAS],
+    row: &[MappingIndex; REPLICAS],
     lines: &[TallyLine],
     slack: u64,
 ) -> bool {
@@ -257,7 +257,7 @@ impl WideBases {
     }
 
     /// Whether a base certainly is valid, and can lose as many domains as the bases before it.
-    pub(super) fn is_plain(&mut self, row: &[Name], tolerated: Tolerated) -> bool {
+    pub(super) fn is_plain(&mut self, row: &[MappingIndex], tolerated: Tolerated) -> bool {
         if row.len() != self.replicas || row.iter().any(|name| self.domains[name.index()].is_none())
         {
             return false;
@@ -273,7 +273,7 @@ impl WideBases {
     }
 
     /// Returns `most` and `repeats` for a level.
-    fn count(&mut self, row: &[Name], level: usize) -> (u32, u32) {
+    fn count(&mut self, row: &[MappingIndex], level: usize) -> (u32, u32) {
         let domains =
             row.iter().filter_map(|name| Some(self.domains[name.index()].as_ref()?[level]));
         let (mut most, mut repeats) = (0, 0);

@@ -6,7 +6,7 @@
 
 use super::breach::{BaseBreaches, Breaches};
 use crate::cluster::{Level, Service, ServiceIndex, Topology};
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// The maximum number of replicas of a base with a shape.
 pub(super) const SHAPE_WIDTH: usize = 8;
@@ -58,7 +58,7 @@ impl Shape {
     /// one volume or have the same unknown name.
     #[inline]
     pub(super) fn of<const REPLICAS: usize>(
-        row: &[Name; REPLICAS],
+        row: &[MappingIndex; REPLICAS],
         codes: &[ServiceCode],
     ) -> Option<Self> {
         let mut known = [ServiceCode::UNKNOWN; REPLICAS];
@@ -69,7 +69,7 @@ impl Shape {
     }
 
     /// Like [`Self::of`], for any number of replicas. Also `None` for more than [`SHAPE_WIDTH`].
-    pub(super) fn from_any_row(row: &[Name], codes: &[ServiceCode]) -> Option<Self> {
+    pub(super) fn from_any_row(row: &[MappingIndex], codes: &[ServiceCode]) -> Option<Self> {
         let mut known = [ServiceCode::UNKNOWN; SHAPE_WIDTH];
         let known = known.get_mut(..row.len())?;
         for (code, &name) in known.iter_mut().zip(row) {
@@ -122,7 +122,7 @@ impl Shape {
 
 /// Whether ascending names have one of them twice.
 #[inline]
-fn has_repeat(row: &[Name]) -> bool {
+fn has_repeat(row: &[MappingIndex]) -> bool {
     row.windows(2).any(|pair| pair[0] == pair[1])
 }
 

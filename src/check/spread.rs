@@ -11,7 +11,7 @@ use super::shape::Path;
 use crate::cluster::{Base, Digits, Level, Rules, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
 use crate::placement::Shares;
-use crate::util::{Name, Place, serialize_object};
+use crate::util::{MappingIndex, Place, serialize_object};
 
 /// The bases of a mapping whose replicas are closer together than those of a bootstrap.
 ///
@@ -229,16 +229,16 @@ impl Apart {
     /// Passes the index of each row that fails the test to `show`.
     fn for_each_other<'a>(
         &self,
-        rows: impl Iterator<Item = &'a [Name]>,
+        rows: impl Iterator<Item = &'a [MappingIndex]>,
         show: &mut dyn FnMut(usize),
     ) {
         rows.enumerate().filter(|(_, row)| !self.holds_for(row)).for_each(|(index, _)| show(index));
     }
 
     #[inline]
-    fn holds_for(&self, row: &[Name]) -> bool {
+    fn holds_for(&self, row: &[MappingIndex]) -> bool {
         let mut taken = 0;
-        let is_alone = |name: &Name| {
+        let is_alone = |name: &MappingIndex| {
             let (bit, before) = (self.bits.get(name.index()).copied().unwrap_or(0), taken);
             taken |= bit;
             taken != before
@@ -249,7 +249,7 @@ impl Apart {
 
 /// Stores the places of the known services of a row, ascending and without repeats.
 #[inline]
-fn locate(row: &[Name], name_places: &[Place], places: &mut Vec<Place>) {
+fn locate(row: &[MappingIndex], name_places: &[Place], places: &mut Vec<Place>) {
     places.clear();
     places.extend(row.iter().map(|name| name_places[name.index()]).filter(|place| place.is_some()));
     if !places.is_sorted_by(|a, b| a < b) {

@@ -12,7 +12,7 @@ use std::ops::AddAssign;
 use super::Harm;
 use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
-use crate::util::{Lists, Name, Place, Unit};
+use crate::util::{Lists, MappingIndex, Place, Unit};
 
 /// The number of replicas that a base has in a unit.
 #[derive(Debug, Clone, Copy)]
@@ -90,11 +90,11 @@ impl Counter {
     #[inline]
     fn count(
         &mut self,
-        row: &[Name],
+        row: &[MappingIndex],
         mut visit: impl FnMut(usize, u16, Option<u16>),
     ) -> Option<u16> {
         let (names, replicas) = (&self.names[..], &mut self.replicas[..]);
-        let (mut all, mut up, mut last) = (0, 0, Name::NONE);
+        let (mut all, mut up, mut last) = (0, 0, MappingIndex::NONE);
         for &name in row {
             if let Some(&(unit, is_up)) = names.get(name.index())
                 && mem::replace(&mut last, name) != name
@@ -112,13 +112,17 @@ impl Counter {
         spare
     }
 
-    fn add_hurt_alone<'a>(&mut self, rows: impl Iterator<Item = &'a [Name]>, hurt: &mut [u32]) {
+    fn add_hurt_alone<'a>(
+        &mut self,
+        rows: impl Iterator<Item = &'a [MappingIndex]>,
+        hurt: &mut [u32],
+    ) {
         // A bit for the unit of each name that is up. Units can share a bit.
         let bits: Vec<_> =
             self.names.iter().map(|&(unit, is_up)| u64::from(is_up) << (unit % 64)).collect();
         for row in rows {
             let mut taken = 0;
-            let is_alone = |name: &Name| {
+            let is_alone = |name: &MappingIndex| {
                 let before = taken;
                 taken |= bits.get(name.index()).copied().unwrap_or(0);
                 taken != before

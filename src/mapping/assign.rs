@@ -10,7 +10,7 @@
 
 use super::{PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
-use crate::util::{LIMIT, Name, Shown, renumbered};
+use crate::util::{LIMIT, MappingIndex, Shown, renumbered};
 
 /// Up to this number of new names, one pass for each is faster than one pass for all.
 const FEW_NAMES: usize = 8;
@@ -94,7 +94,7 @@ impl PrefixMapping {
         self.digest.take();
         let start = base.index() * self.width;
         let row = &mut self.table[start..start + self.width];
-        row.fill(Name::NONE);
+        row.fill(MappingIndex::NONE);
         row[..places.len()].copy_from_slice(&places);
     }
 
@@ -106,7 +106,7 @@ impl PrefixMapping {
         for &name in new {
             let place = self.names.partition_point(|other| **other < *name);
             self.names.insert(place, name.into());
-            let new = Name::new(place);
+            let new = MappingIndex::new(place);
             for cell in &mut self.table {
                 *cell = cell.beside_new(new);
             }
@@ -123,13 +123,13 @@ impl PrefixMapping {
             while let Some(before) = new.next_if(|new| *new < &*name) {
                 names.push(before.into());
             }
-            numbers.push(Name::new(names.len()));
+            numbers.push(MappingIndex::new(names.len()));
             names.push(name);
         }
         names.extend(new.map(Box::from));
         self.names = names;
         for cell in &mut self.table {
-            *cell = renumbered(cell.index(), &numbers, Name::NONE);
+            *cell = renumbered(cell.index(), &numbers, MappingIndex::NONE);
         }
     }
 }
@@ -220,7 +220,7 @@ mod tests {
             mapping.assign_services(mapping.digits().base(base).unwrap(), *row).unwrap();
         }
         assert!(mapping.names().eq(["a", "b", "c", "m", "n", "z"]));
-        assert_eq!(mapping.table()[..8], [2, 3, 0, 5, 1, 3, 2, 4].map(Name::new));
+        assert_eq!(mapping.table()[..8], [2, 3, 0, 5, 1, 3, 2, 4].map(MappingIndex::new));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::PrefixMapping;
 use super::edit::RawChange;
 use super::rows::by_width;
 use crate::cluster::Digits;
-use crate::util::{Name, PlanName, renumbered};
+use crate::util::{MappingIndex, PlanIndex, renumbered};
 
 impl PrefixMapping {
     /// A number that identifies the mapping.
@@ -50,14 +50,14 @@ impl PrefixMapping {
     pub(crate) fn digests(
         &self,
         names: &[Box<str>],
-        changes: &[RawChange<PlanName>],
+        changes: &[RawChange<PlanIndex>],
     ) -> (u64, u64) {
         if changes.is_empty() {
             return (self.digest(), self.digest());
         }
         let new_hashes = hashes_of(names);
-        let hash = |name: PlanName| renumbered(name.index(), &new_hashes, 0);
-        let base_of = |changes: &[RawChange<PlanName>]| {
+        let hash = |name: PlanIndex| renumbered(name.index(), &new_hashes, 0);
+        let base_of = |changes: &[RawChange<PlanIndex>]| {
             changes.first().map_or(usize::MAX, |change| change.base.into())
         };
         let (mut left, mut next) = (changes, base_of(changes));
@@ -87,12 +87,12 @@ impl PrefixMapping {
         &self,
         sums: &[u64],
         names: &[Box<str>],
-        changes: &[RawChange<PlanName>],
+        changes: &[RawChange<PlanIndex>],
     ) -> (u64, u64) {
         let hashes = hashes_of(names);
-        let hash = |name: PlanName| renumbered(name.index(), &hashes, 0);
-        let gain = |change: &RawChange<PlanName>| hash(change.to).wrapping_sub(hash(change.from));
-        let difference = |changes: &[RawChange<PlanName>]| {
+        let hash = |name: PlanIndex| renumbered(name.index(), &hashes, 0);
+        let gain = |change: &RawChange<PlanIndex>| hash(change.to).wrapping_sub(hash(change.from));
+        let difference = |changes: &[RawChange<PlanIndex>]| {
             let base = usize::from(changes[0].base);
             let after = changes.iter().map(gain).fold(sums[base], u64::wrapping_add);
             digest_of_base(base, after).wrapping_sub(digest_of_base(base, sums[base]))
@@ -135,8 +135,8 @@ fn hashes_of(names: &[Box<str>]) -> Vec<u64> {
 
 /// The sum of the hashes of the names of a base. Empty cells add nothing.
 #[inline]
-fn sum_of_row(row: &[Name], hashes: &[u64]) -> u64 {
-    let hash = |cell: &Name| renumbered(cell.index(), hashes, 0);
+fn sum_of_row(row: &[MappingIndex], hashes: &[u64]) -> u64 {
+    let hash = |cell: &MappingIndex| renumbered(cell.index(), hashes, 0);
     row.iter().map(hash).fold(0, u64::wrapping_add)
 }
 

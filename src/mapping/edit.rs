@@ -7,12 +7,16 @@ use std::borrow::Cow;
 
 use super::{PrefixMapping, TABLE_LIMIT, by_width};
 use crate::cluster::Base;
-use crate::util::{LIMIT, Name, PlanName, renumbered};
+use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
 
 impl PrefixMapping {
     /// The mapping after some changes, which refer to `names`. `None` if a change removes a replica
     /// that the base does not have, or if the table has no room for the new ones.
-    pub(crate) fn edit(&self, names: &[Box<str>], changes: &[RawChange<PlanName>]) -> Option<Self> {
+    pub(crate) fn edit(
+        &self,
+        names: &[Box<str>],
+        changes: &[RawChange<PlanIndex>],
+    ) -> Option<Self> {
         let mut mapping = self.clone();
         mapping.digest.take();
         if mapping.names.len() + names.len() > LIMIT {
@@ -45,20 +49,25 @@ impl PrefixMapping {
         Some(mapping)
     }
 
-    /// The number of each name, or `Name::NONE` if the mapping lacks it. Most follow the previous one.
-    fn numbers_of(&self, names: &[Box<str>]) -> impl Iterator<Item = Name> {
+    /// The index of each name, or none if the mapping lacks the name. Both lists ascend, so the
+    /// next index is tried before a binary search.
+    fn numbers_of(&self, names: &[Box<str>]) -> impl Iterator<Item = MappingIndex> {
         let mut next = 0;
         names.iter().map(move |name| {
             let is_next = self.names.get(next) == Some(name);
-            let number = if is_next { Some(Name::new(next)) } else { self.name_of(name) };
-            number.inspect(|number| next = number.index() + 1).unwrap_or(Name::NONE)
+            let number = if is_next { Some(MappingIndex::new(next)) } else { self.name_of(name) };
+            number.inspect(|number| next = number.index() + 1).unwrap_or(MappingIndex::NONE)
         })
     }
 
     /// Applies changes. `numbers` has, for each name of the plan, its number in the mapping. `None`
     /// if one of them fails.
-    fn replace_all(&mut self, changes: &[RawChange<PlanName>], numbers: &[Name]) -> Option<()> {
-        let number = |name: PlanName| renumbered(name.index(), numbers, Name::NONE);
+    fn replace_all(
+        &mut self,
+        changes: &[RawChange<PlanIndex>],
+        numbers: &[MappingIndex],
+    ) -> Option<()> {
+        let number = |name: PlanIndex| renumbered(name.index(), numbers, MappingIndex::NONE);
         let mut changes = changes.iter();
         loop {
             // The width is constant until a row has no room. `set_cell` then widens the table.
@@ -77,7 +86,7 @@ impl PrefixMapping {
 
     /// Replaces a name or an empty cell of a base. `None` if the base does not have it, or if the
     /// table has no room.
-    fn set_cell(&mut self, base: usize, from: Name, to: Name) -> Option<()> {
+    fn set_cell(&mut self, base: usize, from: MappingIndex, to: MappingIndex) -> Option<()> {
         let row = &mut self.table[base * self.width..][..self.width];
         if exchange(row, from, to) {
             return Some(());
@@ -96,7 +105,7 @@ impl PrefixMapping {
         if self.rows().any(|row| row.len() == old) {
             return;
         }
-        let new = self.rows().map(<[Name]>::len).max().unwrap_or_default();
+        let new = self.rows().map(<[MappingIndex]>::len).max().unwrap_or_default();
         for base in 0..self.num_bases() {
             for cell in 0..new {
                 self.table[base * new + cell] = self.table[base * old + cell];
@@ -115,11 +124,11 @@ impl PrefixMapping {
     }
 
     /// The table with rows of at least `width` cells.
-    pub(crate) fn widened(&self, width: usize) -> Cow<'_, [Name]> {
+    pub(crate) fn widened(&self, width: usize) -> Cow<'_, [MappingIndex]> {
         if width <= self.width {
             return Cow::Borrowed(&self.table);
         }
-        let mut table = vec![Name::NONE; width * self.num_bases()];
+        let mut table = vec![MappingIndex::NONE; width * self.num_bases()];
         let old = self.table.chunks_exact(self.width.max(1));
         for (row, old) in table.chunks_exact_mut(width).zip(old) {
             row[..old.len()].copy_from_slice(old);
@@ -130,8 +139,9 @@ impl PrefixMapping {
 
 /// Replaces `from` by `to` in a row, and keeps the row ascending with the empty cells last. Returns
 /// whether the row had `from`.
-fn exchange(row: &mut [Name], from: Name, to: Name) -> bool {
-    let place_of = |row: &[Name], name: Name| row.partition_point(|&cell| cell < name);
+fn exchange(row: &mut [MappingIndex], from: MappingIndex, to: MappingIndex) -> bool {
+    let place_of =
+        |row: &[MappingIndex], name: MappingIndex| row.partition_point(|&cell| cell < name);
     let old = place_of(row, from);
     if row.get(old) != Some(&from) {
         return false;
@@ -149,7 +159,11 @@ fn exchange(row: &mut [Name], from: Name, to: Name) -> bool {
 
 /// Like [`exchange`], for a row of few cells, where visiting each is faster than a binary search.
 #[inline]
-fn exchange_in<const WIDTH: usize>(row: &mut [Name; WIDTH], from: Name, to: Name) -> bool {
+fn exchange_in<const WIDTH: usize>(
+    row: &mut [MappingIndex; WIDTH],
+    from: MappingIndex,
+    to: MappingIndex,
+) -> bool {
     let Some(mut at) = row.iter().position(|&cell| cell == from) else { return false };
     while at + 1 < WIDTH && row[at + 1] < to {
         row[at] = row[at + 1];
@@ -165,8 +179,7 @@ fn exchange_in<const WIDTH: usize>(row: &mut [Name; WIDTH], from: Name, to: Name
 
 /// A replica that is added, removed or moved to another service.
 ///
-/// `N` is the type of the numbers for services: the planner uses `Id`, and a plan `PlanName`. Each
-/// type has a value for "none".
+/// `N` is the index of a service: `TaskIndex` in the planner, and [`PlanIndex`] in a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RawChange<N> {
     /// The index of the base.
@@ -191,7 +204,7 @@ mod tests {
         let mapping = PrefixMapping::from_rows(digits, rows).unwrap();
         let names = ["a", "c", "x"].map(Box::from);
         let edit = |base, from| {
-            let (from, to) = (PlanName::new(from), PlanName::new(1));
+            let (from, to) = (PlanIndex::new(from), PlanIndex::new(1));
             mapping.edit(&names, &[RawChange { base, from, to }]).is_some()
         };
         assert_eq!([edit(0, 0), edit(1, 0), edit(1, 2)], [true, false, false]);
@@ -205,21 +218,21 @@ mod tests {
             at in 0..20_usize,
             to in prop::option::of(0..40_usize),
         ) {
-            let mut row: Vec<_> = numbers.iter().map(|&n| Name::new(n)).collect();
-            row.extend(vec![Name::NONE; holes]);
-            let (from, to) = (row[at % row.len()], to.map_or(Name::NONE, Name::new));
+            let mut row: Vec<_> = numbers.iter().map(|&n| MappingIndex::new(n)).collect();
+            row.extend(vec![MappingIndex::NONE; holes]);
+            let (from, to) = (row[at % row.len()], to.map_or(MappingIndex::NONE, MappingIndex::new));
             let mut wanted = row.clone();
             wanted[at % row.len()] = to;
             wanted.sort_unstable();
             by_width!(row.len(), WIDTH => {
                 let mut row = *row.first_chunk::<WIDTH>().unwrap();
-                prop_assert!(!exchange_in(&mut row, Name::new(50), to));
+                prop_assert!(!exchange_in(&mut row, MappingIndex::new(50), to));
                 prop_assert!(exchange_in(&mut row, from, to));
                 prop_assert_eq!(&row[..], &wanted[..]);
             }, else {});
             prop_assert!(exchange(&mut row, from, to));
             prop_assert_eq!(&row, &wanted);
-            prop_assert!(!exchange(&mut row, Name::new(50), to));
+            prop_assert!(!exchange(&mut row, MappingIndex::new(50), to));
             prop_assert_eq!(row, wanted);
         }
     }

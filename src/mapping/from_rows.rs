@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use super::{AssignError, Declined, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
-use crate::util::{LIMIT, Name};
+use crate::util::{LIMIT, MappingIndex};
 
 impl PrefixMapping {
     /// Creates a mapping from bases, each with the names of its services.
@@ -118,7 +118,7 @@ impl MappingBuilder {
         base: Base,
         row: u32,
         name: &str,
-    ) -> Result<Name, AssignError> {
+    ) -> Result<MappingIndex, AssignError> {
         if name.is_empty() {
             return Err(AssignError::EmptyName { base });
         }
@@ -134,7 +134,7 @@ impl MappingBuilder {
     /// Copies the rows of another mapping for the bases that have had no row. Each name is looked up
     /// once.
     fn keep_rest_of(&mut self, mapping: &PrefixMapping) -> Result<(), AssignError> {
-        let mut places = vec![Name::NONE; mapping.names.len()];
+        let mut places = vec![MappingIndex::NONE; mapping.names.len()];
         for base in mapping.digits.bases() {
             if self.has_row[base.index()] {
                 continue;
@@ -165,7 +165,7 @@ impl MappingBuilder {
 /// thousands of services takes only its own memory. While rows ascend without gaps and have the
 /// same length, the cells are a table already, and need no ranges.
 pub(crate) struct GatheredRows {
-    cells: Vec<Name>,
+    cells: Vec<MappingIndex>,
     /// The number of places.
     rows: usize,
     /// The range of the cells of each row, which is empty until the row is added. There are none while the
@@ -184,7 +184,7 @@ impl GatheredRows {
     }
 
     #[inline]
-    pub(crate) fn push(&mut self, name: Name) {
+    pub(crate) fn push(&mut self, name: MappingIndex) {
         self.cells.push(name);
     }
 
@@ -231,7 +231,7 @@ impl GatheredRows {
     /// The row at a place, with its names in the order in which they were added. Empty if there is
     /// none.
     #[inline]
-    pub(crate) fn row(&self, place: usize) -> &[Name] {
+    pub(crate) fn row(&self, place: usize) -> &[MappingIndex] {
         match self.spans.get(place) {
             Some(span) => &self.cells[span.start as usize..span.end as usize],
             None => {
@@ -245,22 +245,22 @@ impl GatheredRows {
         self.width
     }
 
-    pub(crate) fn renumber(&mut self, numbers: &[Name]) {
+    pub(crate) fn renumber(&mut self, numbers: &[MappingIndex]) {
         for cell in &mut self.cells {
             *cell = numbers[cell.index()];
         }
     }
 
     /// Converts the rows into a table. Short rows end with empty cells.
-    pub(crate) fn into_table(mut self) -> Vec<Name> {
+    pub(crate) fn into_table(mut self) -> Vec<MappingIndex> {
         let width = self.width;
         assert!(self.rows * width <= TABLE_LIMIT);
         if self.spans.is_empty() {
-            self.cells.resize(self.rows * width, Name::NONE);
+            self.cells.resize(self.rows * width, MappingIndex::NONE);
             self.cells.shrink_to_fit();
             return self.cells;
         }
-        let mut table = vec![Name::NONE; self.rows * width];
+        let mut table = vec![MappingIndex::NONE; self.rows * width];
         for (place, row) in table.chunks_exact_mut(width.max(1)).enumerate() {
             for (cell, &name) in row.iter_mut().zip(self.row(place)) {
                 *cell = name;
@@ -283,7 +283,7 @@ mod tests {
                 others in prop::collection::vec((0..6_usize, 0..4_usize), 0..4),
             ) {
                 let (mut rows, mut wanted) = (GatheredRows::new(6), vec![Vec::new(); 6]);
-                let mut names = Name::all(99);
+                let mut names = MappingIndex::all(99);
                 for (place, length) in (0..regular).map(|place| (place, width)).chain(others) {
                     let row: Vec<_> = names.by_ref().take(length).collect();
                     rows.cells.extend(&row);
@@ -295,7 +295,7 @@ mod tests {
                 let width = wanted.iter().map(Vec::len).max().unwrap();
                 for (place, row) in wanted.iter_mut().enumerate() {
                     prop_assert_eq!(rows.row(place), &row[..]);
-                    row.resize(width, Name::NONE);
+                    row.resize(width, MappingIndex::NONE);
                 }
                 prop_assert_eq!(rows.into_table(), wanted.concat());
             }

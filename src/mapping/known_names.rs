@@ -13,20 +13,20 @@
 
 use std::collections::HashMap;
 
-use crate::util::{LIMIT, Name};
+use crate::util::{LIMIT, MappingIndex};
 
 /// The number of slots that a name can have.
 const PROBES: usize = 32;
 
 /// The names so far, each with the last row that had it.
 pub(crate) struct KnownNames {
-    slots: Vec<Name>,
+    slots: Vec<MappingIndex>,
     /// The number of low bits of a hash that are dropped.
     shift: u32,
     known: Vec<KnownName>,
     list: Vec<Box<str>>,
     /// The names without a slot.
-    crowded: HashMap<Box<str>, Name>,
+    crowded: HashMap<Box<str>, MappingIndex>,
 }
 
 struct KnownName {
@@ -48,7 +48,7 @@ pub(crate) enum Declined {
 impl KnownNames {
     pub(crate) fn new() -> Self {
         Self {
-            slots: vec![Name::NONE; 256],
+            slots: vec![MappingIndex::NONE; 256],
             shift: 64 - 8,
             known: Vec::new(),
             list: Vec::new(),
@@ -69,7 +69,7 @@ impl KnownNames {
     /// `packed` comes from [`PackedName::until_quote`] or [`PackedName::from_short`]. They leave the
     /// words of a long name unknown, so it is not found here.
     #[inline]
-    pub(crate) fn find(&mut self, packed: PackedName, row: u32) -> Option<Name> {
+    pub(crate) fn find(&mut self, packed: PackedName, row: u32) -> Option<MappingIndex> {
         let place = self.slots[self.slot_of(packed)];
         let name = self.known.get_mut(place.index())?;
         if name.packed != packed || name.row == row {
@@ -88,7 +88,7 @@ impl KnownNames {
         name: &'a [u8],
         row: u32,
         text: impl FnOnce(&'a [u8]) -> Option<&'a str>,
-    ) -> Result<Name, Declined> {
+    ) -> Result<MappingIndex, Declined> {
         let packed = packed.or_from(name);
         let short = packed.third < LONG;
         let first = self.slot_of(packed);
@@ -110,27 +110,32 @@ impl KnownNames {
     }
 
     /// The place of a known name, unless `row` has had it before.
-    fn named(&mut self, place: Name, row: u32) -> Result<Name, Declined> {
+    fn named(&mut self, place: MappingIndex, row: u32) -> Result<MappingIndex, Declined> {
         let before = std::mem::replace(&mut self.known[place.index()].row, row);
         if before == row { Err(Declined::Again) } else { Ok(place) }
     }
 
     #[cold]
-    fn insert(&mut self, packed: PackedName, name: &str, row: u32) -> Result<Name, Declined> {
+    fn insert(
+        &mut self,
+        packed: PackedName,
+        name: &str,
+        row: u32,
+    ) -> Result<MappingIndex, Declined> {
         if self.list.len() == LIMIT {
             return Err(Declined::NoRoom);
         }
         self.list.push(name.into());
         self.known.push(KnownName { packed, row });
         if self.slots.len() < 8 * self.list.len() {
-            self.slots = vec![Name::NONE; 2 * self.slots.len()];
+            self.slots = vec![MappingIndex::NONE; 2 * self.slots.len()];
             self.shift -= 1;
             self.crowded.clear();
             (0..self.list.len()).for_each(|place| self.place(place));
         } else {
             self.place(self.list.len() - 1);
         }
-        Ok(Name::new(self.list.len() - 1))
+        Ok(MappingIndex::new(self.list.len() - 1))
     }
 
     /// Puts a name into its first free slot. If there is none, it goes to `crowded`.
@@ -138,8 +143,8 @@ impl KnownNames {
         let first = self.slot_of(self.known[place].packed);
         let mask = self.slots.len() - 1;
         match (first..first + PROBES).find(|slot| self.slots[slot & mask].is_none()) {
-            Some(free) => self.slots[free & mask] = Name::new(place),
-            None => drop(self.crowded.insert(self.list[place].clone(), Name::new(place))),
+            Some(free) => self.slots[free & mask] = MappingIndex::new(place),
+            None => drop(self.crowded.insert(self.list[place].clone(), MappingIndex::new(place))),
         }
     }
 
@@ -289,7 +294,7 @@ const fn until_quote(word: u64) -> Option<(u64, usize)> {
 mod tests {
     use super::*;
 
-    fn intern(names: &mut KnownNames, name: &str, row: u32) -> Option<Name> {
+    fn intern(names: &mut KnownNames, name: &str, row: u32) -> Option<MappingIndex> {
         let (packed, _) = PackedName::until_quote(format!("{name}\"").as_bytes()).unwrap();
         let text = |_| Some(name);
         names.find(packed, row).or_else(|| names.search(packed, name.as_bytes(), row, text).ok())
@@ -308,9 +313,9 @@ mod tests {
             let all: Vec<_> = (0..20_000).map(family).collect();
             for row in 1..3 {
                 let found = all.iter().map(|name| intern(&mut names, name, row));
-                assert!(found.eq(Name::all(20_000).map(Some)));
+                assert!(found.eq(MappingIndex::all(20_000).map(Some)));
             }
-            let crowd = names.slots.split(|slot| slot.is_none()).map(<[Name]>::len).max();
+            let crowd = names.slots.split(|slot| slot.is_none()).map(<[MappingIndex]>::len).max();
             assert!(crowd < Some(PROBES), "{}: {crowd:?}", all[0]);
         }
     }
@@ -319,24 +324,24 @@ mod tests {
     fn long_names_differ_anywhere() {
         let mut names = KnownNames::new();
         let plain = "a".repeat(50);
-        assert_eq!(intern(&mut names, &plain, 1), Some(Name::new(0)));
+        assert_eq!(intern(&mut names, &plain, 1), Some(MappingIndex::new(0)));
         for place in 0..50 {
             let mut name = plain.clone();
             name.replace_range(place..=place, "b");
-            assert_eq!(intern(&mut names, &name, 1), Some(Name::new(place + 1)));
+            assert_eq!(intern(&mut names, &name, 1), Some(MappingIndex::new(place + 1)));
         }
-        assert_eq!(intern(&mut names, &plain[..24], 1), Some(Name::new(51)));
-        assert_eq!(intern(&mut names, &plain[..23], 1), Some(Name::new(52)));
-        assert_eq!(intern(&mut names, &plain, 2), Some(Name::new(0)));
+        assert_eq!(intern(&mut names, &plain[..24], 1), Some(MappingIndex::new(51)));
+        assert_eq!(intern(&mut names, &plain[..23], 1), Some(MappingIndex::new(52)));
+        assert_eq!(intern(&mut names, &plain, 2), Some(MappingIndex::new(0)));
     }
 
     #[test]
     fn a_name_is_new_to_each_row_once() {
         let mut names = KnownNames::new();
-        assert_eq!(intern(&mut names, "a", 1), Some(Name::new(0)));
-        assert_eq!(intern(&mut names, "b", 1), Some(Name::new(1)));
+        assert_eq!(intern(&mut names, "a", 1), Some(MappingIndex::new(0)));
+        assert_eq!(intern(&mut names, "b", 1), Some(MappingIndex::new(1)));
         assert_eq!(intern(&mut names, "a", 1), None);
-        assert_eq!(intern(&mut names, "a", 2), Some(Name::new(0)));
+        assert_eq!(intern(&mut names, "a", 2), Some(MappingIndex::new(0)));
         let untaken = names.search(PackedName::of(b"c"), b"c", 2, |_| None);
         assert_eq!(untaken, Err(Declined::NoText));
         assert_eq!(names.into_vec(), ["a".into(), "b".into()]);

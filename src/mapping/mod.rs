@@ -23,7 +23,7 @@ use std::{fmt, mem};
 
 use self::rows::{sort_rows, without_empty_cells};
 use crate::cluster::{Base, Digits};
-use crate::util::{Name, renumbered};
+use crate::util::{MappingIndex, renumbered};
 
 pub use assign::AssignError;
 pub use json::{JsonError, SyntaxError};
@@ -122,7 +122,7 @@ pub struct PrefixMapping {
     digits: Digits,
     names: Vec<Box<str>>,
     width: usize,
-    table: Vec<Name>,
+    table: Vec<MappingIndex>,
     digest: OnceLock<u64>,
     /// Old names that were replaced by addresses, with these addresses.
     replaced: Vec<Alias>,
@@ -147,7 +147,7 @@ impl PrefixMapping {
         digits: Digits,
         names: Vec<Box<str>>,
         width: usize,
-        table: Vec<Name>,
+        table: Vec<MappingIndex>,
     ) -> Self {
         assert_eq!(table.len(), digits.count() * width);
         let mut mapping = Self { names, width, table, ..Self::new(digits) };
@@ -160,14 +160,14 @@ impl PrefixMapping {
         if self.names.is_sorted() {
             return sort_rows(&mut self.table, self.width, |cell| cell);
         }
-        let mut order: Vec<_> = Name::all(self.names.len()).collect();
+        let mut order: Vec<_> = MappingIndex::all(self.names.len()).collect();
         order.sort_by(|a, b| self.names[a.index()].cmp(&self.names[b.index()]));
-        let mut rank = vec![Name::NONE; order.len()];
-        for (&name, place) in order.iter().zip(Name::all(order.len())) {
+        let mut rank = vec![MappingIndex::NONE; order.len()];
+        for (&name, place) in order.iter().zip(MappingIndex::all(order.len())) {
             rank[name.index()] = place;
         }
         self.names = order.iter().map(|name| mem::take(&mut self.names[name.index()])).collect();
-        let rank_of = |cell: Name| renumbered(cell.index(), &rank, Name::NONE);
+        let rank_of = |cell: MappingIndex| renumbered(cell.index(), &rank, MappingIndex::NONE);
         sort_rows(&mut self.table, self.width, rank_of);
     }
 
@@ -210,7 +210,7 @@ impl PrefixMapping {
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let wanted = self.name_of(name);
-        let holds = move |row: &[Name]| wanted.is_some_and(|wanted| row.contains(&wanted));
+        let holds = move |row: &[MappingIndex]| wanted.is_some_and(|wanted| row.contains(&wanted));
         self.digits.bases().filter(move |base| holds(self.row(base.index())))
     }
 
@@ -244,11 +244,11 @@ impl PrefixMapping {
     }
 
     /// The number of a name, if the mapping has this name.
-    pub(crate) fn name_of(&self, name: &str) -> Option<Name> {
-        self.names.binary_search_by(|other| (**other).cmp(name)).ok().map(Name::new)
+    pub(crate) fn name_of(&self, name: &str) -> Option<MappingIndex> {
+        self.names.binary_search_by(|other| (**other).cmp(name)).ok().map(MappingIndex::new)
     }
 
-    pub(crate) fn name(&self, name: Name) -> &str {
+    pub(crate) fn name(&self, name: MappingIndex) -> &str {
         &self.names[name.index()]
     }
 
@@ -262,25 +262,25 @@ impl PrefixMapping {
     }
 
     /// The rows of all bases, one after another, with [`Self::width`] cells each.
-    pub(crate) fn table(&self) -> &[Name] {
+    pub(crate) fn table(&self) -> &[MappingIndex] {
         &self.table
     }
 
     /// The names of a base, ascending.
     #[inline]
-    pub(crate) fn row(&self, index: usize) -> &[Name] {
+    pub(crate) fn row(&self, index: usize) -> &[MappingIndex] {
         without_empty_cells(self.cells(index))
     }
 
     /// The cells of a base, with the empty ones last.
     #[inline]
-    pub(crate) fn cells(&self, index: usize) -> &[Name] {
+    pub(crate) fn cells(&self, index: usize) -> &[MappingIndex] {
         &self.table[index * self.width..][..self.width]
     }
 
     /// The names of each base, ascending by base.
     #[inline]
-    pub(crate) fn rows(&self) -> impl Iterator<Item = &[Name]> + Clone {
+    pub(crate) fn rows(&self) -> impl Iterator<Item = &[MappingIndex]> + Clone {
         let empty = if self.width == 0 { self.num_bases() } else { 0 };
         let rows = self.table.chunks_exact(self.width.max(1)).map(without_empty_cells);
         rows.chain(std::iter::repeat_n(&[][..], empty))
@@ -426,17 +426,17 @@ impl FusedIterator for Rows<'_> {}
 #[derive(Clone)]
 pub struct ServicesOf<'a> {
     names: &'a [Box<str>],
-    row: std::slice::Iter<'a, Name>,
+    row: std::slice::Iter<'a, MappingIndex>,
 }
 
 impl<'a> ServicesOf<'a> {
     #[inline]
-    fn new(names: &'a [Box<str>], row: &'a [Name]) -> Self {
+    fn new(names: &'a [Box<str>], row: &'a [MappingIndex]) -> Self {
         Self { names, row: row.iter() }
     }
 
     #[inline]
-    fn name(&self, name: Name) -> &'a str {
+    fn name(&self, name: MappingIndex) -> &'a str {
         &self.names[name.index()]
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{PrefixMapping, distinct};
 use crate::cluster::{Base, Topology};
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// Whether a base has no quorum, but still has a replica up from which the others can be copied.
 pub(crate) const fn can_restore_quorum(replicas: usize, up: usize) -> bool {
@@ -108,7 +108,7 @@ impl PrefixMapping {
         if !is_up.contains(&false) {
             return Vec::new();
         }
-        let is_wanted = |row: &[Name]| {
+        let is_wanted = |row: &[MappingIndex]| {
             let up = distinct(row).filter(|name| is_up[name.index()]);
             holds(distinct(row).count(), up.count())
         };

@@ -12,7 +12,7 @@ use std::collections::HashMap;
 
 use super::PrefixMapping;
 use crate::cluster::Topology;
-use crate::util::{Name, Place, distinct_sorted, renumbered};
+use crate::util::{MappingIndex, Place, distinct_sorted, renumbered};
 
 /// A name, and the address of its service.
 pub(crate) type Alias = (Box<str>, Box<str>);
@@ -109,7 +109,7 @@ impl PrefixMapping {
         let names = self.names.iter();
         let names = names.map(|name| find(aliases, name).map_or(name, |(_, address)| address));
         let (names, renamed) = merge(names);
-        let rename = |cell: &Name| renumbered(cell.index(), &renamed, Name::NONE);
+        let rename = |cell: &MappingIndex| renumbered(cell.index(), &renamed, MappingIndex::NONE);
         let table = self.table.iter().map(rename).collect();
         // The new aliases override the earlier ones.
         let earlier = self.replaced.iter().filter(|(name, _)| find(aliases, name).is_none());
@@ -129,13 +129,13 @@ fn find<'a>(aliases: &'a [Alias], name: &str) -> Option<&'a Alias> {
 /// among them.
 pub(crate) fn merge<'a>(
     names: impl ExactSizeIterator<Item = &'a Box<str>>,
-) -> (Vec<Box<str>>, Vec<Name>) {
+) -> (Vec<Box<str>>, Vec<MappingIndex>) {
     let mut merged = Vec::with_capacity(names.len());
     let mut place_of = HashMap::with_capacity(names.len());
     let places = names.map(|name| {
         *place_of.entry(name).or_insert_with(|| {
             merged.push(name.clone());
-            Name::new(merged.len() - 1)
+            MappingIndex::new(merged.len() - 1)
         })
     });
     let places = places.collect();

@@ -6,7 +6,7 @@
 //! [`by_width`] turns the usual widths into constants, and is the only list of them.
 
 use super::PrefixMapping;
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// Evaluates the first expression with the width as a constant if it is from 1 to 8. Otherwise
 /// evaluates the second expression.
@@ -47,7 +47,7 @@ pub(crate) use {by_width, with_rows};
 
 /// The names of a row, without the empty cells after them.
 #[inline]
-pub(super) fn without_empty_cells(row: &[Name]) -> &[Name] {
+pub(super) fn without_empty_cells(row: &[MappingIndex]) -> &[MappingIndex] {
     match row.last() {
         Some(last) if last.is_none() => &row[..row.partition_point(|cell| cell.is_some())],
         _ => row,
@@ -57,8 +57,8 @@ pub(super) fn without_empty_cells(row: &[Name]) -> &[Name] {
 /// The names of a row, each once. A row has a name twice if the mapping named a service by address
 /// and by ID.
 #[inline]
-pub(crate) fn distinct(row: &[Name]) -> impl Iterator<Item = Name> + Clone {
-    let mut last = Name::NONE;
+pub(crate) fn distinct(row: &[MappingIndex]) -> impl Iterator<Item = MappingIndex> + Clone {
+    let mut last = MappingIndex::NONE;
     row.iter().copied().filter(move |&name| std::mem::replace(&mut last, name) != name)
 }
 
@@ -78,7 +78,11 @@ pub(crate) fn map_row<const WIDTH: usize, T: Copy, U: Copy>(
 }
 
 /// Renames the cells of each row, then sorts the row.
-pub(super) fn sort_rows(table: &mut [Name], width: usize, rename: impl Fn(Name) -> Name) {
+pub(super) fn sort_rows(
+    table: &mut [MappingIndex],
+    width: usize,
+    rename: impl Fn(MappingIndex) -> MappingIndex,
+) {
     by_width!(width, WIDTH => sort_each::<WIDTH>(table, rename), else {
         for row in table.chunks_exact_mut(width.max(1)) {
             for cell in &mut *row {
@@ -91,9 +95,12 @@ pub(super) fn sort_rows(table: &mut [Name], width: usize, rename: impl Fn(Name) 
 
 /// Sorts without a branch on the cells. Which of two is smaller can't be predicted, and one wrong
 /// prediction takes longer than sorting the whole row.
-fn sort_each<const WIDTH: usize>(table: &mut [Name], rename: impl Fn(Name) -> Name) {
+fn sort_each<const WIDTH: usize>(
+    table: &mut [MappingIndex],
+    rename: impl Fn(MappingIndex) -> MappingIndex,
+) {
     for row in table.as_chunks_mut::<WIDTH>().0 {
-        let mut sorted = map_row(row, Name::NONE, &rename);
+        let mut sorted = map_row(row, MappingIndex::NONE, &rename);
         for last in (1..WIDTH).rev() {
             for at in 0..last {
                 (sorted[at], sorted[at + 1]) =
@@ -133,10 +140,10 @@ impl Tally {
     const ONE: u32 = 2;
 
     #[inline]
-    fn count_all<'a>(&mut self, rows: impl Iterator<Item = &'a [Name]>) {
+    fn count_all<'a>(&mut self, rows: impl Iterator<Item = &'a [MappingIndex]>) {
         let Some((hole, loads)) = self.loads.split_last_mut() else { return };
         for (base, row) in rows.enumerate() {
-            let (mut last, mut seen) = (Name::NONE, 0);
+            let (mut last, mut seen) = (MappingIndex::NONE, 0);
             for &name in row {
                 let load = loads.get_mut(name.index()).unwrap_or(hole);
                 seen |= *load;
@@ -157,15 +164,15 @@ mod tests {
     use super::*;
     use crate::cluster::Digits;
 
-    fn names(numbers: impl Iterator<Item = usize>) -> Vec<Name> {
-        numbers.map(Name::new).collect()
+    fn names(numbers: impl Iterator<Item = usize>) -> Vec<MappingIndex> {
+        numbers.map(MappingIndex::new).collect()
     }
 
     #[test]
     fn rows_of_every_width_are_renamed_and_sorted() {
         for width in 0..12 {
             let cells = 5 * width;
-            let reversed = |cell: Name| Name::new(500 - cell.index());
+            let reversed = |cell: MappingIndex| MappingIndex::new(500 - cell.index());
             let mut table = names((0..cells).map(|cell| cell * 7 % cells));
             let mut wanted = table.clone();
             for row in wanted.chunks_exact_mut(width.max(1)) {
@@ -188,8 +195,8 @@ mod tests {
             // Rows can have a name twice, as after `resolve`.
             let width = rows.iter().map(Vec::len).max().unwrap();
             let cells = |row: &Vec<usize>| {
-                let names = row.iter().map(|&name| Name::new(name));
-                names.chain(std::iter::repeat(Name::NONE)).take(width).collect::<Vec<_>>()
+                let names = row.iter().map(|&name| MappingIndex::new(name));
+                names.chain(std::iter::repeat(MappingIndex::NONE)).take(width).collect::<Vec<_>>()
             };
             let names = (b'a'..=b'l').map(|name| char::from(name).to_string().into()).collect();
             let table = rows.iter().flat_map(cells).collect();

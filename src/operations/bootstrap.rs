@@ -62,7 +62,7 @@ use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, TABLE_LIMIT, by_width};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::planner::RebalanceError;
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// The maximum number of blocks. With this many random orders, two services have bases in common
 /// about as often as in a random placement. Each block costs a pass over the services.
@@ -185,7 +185,7 @@ enum Branch {
 #[derive(Debug, Clone, Copy)]
 struct Segment {
     /// The name of the service. Names have the order of the services in the topology.
-    name: Name,
+    name: MappingIndex,
     start: usize,
     end: usize,
 }
@@ -201,7 +201,7 @@ struct TableBuilder {
     random: Xoshiro256PlusPlus,
     /// The positions of the current block in its order, as names of services. It has room for one
     /// extra stride.
-    order: Vec<Name>,
+    order: Vec<MappingIndex>,
     /// The number of positions in `order` that are written.
     written: usize,
     /// The start of the current run in `order`.
@@ -221,14 +221,14 @@ impl TableBuilder {
             root: build_tree(topology, &segments, bases, 0..segments.len(), &Level::ALL),
             segments,
             random: Xoshiro256PlusPlus::seed_from_u64(seed),
-            order: vec![Name::new(0); (bases >> log_blocks) * replicas + STRIDE],
+            order: vec![MappingIndex::new(0); (bases >> log_blocks) * replicas + STRIDE],
             written: 0,
             run_start: 0,
         }
     }
 
-    fn run(mut self) -> Vec<Name> {
-        let mut table = vec![Name::new(0); self.bases * self.replicas];
+    fn run(mut self) -> Vec<MappingIndex> {
+        let mut table = vec![MappingIndex::new(0); self.bases * self.replicas];
         let mut root = std::mem::replace(&mut self.root, Branch::Leaf(0..0));
         let rows = table.chunks_exact_mut(self.block_bases() * self.replicas);
         for (block, rows) in rows.enumerate() {
@@ -293,7 +293,7 @@ impl TableBuilder {
     }
 
     /// Gives each base of the block its systematic sample.
-    fn sample(&self, rows: &mut [Name]) {
+    fn sample(&self, rows: &mut [MappingIndex]) {
         let bases = self.block_bases();
         let slice = |slice: usize| &self.order[slice * bases..][..bases];
         by_width!(self.replicas, REPLICAS => {
@@ -356,7 +356,11 @@ impl Layout<'_> {
         let (more, rest) = self.rest.plus(self.shares.services()[service.index()]).split();
         self.end += usize::try_from(more).expect("the table has a cell for each");
         self.rest = rest;
-        self.segments.push(Segment { name: Name::new(service.index()), start, end: self.end });
+        self.segments.push(Segment {
+            name: MappingIndex::new(service.index()),
+            start,
+            end: self.end,
+        });
     }
 }
 

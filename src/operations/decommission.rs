@@ -14,7 +14,7 @@ use crate::placement::{Band, Unsatisfiable};
 use crate::plan::Plan;
 use crate::planner::{Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task};
 use crate::proof::{DecommissionOptions, Goal, Strategy};
-use crate::util::{Name, Shown, plural};
+use crate::util::{MappingIndex, Shown, plural};
 
 impl PrefixMapping {
     /// Plans to take bases off some services, and moves nothing else.
@@ -142,7 +142,7 @@ fn survey_freed<'a>(
     task: &'a Task<'_>,
     options: &DecommissionOptions,
 ) -> Result<Survey<'a>, DecommissionError> {
-    let is_leaving = |&name: &Name| task.roles.role(task.ids.id(name)) == Role::Leaving;
+    let is_leaving = |&name: &MappingIndex| task.roles.role(task.ids.id(name)) == Role::Leaving;
     let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
     if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
         return Err(DecommissionError::NotHeld { base });

@@ -12,7 +12,7 @@ use thiserror::Error;
 use super::{Change, Origin, Plan};
 use crate::cluster::{Base, Digits};
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{PlanName, distinct_sorted, renumbered};
+use crate::util::{PlanIndex, distinct_sorted, renumbered};
 
 impl PrefixMapping {
     /// Returns the mapping after a plan.
@@ -117,7 +117,7 @@ impl Plan {
         let mut ends = Vec::with_capacity(self.ends.len());
         for (wave, &end) in self.ends.iter().enumerate().rev() {
             let start = self.end_of(wave);
-            let back = |change: &RawChange<PlanName>| RawChange {
+            let back = |change: &RawChange<PlanIndex>| RawChange {
                 from: change.to,
                 to: change.from,
                 ..*change
@@ -175,7 +175,7 @@ impl Plan {
     /// before and after the new plan.
     pub(super) fn subset(
         &self,
-        kept: impl Fn(usize) -> Option<RawChange<PlanName>>,
+        kept: impl Fn(usize) -> Option<RawChange<PlanIndex>>,
         digests: (u64, u64),
         origin: Origin,
     ) -> Self {
@@ -201,20 +201,20 @@ impl Plan {
 }
 
 /// Returns the names that the changes use, and renumbers the changes to refer to these.
-fn used_names(names: &[Box<str>], changes: &mut [RawChange<PlanName>]) -> Vec<Box<str>> {
+fn used_names(names: &[Box<str>], changes: &mut [RawChange<PlanIndex>]) -> Vec<Box<str>> {
     let mut is_used = vec![false; names.len()];
     for name in changes.iter().flat_map(|change| [change.from, change.to]) {
         if let Some(is_used) = is_used.get_mut(name.index()) {
             *is_used = true;
         }
     }
-    let (mut used, mut numbers) = (Vec::new(), vec![PlanName::NONE; names.len()]);
+    let (mut used, mut numbers) = (Vec::new(), vec![PlanIndex::NONE; names.len()]);
     for (at, name) in names.iter().enumerate().filter(|(at, _)| is_used[*at]) {
-        numbers[at] = PlanName::new(used.len());
+        numbers[at] = PlanIndex::new(used.len());
         used.push(name.clone());
     }
     for name in changes.iter_mut().flat_map(|change| [&mut change.from, &mut change.to]) {
-        *name = renumbered(name.index(), &numbers, PlanName::NONE);
+        *name = renumbered(name.index(), &numbers, PlanIndex::NONE);
     }
     used
 }

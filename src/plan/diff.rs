@@ -12,7 +12,7 @@ use thiserror::Error;
 use super::Plan;
 use crate::cluster::Digits;
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{LIMIT, Name, PlanName, renumbered};
+use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
 
 impl PrefixMapping {
     /// Returns the plan that changes this mapping into another.
@@ -78,18 +78,18 @@ impl PrefixMapping {
 
 /// One of the two mappings: its table, and the index of each of its names among the merged names.
 struct Side<'a> {
-    cells: Cow<'a, [Name]>,
-    places: Vec<PlanName>,
+    cells: Cow<'a, [MappingIndex]>,
+    places: Vec<PlanIndex>,
 }
 
 impl Side<'_> {
-    /// The merged name of a cell. An empty cell has `PlanName::NONE`.
+    /// The merged name of a cell. An empty cell has `PlanIndex::NONE`.
     #[inline]
-    fn name(&self, cell: Name) -> PlanName {
-        renumbered(cell.index(), &self.places, PlanName::NONE)
+    fn name(&self, cell: MappingIndex) -> PlanIndex {
+        renumbered(cell.index(), &self.places, PlanIndex::NONE)
     }
 
-    fn names(&self, row: Range<usize>) -> impl Iterator<Item = PlanName> {
+    fn names(&self, row: Range<usize>) -> impl Iterator<Item = PlanIndex> {
         self.cells[row].iter().map(|&cell| self.name(cell))
     }
 }
@@ -104,17 +104,17 @@ fn merge_names<'a>(old: &'a [Box<str>], new: &'a [Box<str>]) -> Vec<&'a str> {
 }
 
 /// The place of each name of `some` in `all`; both ascend.
-fn places(some: &[Box<str>], all: &[&str]) -> Vec<PlanName> {
+fn places(some: &[Box<str>], all: &[&str]) -> Vec<PlanIndex> {
     let mut rest = all.iter().enumerate();
     let mut place = |name: &str| {
         let found = rest.find(|(_, other)| **other == name);
         found.expect("all has the names of both, in their order").0
     };
-    some.iter().map(|name| PlanName::new(place(name))).collect()
+    some.iter().map(|name| PlanIndex::new(place(name))).collect()
 }
 
 /// The changes from one table to another; rows of both have `width` cells.
-fn compare(old: &Side<'_>, new: &Side<'_>, width: usize) -> Vec<RawChange<PlanName>> {
+fn compare(old: &Side<'_>, new: &Side<'_>, width: usize) -> Vec<RawChange<PlanIndex>> {
     let mut changes = Vec::new();
     let mut start = 0;
     while let Some(same) = first_difference(old, new, start) {
@@ -139,16 +139,16 @@ fn first_difference(old: &Side<'_>, new: &Side<'_>, start: usize) -> Option<usiz
 /// second occurrence counts as a difference.
 fn compare_rows(
     base: u16,
-    mut from: impl Iterator<Item = PlanName>,
-    mut to: impl Iterator<Item = PlanName>,
-    changes: &mut Vec<RawChange<PlanName>>,
+    mut from: impl Iterator<Item = PlanIndex>,
+    mut to: impl Iterator<Item = PlanIndex>,
+    changes: &mut Vec<RawChange<PlanIndex>>,
 ) {
     let (mut removed, mut added) = (changes.len(), changes.len());
-    // `PlanName::NONE` is greater than all names.
-    let mut next_old = || from.next().unwrap_or(PlanName::NONE);
-    let mut next_new = || to.next().unwrap_or(PlanName::NONE);
+    // `PlanIndex::NONE` is greater than all names.
+    let mut next_old = || from.next().unwrap_or(PlanIndex::NONE);
+    let mut next_new = || to.next().unwrap_or(PlanIndex::NONE);
     let (mut old, mut new) = (next_old(), next_new());
-    while (old, new) != (PlanName::NONE, PlanName::NONE) {
+    while (old, new) != (PlanIndex::NONE, PlanIndex::NONE) {
         match old.cmp(&new) {
             Ordering::Equal => (old, new) = (next_old(), next_new()),
             Ordering::Less => {
@@ -167,10 +167,10 @@ fn compare_rows(
 fn change_at(
     place: usize,
     base: u16,
-    changes: &mut Vec<RawChange<PlanName>>,
-) -> &mut RawChange<PlanName> {
+    changes: &mut Vec<RawChange<PlanIndex>>,
+) -> &mut RawChange<PlanIndex> {
     if place == changes.len() {
-        changes.push(RawChange { base, from: PlanName::NONE, to: PlanName::NONE });
+        changes.push(RawChange { base, from: PlanIndex::NONE, to: PlanIndex::NONE });
     }
     &mut changes[place]
 }
@@ -229,10 +229,10 @@ mod tests {
         assert_eq!(rows.len(), 35);
         for (from, to) in rows.iter().flat_map(|from| rows.iter().map(move |to| (from, to))) {
             let mut changes = Vec::new();
-            let name = |&name: &usize| PlanName::new(name);
+            let name = |&name: &usize| PlanIndex::new(name);
             compare_rows(0, from.iter().map(name), to.iter().map(name), &mut changes);
             let (removed, added) = (unmatched(from, to), unmatched(to, from));
-            let at = |left: &[usize], index: usize| left.get(index).map_or(PlanName::NONE, name);
+            let at = |left: &[usize], index: usize| left.get(index).map_or(PlanIndex::NONE, name);
             let change =
                 |index| RawChange { base: 0, from: at(&removed, index), to: at(&added, index) };
             let wanted: Vec<_> = (0..removed.len().max(added.len())).map(change).collect();
@@ -246,6 +246,6 @@ mod tests {
         let names = merge_names(&old, &new);
         assert_eq!(names, ["a", "b", "c"]);
         let places = [&old, &new].map(|some| places(some, &names));
-        assert_eq!(places, [[0, 2], [1, 2]].map(|places| places.map(PlanName::new)));
+        assert_eq!(places, [[0, 2], [1, 2]].map(|places| places.map(PlanIndex::new)));
     }
 }

@@ -24,7 +24,7 @@ use std::fmt;
 use crate::cluster::{Base, Digits};
 use crate::mapping::{Alias, PrefixMapping, RawChange};
 use crate::proof::{Certificate, Goal};
-use crate::util::{PlanName, distinct_sorted, padded, plural};
+use crate::util::{PlanIndex, distinct_sorted, padded, plural};
 
 pub use apply::ApplyError;
 pub use course::WithoutSteps;
@@ -69,7 +69,7 @@ pub struct Plan {
     aliases: Vec<Alias>,
     /// The settings of the topology that the goal is for.
     settings: Settings,
-    changes: Vec<RawChange<PlanName>>,
+    changes: Vec<RawChange<PlanIndex>>,
     /// The end of each wave in `changes`.
     ends: Vec<usize>,
     /// The digests of the mapping before and after the plan.
@@ -113,7 +113,7 @@ impl Plan {
     pub(crate) fn new(
         mapping: &PrefixMapping,
         names: Vec<Box<str>>,
-        changes: Vec<RawChange<PlanName>>,
+        changes: Vec<RawChange<PlanIndex>>,
         origin: Origin,
     ) -> Self {
         let digests = mapping.digests(&names, &changes);
@@ -125,7 +125,7 @@ impl Plan {
         digests: (u64, u64),
         digits: Digits,
         names: Vec<Box<str>>,
-        changes: Vec<RawChange<PlanName>>,
+        changes: Vec<RawChange<PlanIndex>>,
         origin: Origin,
     ) -> Self {
         let (changes, ends) = schedule::arrange(changes, 0, schedule::Capacity::unlimited());
@@ -137,7 +137,7 @@ impl Plan {
     pub(crate) const fn from_waves(
         digits: Digits,
         names: Vec<Box<str>>,
-        changes: Vec<RawChange<PlanName>>,
+        changes: Vec<RawChange<PlanIndex>>,
         ends: Vec<usize>,
         (before, after): (u64, u64),
         origin: Origin,
@@ -243,9 +243,9 @@ impl Plan {
         self.digits.base(usize::from(index)).expect("a plan changes bases of its digits")
     }
 
-    fn named(&self, change: RawChange<PlanName>) -> Change<'_> {
-        // `PlanName::NONE` is out of range, so it becomes `None`.
-        let name = |name: PlanName| self.names.get(name.index()).map(AsRef::as_ref);
+    fn named(&self, change: RawChange<PlanIndex>) -> Change<'_> {
+        // `PlanIndex::NONE` is out of range, so it becomes `None`.
+        let name = |name: PlanIndex| self.names.get(name.index()).map(AsRef::as_ref);
         Change { base: self.base(change.base), from: name(change.from), to: name(change.to) }
     }
 
@@ -280,8 +280,8 @@ impl Plan {
         let classes = distinct_sorted(class_of.iter().copied());
         let rank = |class| classes.partition_point(|other| other < class);
         let ranks: Vec<_> = class_of.iter().map(rank).collect();
-        let rank = |name: PlanName| ranks[name.index().min(self.names.len())];
-        let pair = |it: &RawChange<PlanName>| rank(it.from) * classes.len() + rank(it.to);
+        let rank = |name: PlanIndex| ranks[name.index().min(self.names.len())];
+        let pair = |it: &RawChange<PlanIndex>| rank(it.from) * classes.len() + rank(it.to);
         let mut pairs: Vec<_> = self.changes.iter().map(pair).collect();
         pairs.sort_unstable();
         let count = |same: &[usize]| {

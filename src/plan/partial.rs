@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Plan};
-use crate::util::{PlanName, distinct_sorted};
+use crate::util::{PlanIndex, distinct_sorted};
 
 /// A JSON object for meta0 to merge, and the bases that no object can express.
 ///
@@ -236,7 +236,7 @@ impl WaveWriter {
     /// Applies a wave to the rows, and returns its objects. All earlier waves must be applied.
     fn next_wave(&mut self, plan: &Plan, wave: usize) -> WavePartial {
         let mut partials = WavePartial::default();
-        let place = |name: PlanName| self.plan_places.get(name.index());
+        let place = |name: PlanIndex| self.plan_places.get(name.index());
         for change in &plan.changes[plan.end_of(wave)..plan.end_of(wave + 1)] {
             let at = self.rows.partition_point(|(base, _)| *base < change.base);
             let (base, row) = (plan.base(change.base), &mut self.rows[at].1);

@@ -25,7 +25,7 @@ use std::ops::Range;
 
 use super::Plan;
 use crate::mapping::{PrefixMapping, RawChange, digest_of_base, hash_of_name};
-use crate::util::{Name, PlanName, renumbered};
+use crate::util::{MappingIndex, PlanIndex, renumbered};
 
 /// The progress of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub(super) enum Stage {
 
 /// The progress of each base of a plan.
 pub(super) struct Position<'a> {
-    changes: &'a [RawChange<PlanName>],
+    changes: &'a [RawChange<PlanIndex>],
     /// The progress of each change of the plan; `None` if its base is foreign.
     pub(super) stages: Vec<Option<Stage>>,
     /// The bases that are in none of their states; ascending.
@@ -77,19 +77,19 @@ impl<'a> Position<'a> {
     }
 
     /// The completed part of the change with the index `at`. `None` if its base is foreign.
-    pub(super) fn done(&self, at: usize) -> Option<RawChange<PlanName>> {
+    pub(super) fn done(&self, at: usize) -> Option<RawChange<PlanIndex>> {
         match self.stages[at]? {
             Stage::Open => None,
-            Stage::Joined => Some(RawChange { from: PlanName::NONE, ..self.changes[at] }),
+            Stage::Joined => Some(RawChange { from: PlanIndex::NONE, ..self.changes[at] }),
             Stage::Done => Some(self.changes[at]),
         }
     }
 
     /// The remaining part of the change with the index `at`. `None` if its base is foreign.
-    pub(super) fn left(&self, at: usize) -> Option<RawChange<PlanName>> {
+    pub(super) fn left(&self, at: usize) -> Option<RawChange<PlanIndex>> {
         match self.stages[at]? {
             Stage::Open => Some(self.changes[at]),
-            Stage::Joined => Some(RawChange { to: PlanName::NONE, ..self.changes[at] }),
+            Stage::Joined => Some(RawChange { to: PlanIndex::NONE, ..self.changes[at] }),
             Stage::Done => None,
         }
     }
@@ -127,7 +127,7 @@ impl<'a> Matcher<'a> {
         let order = plan.order_by_base();
         let names = plan.names.iter();
         let places: Vec<_> =
-            names.clone().map(|name| now.name_of(name).unwrap_or(Name::NONE)).collect();
+            names.clone().map(|name| now.name_of(name).unwrap_or(MappingIndex::NONE)).collect();
         let (mut tally, mut bases, mut start) = (Tally::default(), Vec::new(), 0);
         for same in order.chunk_by(|&a, &b| plan.changes[a].base == plan.changes[b].base) {
             let changes = same.iter().map(|&change| plan.changes[change]);
@@ -173,7 +173,7 @@ impl<'a> Matcher<'a> {
         self.hash(to).wrapping_sub(self.hash(from))
     }
 
-    fn hash(&self, name: PlanName) -> u64 {
+    fn hash(&self, name: PlanIndex) -> u64 {
         renumbered(name.index(), &self.hashes, 0)
     }
 
@@ -246,7 +246,7 @@ struct Tally {
 
 #[derive(Debug, Clone, Copy)]
 struct NameCount {
-    name: PlanName,
+    name: PlanIndex,
     /// How often the changes add it, minus how often they remove it.
     net: i64,
     /// The minimum of `net` after each change.
@@ -267,9 +267,9 @@ impl Tally {
         &mut self,
         base: u16,
         range: Range<usize>,
-        changes: impl DoubleEndedIterator<Item = RawChange<PlanName>> + ExactSizeIterator + Clone,
-        row: &[Name],
-        places: &[Name],
+        changes: impl DoubleEndedIterator<Item = RawChange<PlanIndex>> + ExactSizeIterator + Clone,
+        row: &[MappingIndex],
+        places: &[MappingIndex],
     ) -> ChangedBase {
         self.count(changes.clone());
         for count in &mut self.names {
@@ -309,7 +309,7 @@ impl Tally {
     }
 
     /// Counts how often the changes add and remove each name.
-    fn count(&mut self, changes: impl Iterator<Item = RawChange<PlanName>> + Clone) {
+    fn count(&mut self, changes: impl Iterator<Item = RawChange<PlanIndex>> + Clone) {
         self.names.clear();
         let names = changes.clone().flat_map(|change| [change.from, change.to]);
         let count = |name| NameCount { name, net: 0, min_net: 0, excess: 0 };
@@ -325,12 +325,12 @@ impl Tally {
         }
     }
 
-    fn excess(&self, name: PlanName) -> i64 {
+    fn excess(&self, name: PlanIndex) -> i64 {
         let at = self.names.binary_search_by_key(&name, |count| count.name);
         at.map_or(0, |at| self.names[at].excess)
     }
 
-    fn update(&mut self, name: PlanName, change: impl FnOnce(&mut NameCount)) {
+    fn update(&mut self, name: PlanIndex, change: impl FnOnce(&mut NameCount)) {
         if name.is_some()
             && let Ok(at) = self.names.binary_search_by_key(&name, |count| count.name)
         {

@@ -32,7 +32,7 @@ use super::{ApplyError, Change, Origin, Plan};
 use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::proof::Goal;
-use crate::util::{PlanName, distinct_sorted, plural};
+use crate::util::{PlanIndex, distinct_sorted, plural};
 
 impl Plan {
     /// Splits the plan after the first `waves` waves. `mapping` is the one before the plan.
@@ -295,7 +295,7 @@ impl Plan {
 
     /// The plan of the changes that `left` keeps, with the goal and the proof of the whole plan.
     /// `before` is the digest of the mapping that it starts from.
-    fn rest(&self, left: impl Fn(usize) -> Option<RawChange<PlanName>>, before: u64) -> Self {
+    fn rest(&self, left: impl Fn(usize) -> Option<RawChange<PlanIndex>>, before: u64) -> Self {
         let mut rest = self.subset(left, (before, self.after), self.origin.clone());
         let done = self.moves() - rest.moves();
         if let Origin::Goal(goal) = &self.origin {

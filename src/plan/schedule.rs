@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::senders::Senders;
 use crate::mapping::RawChange;
-use crate::util::{Lists, PlanName};
+use crate::util::{Lists, PlanIndex};
 
 /// Divides changes into waves. A wave has at most one change per base, and the limits of
 /// `capacity`. Changes of a base stay in order. Each change takes the first wave with room for it.
@@ -20,17 +20,17 @@ use crate::util::{Lists, PlanName};
 /// Linear without a limit. With one, each change searches the waves of its two services, 64 at a
 /// time, from the first wave that has room in both. The heap holds a few words per change.
 pub(super) fn arrange(
-    changes: Vec<RawChange<PlanName>>,
+    changes: Vec<RawChange<PlanIndex>>,
     urgent: usize,
     mut capacity: Capacity,
-) -> (Vec<RawChange<PlanName>>, Vec<usize>) {
+) -> (Vec<RawChange<PlanIndex>>, Vec<usize>) {
     if capacity.most == usize::MAX && changes.is_sorted_by(|a, b| a.base < b.base) {
         let ends = if changes.is_empty() { Vec::new() } else { vec![changes.len()] };
         return (changes, ends);
     }
     let mut last: Option<(u16, usize)> = None;
     let mut waves_of_urgent = BTreeMap::new();
-    let wave_of = |(at, change): (usize, &RawChange<PlanName>)| {
+    let wave_of = |(at, change): (usize, &RawChange<PlanIndex>)| {
         let last_of_base = last.filter(|(base, _)| *base == change.base).map(|(_, wave)| wave);
         let last_of_base = last_of_base.or_else(|| waves_of_urgent.get(&change.base).copied());
         let wave = capacity.take(at, change.to, last_of_base.map_or(0, |wave| wave + 1));
@@ -42,7 +42,7 @@ pub(super) fn arrange(
     };
     let waves: Vec<usize> = changes.iter().enumerate().map(wave_of).collect();
     let count = waves.iter().max().map_or(0, |last| last + 1);
-    let blank = RawChange { base: 0, from: PlanName::NONE, to: PlanName::NONE };
+    let blank = RawChange { base: 0, from: PlanIndex::NONE, to: PlanIndex::NONE };
     let placed = waves.iter().copied().zip(changes.iter().copied());
     Lists::sorted(count, placed, blank).into_parts()
 }
@@ -79,7 +79,7 @@ impl Capacity {
 
     /// Puts the change with the index `at` into the first wave from `earliest` on in which its
     /// sender and its receiver `to` have room. Returns that wave.
-    fn take(&mut self, at: usize, to: PlanName, earliest: usize) -> usize {
+    fn take(&mut self, at: usize, to: PlanIndex, earliest: usize) -> usize {
         if self.services.is_empty() {
             return earliest;
         }
@@ -135,14 +135,14 @@ mod tests {
 
     use super::*;
 
-    fn change(base: u16, from: usize, to: usize) -> RawChange<PlanName> {
-        let name = |name| if name == NO_SERVICE { PlanName::NONE } else { PlanName::new(name) };
+    fn change(base: u16, from: usize, to: usize) -> RawChange<PlanIndex> {
+        let name = |name| if name == NO_SERVICE { PlanIndex::NONE } else { PlanIndex::new(name) };
         RawChange { base, from: name(from), to: name(to) }
     }
 
     const NO_SERVICE: usize = usize::MAX;
 
-    fn limited(changes: &[RawChange<PlanName>], names: usize, most: usize) -> Capacity {
+    fn limited(changes: &[RawChange<PlanIndex>], names: usize, most: usize) -> Capacity {
         let from = changes.iter().map(|change| change.from);
         let from = from.map(|name| name.is_some().then(|| u32::try_from(name.index()).unwrap()));
         Capacity::new(
@@ -153,16 +153,16 @@ mod tests {
     }
 
     /// A simple version of [`arrange`] that looks at every wave.
-    fn first_fit(changes: &[RawChange<PlanName>], most: usize) -> Vec<Vec<RawChange<PlanName>>> {
-        let mut waves: Vec<Vec<RawChange<PlanName>>> = Vec::new();
+    fn first_fit(changes: &[RawChange<PlanIndex>], most: usize) -> Vec<Vec<RawChange<PlanIndex>>> {
+        let mut waves: Vec<Vec<RawChange<PlanIndex>>> = Vec::new();
         for change in changes {
-            let is_full = |wave: &Vec<RawChange<PlanName>>| {
+            let is_full = |wave: &Vec<RawChange<PlanIndex>>| {
                 let out = wave.iter().filter(|other| other.from == change.from).count();
                 let into = wave.iter().filter(|other| other.to == change.to).count();
                 change.from.is_some() && out >= most || change.to.is_some() && into >= most
             };
             let has_base =
-                |wave: &Vec<RawChange<PlanName>>| wave.iter().any(|o| o.base == change.base);
+                |wave: &Vec<RawChange<PlanIndex>>| wave.iter().any(|o| o.base == change.base);
             let after = waves.iter().rposition(has_base).map_or(0, |wave| wave + 1);
             let open = waves[after..].iter().position(|wave| !is_full(wave));
             let wave = open.map_or(waves.len(), |open| after + open);

@@ -8,7 +8,7 @@
 use super::Plan;
 use crate::cluster::{Level, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{Lists, PlanName, distinct_sorted};
+use crate::util::{Lists, PlanIndex, distinct_sorted};
 
 /// The maximum number of passes of [`balance`]. Later passes gain little.
 const PASSES: usize = 8;
@@ -24,8 +24,8 @@ pub(super) struct Senders {
 
 impl Senders {
     /// Each change is sent by the service that loses the replica.
-    pub(super) fn leaving(plan: &Plan, changes: &[RawChange<PlanName>]) -> Self {
-        let from = |change: &RawChange<PlanName>| {
+    pub(super) fn leaving(plan: &Plan, changes: &[RawChange<PlanIndex>]) -> Self {
+        let from = |change: &RawChange<PlanIndex>| {
             change.from.is_some().then(|| to_u32(change.from.index()))
         };
         Self { by_change: changes.iter().map(from).collect(), names: plan.names.clone() }
@@ -51,7 +51,7 @@ impl<'a> Candidates<'a> {
     /// the plan. Without `sites`, all services count as one site.
     pub(super) fn new(
         plan: &'a Plan,
-        changes: &[RawChange<PlanName>],
+        changes: &[RawChange<PlanIndex>],
         mapping: &'a PrefixMapping,
         is_up: impl Fn(&str) -> bool,
         sites: Option<&Topology>,
@@ -97,7 +97,7 @@ impl<'a> Candidates<'a> {
     /// The candidates among the services that are up in a topology.
     pub(super) fn in_cluster(
         plan: &'a Plan,
-        changes: &[RawChange<PlanName>],
+        changes: &[RawChange<PlanIndex>],
         mapping: &'a PrefixMapping,
         topology: &Topology,
     ) -> Self {

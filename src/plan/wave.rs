@@ -13,7 +13,7 @@ use super::schedule::{Capacity, arrange};
 use super::senders::{Candidates, Senders};
 use crate::cluster::{Base, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{PlanName, Shown, padded};
+use crate::util::{PlanIndex, Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.
 ///
@@ -217,7 +217,7 @@ impl Plan {
     fn in_waves(
         mut self,
         most: usize,
-        senders: impl FnOnce(&Self, &[RawChange<PlanName>]) -> Senders,
+        senders: impl FnOnce(&Self, &[RawChange<PlanIndex>]) -> Senders,
         first: &[Base],
     ) -> Self {
         let mut sequence = std::mem::take(&mut self.changes);

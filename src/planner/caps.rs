@@ -12,7 +12,7 @@ use std::cmp::{Ordering, Reverse};
 
 use crate::cluster::{CapRule, Level, Service, Topology};
 use crate::placement::{DomainCaps, Shares, Tile};
-use crate::util::{Id, Place};
+use crate::util::{Place, TaskIndex};
 
 /// A domain, as an interval of places with a cap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -140,8 +140,8 @@ impl Caps {
         Self { tiers, by_rule, open_flags, up, sites }
     }
 
-    /// Whether an ID is a service that is up. False for a name that no service has.
-    pub(crate) fn is_up(&self, id: Id) -> bool {
+    /// Whether a service is up. False for an unknown service.
+    pub(crate) fn is_up(&self, id: TaskIndex) -> bool {
         self.up.get(id.index()).copied().unwrap_or(false)
     }
 

@@ -12,28 +12,26 @@ use std::borrow::Cow;
 use super::error::RebalanceError;
 use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::util::{Id, LIMIT, Name, Place};
+use crate::util::{LIMIT, MappingIndex, Place, TaskIndex};
 
-/// The numbers of all services and unknown names in a plan.
-///
-/// The ID of a service in the topology is its place in location order. Names that only the mapping
-/// has follow.
+/// The [`TaskIndex`] of each service, known or unknown.
 #[derive(Debug)]
-pub(crate) struct Ids {
-    /// The ID of each name of the mapping.
-    pub(crate) by_name: Vec<Id>,
-    /// The number of services in the topology. They have the first IDs.
+pub(crate) struct TaskIndices {
+    /// The task index of each name of the mapping.
+    pub(crate) by_name: Vec<TaskIndex>,
+    /// The number of services in the topology. They have the first task indices.
     services: usize,
-    /// The names that only the mapping has, ascending. They have the IDs after the services.
-    unknown: Vec<Name>,
+    /// The names that only the mapping has, ascending. Their task indices follow those of the
+    /// services.
+    unknown: Vec<MappingIndex>,
 }
 
-impl Ids {
+impl TaskIndices {
     /// Numbers the names of a mapping, which have these places. If there are too many services and
     /// names, fails with their number.
     pub(crate) fn new(places: &[Place], services: usize) -> Result<Self, usize> {
         let mut ids = Self { by_name: Vec::with_capacity(places.len()), services, unknown: vec![] };
-        for (name, &place) in Name::all(places.len()).zip(places) {
+        for (name, &place) in MappingIndex::all(places.len()).zip(places) {
             if place.is_none() {
                 if ids.len() >= LIMIT {
                     return Err(places.len() + services);
@@ -41,38 +39,39 @@ impl Ids {
                 ids.unknown.push(name);
             }
             let is_known = place.is_some();
-            ids.by_name.push(if is_known { place.into() } else { Id::new(ids.len() - 1) });
+            ids.by_name.push(if is_known { place.into() } else { TaskIndex::new(ids.len() - 1) });
         }
         Ok(ids)
     }
 
-    /// The number of IDs.
+    /// The number of task indices.
     pub(crate) const fn len(&self) -> usize {
         self.services + self.unknown.len()
     }
 
-    /// The ID of a name of the mapping; none for an empty cell.
+    /// The task index of a name of the mapping; none for an empty cell.
     #[inline]
-    pub(crate) fn id(&self, name: Name) -> Id {
-        self.by_name.get(name.index()).copied().unwrap_or(Id::NONE)
+    pub(crate) fn id(&self, name: MappingIndex) -> TaskIndex {
+        self.by_name.get(name.index()).copied().unwrap_or(TaskIndex::NONE)
     }
 
-    /// The name of an ID that only the mapping has; `None` for a service.
-    pub(crate) fn unknown_name(&self, id: Id) -> Option<Name> {
+    /// The mapping index of an unknown service; `None` for a known service.
+    pub(crate) fn unknown_name(&self, id: TaskIndex) -> Option<MappingIndex> {
         Some(self.unknown[id.index().checked_sub(self.services)?])
     }
 
     /// The place of a service; none for a name that only the mapping has.
     #[inline]
-    pub(crate) fn place(&self, id: Id) -> Place {
+    pub(crate) fn place(&self, id: TaskIndex) -> Place {
         if id.index() < self.services { Place::new(id.index()) } else { Place::NONE }
     }
 
-    /// All IDs: services by address, then unknown names. Each of these two runs ascends by name.
-    pub(crate) fn in_name_order(&self, topology: &Topology) -> impl Iterator<Item = Id> {
+    /// All task indices: services by address, then unknown names. Each of these two runs ascends by
+    /// name.
+    pub(crate) fn in_name_order(&self, topology: &Topology) -> impl Iterator<Item = TaskIndex> {
         let services = (0..self.services).map(ServiceIndex::new);
         let places = services.map(|service| topology.place(service).into());
-        places.chain((self.services..self.len()).map(Id::new))
+        places.chain((self.services..self.len()).map(TaskIndex::new))
     }
 }
 
@@ -82,7 +81,7 @@ pub(crate) struct Selection {
     /// Services of the topology; ascending, without repeats.
     pub(crate) services: Vec<ServiceIndex>,
     /// Names of the mapping that no service has; ascending, without repeats.
-    pub(crate) unknown: Vec<Name>,
+    pub(crate) unknown: Vec<MappingIndex>,
 }
 
 impl Selection {
@@ -156,8 +155,8 @@ impl Selection {
         self.unknown.dedup();
     }
 
-    /// The IDs of the selected services and names.
-    pub(crate) fn ids(&self, topology: &Topology, ids: &Ids) -> Vec<Id> {
+    /// The task indices of the selected services and names.
+    pub(crate) fn ids(&self, topology: &Topology, ids: &TaskIndices) -> Vec<TaskIndex> {
         let services = self.services.iter().map(|&service| topology.place(service).into());
         services.chain(self.unknown.iter().map(|name| ids.by_name[name.index()])).collect()
     }

@@ -1,16 +1,16 @@
 //! The role of each replica and base in a plan, from the services and bases that the goal names.
 
 use super::error::RebalanceError;
-use super::names::{Ids, Selection};
+use super::names::{Selection, TaskIndices};
 use crate::cluster::{Base, Digits, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::proof::{Goal, Role};
-use crate::util::{Id, Place};
+use crate::util::{Place, TaskIndex};
 
 /// The roles of replicas and bases.
 #[derive(Debug)]
 pub(crate) struct Roles {
-    /// The role of the replicas of each ID.
+    /// The role of the replicas of each service, by task index.
     by_id: Vec<Role>,
     /// The place of each name whose replicas may stay or move; none for other names. Empty if there
     /// are no such names.
@@ -25,13 +25,13 @@ pub(crate) struct Roles {
 }
 
 impl Roles {
-    /// The role of an ID, in bases that are not frozen.
-    pub(crate) fn role(&self, id: Id) -> Role {
+    /// The role of a service, in bases that are not frozen.
+    pub(crate) fn role(&self, id: TaskIndex) -> Role {
         self.by_id[id.index()]
     }
 
-    /// Whether an ID may have a replica after the plan.
-    pub(crate) fn stays(&self, id: Id) -> bool {
+    /// Whether a service may have a replica after the plan.
+    pub(crate) fn stays(&self, id: TaskIndex) -> bool {
         self.role(id) != Role::Leaving
     }
 
@@ -47,12 +47,13 @@ impl Roles {
     }
 }
 
-/// The place of each name with this role; none for other names. Empty if no ID has the role.
-fn places(ids: &Ids, by_id: &[Role], role: Role) -> Vec<Place> {
+/// The place of each name with this role; none for other names. Empty if no service has the role.
+fn places(ids: &TaskIndices, by_id: &[Role], role: Role) -> Vec<Place> {
     if !by_id.contains(&role) {
         return Vec::new();
     }
-    let place = |&id: &Id| if by_id[id.index()] == role { ids.place(id) } else { Place::NONE };
+    let place =
+        |&id: &TaskIndex| if by_id[id.index()] == role { ids.place(id) } else { Place::NONE };
     ids.by_name.iter().map(place).collect()
 }
 
@@ -135,7 +136,7 @@ impl NamedServices {
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
-        ids: &Ids,
+        ids: &TaskIndices,
         goal: &Goal,
     ) -> Result<(Roles, Vec<bool>), RebalanceError> {
         let digits = mapping.digits();
@@ -159,7 +160,7 @@ impl NamedServices {
         let is_open = |it: &Service| it.is_available() && !it.is_put_locked();
         let mut open: Vec<bool> = topology.by_place().map(is_open).collect();
         for (selection, role) in [(&self.held, Role::Fixed), (&self.leaving, Role::Leaving)] {
-            for at in selection.ids(topology, ids).into_iter().map(Id::index) {
+            for at in selection.ids(topology, ids).into_iter().map(TaskIndex::index) {
                 by_id[at] = role;
                 open.get_mut(at).into_iter().for_each(|open| *open = false);
             }

@@ -18,7 +18,7 @@
 //! 2. otherwise, one that is down, so that the base regains its quorum earlier, or else one that
 //!    may not stay because it is unavailable or drained;
 //! 3. otherwise none, if the base lacks replicas;
-//! 4. otherwise the first removed service by ID.
+//! 4. otherwise the first removed service by task index.
 //!
 //! Traffic between sites is slow or paid. A new service *depends* on the removed ones in its site if
 //! only these can send it a local copy. Among those in no full domain, it comes first, and no
@@ -47,7 +47,7 @@
 
 use super::caps::{CappedDomain, Caps, Tier};
 use crate::mapping::{RawChange, can_restore_quorum};
-use crate::util::{Id, Place};
+use crate::util::{Place, TaskIndex};
 
 /// The maximum number of replicas of a base on the fast path.
 const SHORT_ROW: usize = 24;
@@ -59,13 +59,13 @@ pub(crate) struct Sequencer<'a> {
     even: &'a Caps,
     replicas: usize,
     /// The services after the steps so far, in any order.
-    held: Vec<Id>,
+    held: Vec<TaskIndex>,
     /// The services after all changes, ascending.
-    wanted: Vec<Id>,
+    wanted: Vec<TaskIndex>,
     /// The services that are still to be removed, ascending.
-    to_remove: Vec<Id>,
+    to_remove: Vec<TaskIndex>,
     /// The services to add, ascending.
-    to_add: Vec<Id>,
+    to_add: Vec<TaskIndex>,
 }
 
 impl<'a> Sequencer<'a> {
@@ -88,10 +88,10 @@ impl<'a> Sequencer<'a> {
     pub(crate) fn add(
         &mut self,
         base: u16,
-        has: &[Id],
-        wants: &[Id],
-        may_stay: impl Fn(Id) -> bool,
-        changes: &mut Vec<RawChange<Id>>,
+        has: &[TaskIndex],
+        wants: &[TaskIndex],
+        may_stay: impl Fn(TaskIndex) -> bool,
+        changes: &mut Vec<RawChange<TaskIndex>>,
     ) {
         let before = changes.len();
         if self
@@ -101,7 +101,7 @@ impl<'a> Sequencer<'a> {
         }
         changes.truncate(before);
         let mut add = |from, to| changes.push(RawChange { base, from, to });
-        self.start(has, wants, |repeated| add(repeated, Id::NONE));
+        self.start(has, wants, |repeated| add(repeated, TaskIndex::NONE));
         if let ([from], [to]) = (&self.to_remove[..], &self.to_add[..])
             && self.held.len() == has.len()
         {
@@ -115,7 +115,7 @@ impl<'a> Sequencer<'a> {
             let Some(at) = self.to_remove.iter().position(|&id| self.can_drop(id)) else { break };
             let old = self.to_remove.remove(at);
             self.held.retain(|&held| held != old);
-            add(old, Id::NONE);
+            add(old, TaskIndex::NONE);
         }
         let last = self.caps.by_rule.len();
         while let Some((at, finest)) = (0..self.to_add.len())
@@ -128,10 +128,10 @@ impl<'a> Sequencer<'a> {
                 Some(held) => *held = new,
                 None => self.held.push(new),
             }
-            add(old.unwrap_or(Id::NONE), new);
+            add(old.unwrap_or(TaskIndex::NONE), new);
         }
         for &old in &self.to_remove {
-            add(old, Id::NONE);
+            add(old, TaskIndex::NONE);
         }
     }
 
@@ -140,10 +140,10 @@ impl<'a> Sequencer<'a> {
     #[expect(clippy::manual_contains, reason = "`contains` is slower for short rows")]
     fn exchange(
         &mut self,
-        has: &[Id],
-        wants: &[Id],
-        may_stay: impl Fn(Id) -> bool,
-        mut show: impl FnMut(Id, Id),
+        has: &[TaskIndex],
+        wants: &[TaskIndex],
+        may_stay: impl Fn(TaskIndex) -> bool,
+        mut show: impl FnMut(TaskIndex, TaskIndex),
     ) -> bool {
         if has.len() != wants.len()
             || has.len() > SHORT_ROW
@@ -196,7 +196,7 @@ impl<'a> Sequencer<'a> {
     }
 
     /// Fills the lists for a base. Passes each repeated service to `show`.
-    fn start(&mut self, has: &[Id], wants: &[Id], mut show: impl FnMut(Id)) {
+    fn start(&mut self, has: &[TaskIndex], wants: &[TaskIndex], mut show: impl FnMut(TaskIndex)) {
         for list in [&mut self.held, &mut self.wanted, &mut self.to_remove, &mut self.to_add] {
             list.clear();
         }
@@ -217,7 +217,7 @@ impl<'a> Sequencer<'a> {
     }
 
     /// Replaces a service that is down, if the base has no quorum. `None` if the rules forbid it.
-    fn restore_quorum(&mut self) -> Option<(Id, Id)> {
+    fn restore_quorum(&mut self) -> Option<(TaskIndex, TaskIndex)> {
         let up = self.held.iter().filter(|&&id| self.caps.is_up(id)).count();
         if !can_restore_quorum(self.held.len(), up) {
             return None;
@@ -226,7 +226,7 @@ impl<'a> Sequencer<'a> {
             let id = self.to_add[new];
             let full = self.finest_full(id).map(|finest| &self.caps.by_rule[finest].1);
             let makes_room = |old| full.is_none_or(|tier| domain(tier, old) == domain(tier, id));
-            let fits = |&old: &Id| self.can_drop(old) && makes_room(old);
+            let fits = |&old: &TaskIndex| self.can_drop(old) && makes_room(old);
             Some((new, self.to_remove.iter().position(fits)?))
         })?;
         let (new, old) = (self.to_add.remove(new), self.to_remove.remove(old));
@@ -236,7 +236,12 @@ impl<'a> Sequencer<'a> {
     }
 
     /// Chooses the removed service that a new one replaces.
-    fn choose(&self, new: Id, finest: usize, may_stay: impl Fn(Id) -> bool) -> Option<usize> {
+    fn choose(
+        &self,
+        new: TaskIndex,
+        finest: usize,
+        may_stay: impl Fn(TaskIndex) -> bool,
+    ) -> Option<usize> {
         let site = |id| domain(&self.caps.sites, id);
         let is_sender = |old| {
             self.caps.is_up(old)
@@ -246,10 +251,10 @@ impl<'a> Sequencer<'a> {
                     .iter()
                     .any(|&it| site(it) == site(old) && self.depends_on_removed(it))
         };
-        let first = |fits: &dyn Fn(Id) -> bool| {
+        let first = |fits: &dyn Fn(TaskIndex) -> bool| {
             self.to_remove.iter().position(|&old| fits(old) && !is_sender(old))
         };
-        let leaving = |is_near: &dyn Fn(Id) -> bool| {
+        let leaving = |is_near: &dyn Fn(TaskIndex) -> bool| {
             first(&|old| is_near(old) && !self.caps.is_up(old))
                 .or_else(|| first(&|old| is_near(old) && !may_stay(old)))
         };
@@ -263,15 +268,15 @@ impl<'a> Sequencer<'a> {
     }
 
     /// Whether only removed services can send a new one its copy within its site.
-    fn depends_on_removed(&self, new: Id) -> bool {
+    fn depends_on_removed(&self, new: TaskIndex) -> bool {
         let Some(site) = self.caps.sites.around(Place::new(new.index())) else { return false };
-        let can_send = |id: &&Id| site.has(Place::new(id.index())) && self.caps.is_up(**id);
+        let can_send = |id: &&TaskIndex| site.has(Place::new(id.index())) && self.caps.is_up(**id);
         let removed = self.to_remove.iter().filter(can_send).count();
         removed > 0 && removed == self.held.iter().filter(can_send).count()
     }
 
     /// The number of the finest tier whose domain around a new service is full.
-    fn finest_full(&self, new: Id) -> Option<usize> {
+    fn finest_full(&self, new: TaskIndex) -> Option<usize> {
         self.caps.by_rule.iter().position(|(_, tier)| {
             let near = domain(tier, new);
             self.to_remove.iter().any(|&old| domain(tier, old) == near)
@@ -280,13 +285,13 @@ impl<'a> Sequencer<'a> {
     }
 
     /// Whether a removed service is down, and no new one has to replace it in its domain.
-    fn can_drop(&self, old: Id) -> bool {
+    fn can_drop(&self, old: TaskIndex) -> bool {
         !self.caps.is_up(old) && !self.stays_over_cap(old)
     }
 
     /// Whether a service is in a domain that stays over its cap and ends with as many replicas as
     /// it has now.
-    fn stays_over_cap(&self, old: Id) -> bool {
+    fn stays_over_cap(&self, old: TaskIndex) -> bool {
         self.caps.by_rule.iter().any(|(_, tier)| {
             let stay = count(tier, &self.wanted, old);
             stay > cap(tier, old) && stay >= count(tier, &self.held, old)
@@ -294,23 +299,23 @@ impl<'a> Sequencer<'a> {
     }
 }
 
-/// The domain of an ID. An unknown name has none, since its ID is after all places.
-fn domain(tier: &Tier, id: Id) -> Option<Place> {
+/// The domain of a service. An unknown service has none, since its index is after all places.
+fn domain(tier: &Tier, id: TaskIndex) -> Option<Place> {
     tier.domain(Place::new(id.index()))
 }
 
-fn cap(tier: &Tier, id: Id) -> usize {
+fn cap(tier: &Tier, id: TaskIndex) -> usize {
     tier.cap(Place::new(id.index()))
 }
 
 /// The number of these services in the domain around another.
-fn count(tier: &Tier, ids: &[Id], around: Id) -> usize {
+fn count(tier: &Tier, ids: &[TaskIndex], around: TaskIndex) -> usize {
     let near = domain(tier, around);
     ids.iter().filter(|&&id| near.is_some() && domain(tier, id) == near).count()
 }
 
-/// Adds the IDs in `some` that are not in `others`. Both ascend.
-fn add_difference(some: &[Id], mut others: &[Id], difference: &mut Vec<Id>) {
+/// Adds the services in `some` that are not in `others`. Both ascend.
+fn add_difference(some: &[TaskIndex], mut others: &[TaskIndex], difference: &mut Vec<TaskIndex>) {
     for &id in some {
         while let [other, rest @ ..] = others
             && *other < id
@@ -345,8 +350,11 @@ mod tests {
     ) -> Vec<(Option<usize>, Option<usize>)> {
         assert!(locations.is_sorted(), "so that ids are places in this list");
         let caps = caps_in(&cluster(locations), rules);
-        let ids = |list: &[usize]| -> Vec<Id> { list.iter().map(|&id| Id::new(id)).collect() };
-        let may_stay = |id: Id| !leaving.contains(&id.index()) && id.index() < locations.len();
+        let ids = |list: &[usize]| -> Vec<TaskIndex> {
+            list.iter().map(|&id| TaskIndex::new(id)).collect()
+        };
+        let may_stay =
+            |id: TaskIndex| !leaving.contains(&id.index()) && id.index() < locations.len();
         let mut changes = Vec::new();
         Sequencer::new(&caps, &caps, rules.replicas().into()).add(
             0,
@@ -355,7 +363,7 @@ mod tests {
             may_stay,
             &mut changes,
         );
-        let shown = |id: Id| id.is_some().then_some(id.index());
+        let shown = |id: TaskIndex| id.is_some().then_some(id.index());
         changes.iter().map(|change| (shown(change.from), shown(change.to))).collect()
     }
 
@@ -413,17 +421,17 @@ mod tests {
         caps_in(&topology, rules)
     }
 
-    fn is_known(id: Id) -> bool {
+    fn is_known(id: TaskIndex) -> bool {
         id.index() < SERVICES
     }
 
-    fn is_up(id: Id) -> bool {
+    fn is_up(id: TaskIndex) -> bool {
         id.index() < DOWN
     }
 
     /// Whether a base has more replicas in a domain than a rule allows, and than before.
-    fn is_worse(caps: &Caps, before: &BTreeSet<Id>, after: &BTreeSet<Id>) -> bool {
-        let places = |ids: &BTreeSet<Id>| -> Vec<Place> {
+    fn is_worse(caps: &Caps, before: &BTreeSet<TaskIndex>, after: &BTreeSet<TaskIndex>) -> bool {
+        let places = |ids: &BTreeSet<TaskIndex>| -> Vec<Place> {
             ids.iter().filter(|id| is_known(**id)).map(|id| Place::new(id.index())).collect()
         };
         let (before, after) = (places(before), places(after));
@@ -446,21 +454,21 @@ mod tests {
             leaving in btree_set(0..SERVICES, 0..8),
         ) {
             let (caps, replicas) = (sixteen(rules), usize::from(rules.replicas()));
-            let had: BTreeSet<_> = had.into_iter().map(Id::new).collect();
-            let stay: BTreeSet<_> = stay.into_iter().map(Id::new).collect();
+            let had: BTreeSet<_> = had.into_iter().map(TaskIndex::new).collect();
+            let stay: BTreeSet<_> = stay.into_iter().map(TaskIndex::new).collect();
             let mut wants: BTreeSet<_> = had.intersection(&stay).copied().collect();
-            for id in come.into_iter().map(Id::new).filter(|id| !had.contains(id)) {
+            for id in come.into_iter().map(TaskIndex::new).filter(|id| !had.contains(id)) {
                 let places: Vec<_> = wants.iter().filter(|id| is_known(**id)).map(|id| Place::new(id.index())).collect();
                 if wants.len() < replicas && caps.allows(&places.into_iter(), Place::new(id.index())) {
                     wants.insert(id);
                 }
             }
-            let may_stay = |id: Id| wants.contains(&id) || is_up(id) && !leaving.contains(&id.index());
-            let list = |ids: &BTreeSet<Id>| ids.iter().rev().copied().collect::<Vec<_>>();
+            let may_stay = |id: TaskIndex| wants.contains(&id) || is_up(id) && !leaving.contains(&id.index());
+            let list = |ids: &BTreeSet<TaskIndex>| ids.iter().rev().copied().collect::<Vec<_>>();
             let mut changes = Vec::new();
             let mut sequencer = Sequencer::new(&caps, &caps, replicas);
             sequencer.add(7, &list(&had), &list(&wants), may_stay, &mut changes);
-            let up = |ids: &BTreeSet<Id>| ids.iter().filter(|id| is_up(**id)).count();
+            let up = |ids: &BTreeSet<TaskIndex>| ids.iter().filter(|id| is_up(**id)).count();
             let (mut held, mut ups) = (had.clone(), vec![up(&had)]);
             for change in &changes {
                 let last = held.clone();
@@ -475,7 +483,7 @@ mod tests {
             prop_assert!(rest.is_sorted() || rest.is_sorted_by(|a, b| a >= b), "{:?}: {:?}", changes, ups);
             // The first step restores the quorum if any exchange can.
             let exchanges = || had.difference(&wants).flat_map(|old| wants.difference(&had).map(move |new| (old, new)));
-            let restores = |(old, new): (&Id, &Id)| {
+            let restores = |(old, new): (&TaskIndex, &TaskIndex)| {
                 let mut after = had.clone();
                 !is_up(*old) && after.remove(old) && after.insert(*new) && !is_worse(&caps, &BTreeSet::new(), &after)
             };

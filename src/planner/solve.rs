@@ -10,7 +10,7 @@ use crate::cluster::Tolerance;
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::plan::Proof;
 use crate::proof::{Certificate, Numbers, Role};
-use crate::util::{Id, Name};
+use crate::util::{MappingIndex, TaskIndex};
 
 /// The number of bases on which the random numbers of a plan depend.
 const SAMPLE: usize = 256;
@@ -112,8 +112,8 @@ impl Task<'_> {
 
     /// The changes that lead to the mapping `after`, which names services by address. They are in
     /// an order that breaks no rule that a base keeps.
-    pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<Id>> {
-        let after_ids: Vec<Id> = after.names().map(|name| self.id(name)).collect();
+    pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<TaskIndex>> {
+        let after_ids: Vec<TaskIndex> = after.names().map(|name| self.id(name)).collect();
         let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
         let (mut has, mut wants, mut changes) = (Vec::new(), Vec::new(), Vec::new());
         for (base, (row, row_after)) in (0..=u16::MAX).zip(self.mapping.rows().zip(after.rows())) {
@@ -129,7 +129,7 @@ impl Task<'_> {
     }
 
     /// The changes of all bases, in an order that breaks no rule that a base keeps.
-    pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<Id>> {
+    pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<TaskIndex>> {
         let ids = &self.ids;
         let mut changes = Vec::new();
         let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
@@ -142,7 +142,8 @@ impl Task<'_> {
                 Changed::Nowhere => {}
                 Changed::Cell(cell) => {
                     let cell = usize::from(cell);
-                    let name = self.mapping.cells(index).get(cell).copied().unwrap_or(Name::NONE);
+                    let name =
+                        self.mapping.cells(index).get(cell).copied().unwrap_or(MappingIndex::NONE);
                     let (from, to) = (ids.id(name), bases.row(index)[cell].into());
                     if from != to {
                         changes.push(RawChange { base, from, to });
@@ -153,7 +154,7 @@ impl Task<'_> {
                     has.extend(self.mapping.row(index).iter().map(|&name| ids.id(name)));
                     wants.clear();
                     let placed = bases.row(index).iter().filter(|place| place.is_some());
-                    wants.extend(placed.map(|&place| Id::from(place)));
+                    wants.extend(placed.map(|&place| TaskIndex::from(place)));
                     wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
                     if may_lack_room || bases.waivers.contains_key(&index) {
                         self.keep_leaving(bases, index, &mut wants);
@@ -172,12 +173,12 @@ impl Task<'_> {
     /// Any copy is better than none: a service with score 0 still works, and one that is down may
     /// return. Services that are up come first, then those that are down, then unknown names. The
     /// possible sets of services form a matroid, so this greedy choice keeps as many as any other.
-    fn keep_leaving(&self, bases: &Bases<'_>, base: usize, wants: &mut Vec<Id>) {
+    fn keep_leaving(&self, bases: &Bases<'_>, base: usize, wants: &mut Vec<TaskIndex>) {
         let (counts, full) = (self.counts(base), usize::from(self.replicas));
         let (least, least_up) = (counts.all.min(full), counts.least_up(full));
         wants.sort_unstable();
         wants.dedup();
-        let is_chosen = |id: Id| bases.stays(base).contains(&self.ids.place(id));
+        let is_chosen = |id: TaskIndex| bases.stays(base).contains(&self.ids.place(id));
         let mut leaving: Vec<_> = self.ids_with(base, Role::Leaving).collect();
         leaving.sort_by_key(|&id| (!is_chosen(id), !self.caps.is_up(id), id));
         for id in leaving {
@@ -225,8 +226,8 @@ impl<'a> InitialFlow<'a> {
 /// The solution of a flow.
 #[derive(Debug)]
 pub(crate) struct Solution {
-    /// The changes, with IDs. Those of a base are adjacent and in order.
-    pub(crate) changes: Vec<RawChange<Id>>,
+    /// The changes of a base are adjacent and in order.
+    pub(crate) changes: Vec<RawChange<TaskIndex>>,
     /// `None` if no moves are needed, or if there is no proof.
     pub(crate) complete: Option<CompletePlan>,
 }
@@ -242,14 +243,14 @@ pub(crate) struct CompletePlan {
     pub(crate) numbers: Numbers,
 }
 
-impl From<Vec<RawChange<Id>>> for Solution {
+impl From<Vec<RawChange<TaskIndex>>> for Solution {
     /// A solution without a proof that it has the fewest moves.
-    fn from(changes: Vec<RawChange<Id>>) -> Self {
+    fn from(changes: Vec<RawChange<TaskIndex>>) -> Self {
         Self { changes, complete: None }
     }
 }
 
 /// The number of moves among these changes.
-pub(crate) fn count_moves(changes: &[RawChange<Id>]) -> usize {
+pub(crate) fn count_moves(changes: &[RawChange<TaskIndex>]) -> usize {
     changes.iter().filter(|change| change.to.is_some()).count()
 }

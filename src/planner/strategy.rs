@@ -11,7 +11,7 @@ use crate::cluster::{Base, Service};
 use crate::mapping::RawChange;
 use crate::placement::Band;
 use crate::proof::Role;
-use crate::util::{Id, Place};
+use crate::util::{Place, TaskIndex};
 
 /// A service that can take a freed replica.
 #[derive(Debug, Clone, Copy)]
@@ -137,7 +137,7 @@ impl<'a> Replacement<'a> {
     pub(crate) fn run_least(
         self,
         key: impl Fn(u64, Band) -> i64,
-    ) -> Result<Vec<RawChange<Id>>, Base> {
+    ) -> Result<Vec<RawChange<TaskIndex>>, Base> {
         let Self { task, mut survey, bands, places } = self;
         let ranked = |at: usize, loads: &[u64]| {
             let place = places[at].index();
@@ -175,7 +175,7 @@ impl<'a> Replacement<'a> {
     pub(crate) fn run(
         mut self,
         choose: &mut impl FnMut(Freed<'_>) -> Option<usize>,
-    ) -> Result<Vec<RawChange<Id>>, (Base, usize)> {
+    ) -> Result<Vec<RawChange<TaskIndex>>, (Base, usize)> {
         let task = self.task;
         for Broken { base, need, .. } in std::mem::take(&mut self.survey.broken) {
             let index = base as usize;

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 use super::caps::{Caps, Floors};
 use super::error::RebalanceError;
-use super::names::Ids;
+use super::names::TaskIndices;
 use super::roles::{NamedServices, Roles};
 use super::survey::{Intact, Survey};
 use crate::cluster::{Level, Rules, ServiceIndex, Topology};
@@ -13,7 +13,7 @@ use crate::mapping::{Alias, PrefixMapping, RawChange, TABLE_LIMIT, distinct};
 use crate::placement::{DomainCaps, Shares, Unsatisfiable};
 use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Counts, Goal, Role, Terms};
-use crate::util::{Id, Place, PlanName};
+use crate::util::{Place, PlanIndex, TaskIndex};
 
 /// Results that all plans for a mapping, a topology and rules can share.
 #[derive(Debug)]
@@ -40,7 +40,7 @@ pub(crate) struct Task<'a> {
     /// bases ascend, without repeats.
     pub(crate) goal: Goal,
     pub(crate) shares: Shares,
-    pub(crate) ids: Ids,
+    pub(crate) ids: TaskIndices,
     pub(crate) roles: Roles,
     pub(crate) caps: Caps,
     /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
@@ -98,7 +98,7 @@ impl<'a> Task<'a> {
         if usize::from(replicas) > TABLE_LIMIT / digits.count() {
             return Err(RebalanceError::TooManyReplicas { replicas: replicas.into(), digits });
         }
-        let ids = Ids::new(&places, topology.services().len());
+        let ids = TaskIndices::new(&places, topology.services().len());
         let ids = ids.map_err(|count| RebalanceError::TooManyNames { count })?;
         let (roles, open) = named.roles(&mapping, &topology, &ids, &goal)?;
         let caps_for = |rules| {
@@ -179,12 +179,12 @@ impl<'a> Task<'a> {
     }
 
     /// The services of a base before the plan, without repeats.
-    pub(super) fn ids_of(&self, base: usize) -> impl Iterator<Item = Id> {
+    pub(super) fn ids_of(&self, base: usize) -> impl Iterator<Item = TaskIndex> {
         distinct(self.mapping.row(base)).map(|name| self.ids.id(name))
     }
 
     /// The services of a base that have a role, without repeats.
-    pub(super) fn ids_with(&self, base: usize, role: Role) -> impl Iterator<Item = Id> {
+    pub(super) fn ids_with(&self, base: usize, role: Role) -> impl Iterator<Item = TaskIndex> {
         self.ids_of(base).filter(move |&id| self.roles.role(id) == role)
     }
 
@@ -200,16 +200,16 @@ impl<'a> Task<'a> {
         self.even.as_ref().unwrap_or(&self.caps)
     }
 
-    /// The ID of a service, or of a name that only the mapping has. `Id::NONE` for any other name.
-    pub(crate) fn id(&self, name: &str) -> Id {
+    /// The task index of a name; none if neither the topology nor the mapping has the name.
+    pub(crate) fn id(&self, name: &str) -> TaskIndex {
         match self.topology.find(name) {
             Some(service) => self.topology.place(service).into(),
-            None => self.mapping.name_of(name).map_or(Id::NONE, |name| self.ids.id(name)),
+            None => self.mapping.name_of(name).map_or(TaskIndex::NONE, |name| self.ids.id(name)),
         }
     }
 
-    /// The name of an ID. For a service, this is its address.
-    pub(crate) fn name(&self, id: Id) -> &str {
+    /// The address of a known service, or the name of an unknown service in the mapping.
+    pub(crate) fn name(&self, id: TaskIndex) -> &str {
         if let Some(name) = self.ids.unknown_name(id) {
             return self.mapping.name(name);
         }
@@ -225,7 +225,7 @@ impl<'a> Task<'a> {
     }
 
     /// Makes the plan of these changes. Those of a base are adjacent and in order.
-    pub(crate) fn plan(&self, changes: Vec<RawChange<Id>>, proof: Option<Proof>) -> Plan {
+    pub(crate) fn plan(&self, changes: Vec<RawChange<TaskIndex>>, proof: Option<Proof>) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
         self.plan_from(origin, changes, proof).with_settings(Settings::of(&self.topology))
     }
@@ -234,7 +234,7 @@ impl<'a> Task<'a> {
     pub(crate) fn plan_from(
         &self,
         origin: Origin,
-        changes: Vec<RawChange<Id>>,
+        changes: Vec<RawChange<TaskIndex>>,
         proof: Option<Proof>,
     ) -> Plan {
         let (names, changes) = self.number_names(changes);
@@ -249,29 +249,28 @@ impl<'a> Task<'a> {
         plan.with_aliases(self.aliases.clone()).starting_on(&self.mapping, &self.topology)
     }
 
-    /// Turns IDs into indices of names. Returns the names that the changes use, ascending.
+    /// Turns task indices into plan indices. Returns the names that the changes use, ascending.
     fn number_names(
         &self,
-        changes: Vec<RawChange<Id>>,
-    ) -> (Vec<Box<str>>, Vec<RawChange<PlanName>>) {
-        // `Id::NONE` counts as the ID after all others, which saves a branch.
+        changes: Vec<RawChange<TaskIndex>>,
+    ) -> (Vec<Box<str>>, Vec<RawChange<PlanIndex>>) {
+        // `TaskIndex::NONE` counts as the index after all others, which saves a branch.
         let none = self.ids.len();
-        let at = |id: Id| id.index().min(none);
+        let at = |id: TaskIndex| id.index().min(none);
         let mut used = vec![false; none + 1];
         for change in &changes {
             used[at(change.from)] = true;
             used[at(change.to)] = true;
         }
-        let mut order: Vec<Id> =
+        let mut order: Vec<TaskIndex> =
             self.ids.in_name_order(&self.topology).filter(|id| used[id.index()]).collect();
-        // The IDs of services ascend by name, and so do those of unknown names. So the sort merges
-        // two runs.
+        // Known services ascend by name, and so do unknown ones. So the sort only merges two runs.
         order.sort_by_key(|&id| self.name(id));
-        let mut place = vec![PlanName::NONE; used.len()];
+        let mut place = vec![PlanIndex::NONE; used.len()];
         for (at, id) in order.iter().enumerate() {
-            place[id.index()] = PlanName::new(at);
+            place[id.index()] = PlanIndex::new(at);
         }
-        let name = |id: Id| place[at(id)];
+        let name = |id: TaskIndex| place[at(id)];
         let renumber =
             |RawChange { base, from, to }| RawChange { base, from: name(from), to: name(to) };
         let names = order.iter().map(|&id| self.name(id).into()).collect();

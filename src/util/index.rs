@@ -2,6 +2,23 @@
 //!
 //! Most indices have 16 bits, so that a table of 65,536 bases stays small. The last value means
 //! "none", such as a cell without a replica, or a change without a source.
+//!
+//! # The indices of a service
+//!
+//! A mapping, a topology and a plan are independent values, so each has its own list of services.
+//! For example, a topology has `b` and `d` in rack 2, and `c` in rack 1. The mapping names `b`, `c`
+//! and the unknown service `a`. The plan moves replicas from `a` to `d`.
+//!
+//! | type             | list                          | order    | a | b | c | d | variable  |
+//! |------------------|-------------------------------|----------|---|---|---|---|-----------|
+//! | [`MappingIndex`] | names in the mapping          | name     | 0 | 1 | 2 | - | `name`    |
+//! | `ServiceIndex`   | services of the topology      | address  | - | 0 | 1 | 2 | `service` |
+//! | [`Place`]        | services of the topology      | location | - | 1 | 0 | 2 | `place`   |
+//! | [`TaskIndex`]    | places, then unknown services | as above | 3 | 1 | 0 | 2 | `id`      |
+//! | [`PlanIndex`]    | names in the plan             | name     | 0 | - | - | 1 | `name`    |
+//!
+//! The planner reads mapping indices, solves the flow on places, lists the changes with task
+//! indices, and stores them with plan indices. Only `ServiceIndex` is public.
 
 use std::fmt;
 
@@ -70,15 +87,17 @@ macro_rules! indices {
 }
 
 indices! {
-    /// A name of a mapping: its index among the names. They are in ascending order, except while a
-    /// document is read.
-    Name(u16);
-    /// A name of a plan: its index among the names.
-    PlanName(u16);
-    /// An ID in a planning task. Services of the topology come first, in the order of their
-    /// locations, then the names that only the mapping has.
-    Id(u16);
-    /// A service of the topology: its index in the order of locations.
+    /// The index of a name in a mapping. The cells of its table have this type. Names ascend,
+    /// except while a document is read.
+    MappingIndex(u16);
+    /// The index of a name in a plan. A plan has its own names, so it can be read without a
+    /// mapping.
+    PlanIndex(u16);
+    /// The index of a service in a planning task. A known service has the number of its [`Place`].
+    /// Unknown services follow: they have no place, but a plan has to remove their replicas.
+    TaskIndex(u16);
+    /// The position of a service when the topology is sorted by location. In this order, each
+    /// domain is an interval of places.
     Place(u16);
     /// Services that are lost together, such as those of a host: their index in a list.
     Unit(u16);
@@ -102,8 +121,8 @@ impl Place {
     }
 }
 
-impl From<Place> for Id {
-    /// The ID of a service is its place. `NONE` stays `NONE`.
+impl From<Place> for TaskIndex {
+    /// The task index of a known service is its place. `NONE` stays `NONE`.
     #[inline]
     fn from(place: Place) -> Self {
         Self(place.0)
@@ -116,7 +135,7 @@ impl From<Place> for Node {
     }
 }
 
-impl Name {
+impl MappingIndex {
     /// The index of this name after a new name is inserted at `new`: names from there on move up by
     /// one. `NONE` stays `NONE`.
     #[inline]

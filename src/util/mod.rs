@@ -10,7 +10,7 @@ mod text;
 
 pub use text::WordError;
 
-pub(crate) use index::{Id, LIMIT, Name, Node, Place, PlanName, Unit, renumbered};
+pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
 pub(crate) use text::{Listed, Shown, first_few, grouped, padded, plural, read_whole, read_word};

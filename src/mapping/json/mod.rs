@@ -33,7 +33,7 @@ use std::io;
 use self::quick::{QuickReader, SeenKeys};
 use super::{Alias, GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT, merge};
 use crate::cluster::{Base, Digits, PREFIXES, Topology};
-use crate::util::{Name, distinct_sorted};
+use crate::util::{MappingIndex, distinct_sorted};
 
 pub use error::{JsonError, SyntaxError};
 
@@ -300,8 +300,8 @@ fn table_of_bases(
     rows: &GatheredRows,
     width: usize,
     digits: Digits,
-) -> Result<Vec<Name>, JsonError> {
-    let mut table = vec![Name::NONE; digits.count() * width];
+) -> Result<Vec<MappingIndex>, JsonError> {
+    let mut table = vec![MappingIndex::NONE; digits.count() * width];
     for (base, row) in digits.bases().zip(table.chunks_exact_mut(width.max(1))) {
         for (cell, &name) in row.iter_mut().zip(agreed(rows, base)?) {
             *cell = name;
@@ -313,7 +313,7 @@ fn table_of_bases(
 /// The row on which all prefixes of a base agree, in whatever order each of them has it. Empty if
 /// none has services.
 #[inline]
-fn agreed(rows: &GatheredRows, base: Base) -> Result<&[Name], JsonError> {
+fn agreed(rows: &GatheredRows, base: Base) -> Result<&[MappingIndex], JsonError> {
     let rows = base.prefixes().map(|prefix| (prefix, rows.row(prefix.get().into())));
     let mut given = rows.filter(|(_, row)| !row.is_empty());
     let Some((first, row)) = given.next() else { return Ok(&[]) };
@@ -324,8 +324,8 @@ fn agreed(rows: &GatheredRows, base: Base) -> Result<&[Name], JsonError> {
 }
 
 /// Whether two rows have the same names, each equally often.
-fn same_set(one: &[Name], other: &[Name]) -> bool {
-    let sorted = |row: &[Name]| {
+fn same_set(one: &[MappingIndex], other: &[MappingIndex]) -> bool {
+    let sorted = |row: &[MappingIndex]| {
         let mut row = row.to_vec();
         row.sort_unstable();
         row

@@ -16,7 +16,7 @@ use super::error::{JsonError, SyntaxError};
 use super::quick::{QuickReader, Section, SeenKeys};
 use crate::cluster::{PREFIXES, Prefix};
 use crate::mapping::{Declined, PackedName};
-use crate::util::{Name, byte_offset};
+use crate::util::{MappingIndex, byte_offset};
 
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
 
@@ -171,7 +171,7 @@ impl<'a> ThoroughReader<'a> {
         Ok(())
     }
 
-    fn read_address(&mut self, prefix: Prefix, part: &'a str) -> Result<Name, JsonError> {
+    fn read_address(&mut self, prefix: Prefix, part: &'a str) -> Result<MappingIndex, JsonError> {
         let offset = self.offset(part);
         if !part.starts_with('"') {
             return Err(JsonError::NotAnAddress { offset, key: self.key(), found: kind(part) });

@@ -10,7 +10,7 @@ use serde::ser::{Serialize, SerializeMap, Serializer};
 
 use crate::cluster::{Base, Prefix};
 use crate::mapping::PrefixMapping;
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// Up to 31 bytes, padded, and their number. [`TOO_LONG`] instead of the number if the name has
 /// more.
@@ -65,7 +65,7 @@ impl<'a> Writer<'a> {
     /// the last copy.
     pub(super) fn length(&self, bases: impl Iterator<Item = Base>) -> usize {
         let lengths: Vec<_> = self.fragments.iter().map(Vec::len).collect();
-        let length = |name: &Name| lengths[name.index()];
+        let length = |name: &MappingIndex| lengths[name.index()];
         let row = |base: Base| self.mapping.row(base.index()).iter().map(length).sum::<usize>();
         let siblings = self.mapping.digits().siblings();
         bases.map(|base| (row(base) + KEY) * siblings).sum::<usize>() + size_of::<Head>()
@@ -73,7 +73,7 @@ impl<'a> Writer<'a> {
 
     /// Writes the services of a prefix, and the bracket after them.
     #[inline]
-    fn push_row(&self, row: &[Name], out: &mut Vec<u8>) {
+    fn push_row(&self, row: &[MappingIndex], out: &mut Vec<u8>) {
         let mut previous = None;
         for &name in row {
             // A row has a service twice if the mapping named it by address and by ID.

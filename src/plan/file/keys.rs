@@ -16,7 +16,7 @@ use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix, Rules, RulesError, R
 use crate::mapping::RawChange;
 use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Certificate, DecommissionOptions, Goal, RebalanceOptions, Strategy};
-use crate::util::PlanName;
+use crate::util::PlanIndex;
 
 /// Declares [`Keys`]. Each field is an `Option` of its type: `None` is an absent key, not null.
 macro_rules! keys {
@@ -378,7 +378,7 @@ impl Keys {
 
 /// Replaces the first prefix of each base by its index.
 fn prefixes_to_indices(
-    changes: &mut [RawChange<PlanName>],
+    changes: &mut [RawChange<PlanIndex>],
     ends: &[usize],
     digits: Digits,
 ) -> Result<(), Invalid> {

@@ -10,26 +10,26 @@ use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, Se
 use super::values::BaseName;
 use crate::cluster::Prefix;
 use crate::mapping::{KnownNames, PackedName, RawChange};
-use crate::util::{LIMIT, PlanName, renumbered};
+use crate::util::{LIMIT, PlanIndex, renumbered};
 
 pub(super) struct Waves {
     names: Names,
     /// `base` is the first prefix here, not the index: the digits may come later in the file.
-    changes: Vec<RawChange<PlanName>>,
+    changes: Vec<RawChange<PlanIndex>>,
     /// The end of each wave.
     ends: Vec<usize>,
 }
 
 impl Waves {
     /// Sorts the names. Returns them, the renumbered changes, and the end of each wave.
-    pub(super) fn into_sorted(mut self) -> (Vec<Box<str>>, Vec<RawChange<PlanName>>, Vec<usize>) {
+    pub(super) fn into_sorted(mut self) -> (Vec<Box<str>>, Vec<RawChange<PlanIndex>>, Vec<usize>) {
         let mut names: Vec<_> = self.names.known.into_vec().into_iter().enumerate().collect();
         names.sort_unstable_by(|(_, a), (_, b)| a.cmp(b));
-        let mut places = vec![PlanName::NONE; names.len()];
+        let mut places = vec![PlanIndex::NONE; names.len()];
         for (place, (old, _)) in names.iter().enumerate() {
-            places[*old] = PlanName::new(place);
+            places[*old] = PlanIndex::new(place);
         }
-        let new = |name: PlanName| renumbered(name.index(), &places, PlanName::NONE);
+        let new = |name: PlanIndex| renumbered(name.index(), &places, PlanIndex::NONE);
         for change in &mut self.changes {
             (change.from, change.to) = (new(change.from), new(change.to));
         }
@@ -110,7 +110,7 @@ enum Field {
 }
 
 impl<'de> DeserializeSeed<'de> for ChangeSeed<'_> {
-    type Value = RawChange<PlanName>;
+    type Value = RawChange<PlanIndex>;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
         deserializer.deserialize_map(self)
@@ -118,7 +118,7 @@ impl<'de> DeserializeSeed<'de> for ChangeSeed<'_> {
 }
 
 impl<'de> Visitor<'de> for ChangeSeed<'_> {
-    type Value = RawChange<PlanName>;
+    type Value = RawChange<PlanIndex>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a change")
@@ -156,7 +156,7 @@ struct Names {
 impl Names {
     /// The number of a name. `None` if there are too many.
     #[inline]
-    fn number(&mut self, name: &str) -> Option<PlanName> {
+    fn number(&mut self, name: &str) -> Option<PlanIndex> {
         // `KnownNames` rejects a name that one base has twice. Plans may repeat names, so each
         // occurrence counts as a base of its own.
         self.count = self.count.wrapping_add(1);
@@ -165,7 +165,7 @@ impl Names {
             Some(number) => number,
             None => self.known.search(packed, name.as_bytes(), self.count, |_| Some(name)).ok()?,
         };
-        Some(PlanName::new(number.index()))
+        Some(PlanIndex::new(number.index()))
     }
 }
 
@@ -173,29 +173,29 @@ impl Names {
 struct NameSeed<'a>(&'a mut Names);
 
 impl<'de> DeserializeSeed<'de> for NameSeed<'_> {
-    type Value = PlanName;
+    type Value = PlanIndex;
 
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<PlanName, D::Error> {
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<PlanIndex, D::Error> {
         deserializer.deserialize_option(self)
     }
 }
 
 impl<'de> Visitor<'de> for NameSeed<'_> {
-    type Value = PlanName;
+    type Value = PlanIndex;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a service or null")
     }
 
-    fn visit_none<E: Error>(self) -> Result<PlanName, E> {
-        Ok(PlanName::NONE)
+    fn visit_none<E: Error>(self) -> Result<PlanIndex, E> {
+        Ok(PlanIndex::NONE)
     }
 
-    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<PlanName, D::Error> {
+    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<PlanIndex, D::Error> {
         deserializer.deserialize_str(self)
     }
 
-    fn visit_str<E: Error>(self, name: &str) -> Result<PlanName, E> {
+    fn visit_str<E: Error>(self, name: &str) -> Result<PlanIndex, E> {
         if name.is_empty() {
             return Err(E::custom("the name is empty: expected a service or null"));
         }

@@ -25,7 +25,7 @@ use crate::mapping::{PrefixMapping, RawChange, distinct};
 use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::plan::{Plan, Proof};
 use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, RebalanceOptions, Terms};
-use crate::util::{Lists, Name, Place, PlanName};
+use crate::util::{Lists, MappingIndex, Place, PlanIndex};
 
 /// A plan with a goal, and the mappings before and after it.
 pub(super) struct GoalCheck<'a> {
@@ -150,7 +150,7 @@ impl GoalCheck<'_> {
     /// Verifies that the plan has no changes of held bases, or of bases that a decommission doesn't
     /// name, not even changes that cancel out.
     fn check_fixed_bases(&self, terms: &Terms<'_>) -> Result<(), VerifyError> {
-        let is_still = |change: &&RawChange<PlanName>| terms.is_frozen(change.base.into());
+        let is_still = |change: &&RawChange<PlanIndex>| terms.is_frozen(change.base.into());
         match self.plan.changes.iter().find(is_still) {
             Some(change) => Err(VerifyError::Changed { base: self.plan.base(change.base) }),
             None => Ok(()),
@@ -159,12 +159,15 @@ impl GoalCheck<'_> {
 
     /// Verifies that no base gets a service that it already has.
     fn check_duplicates(&self) -> Result<(), VerifyError> {
-        fn repeated<'a>(of: &'a PrefixMapping, row: &'a [Name]) -> impl Iterator<Item = &'a str> {
+        fn repeated<'a>(
+            of: &'a PrefixMapping,
+            row: &'a [MappingIndex],
+        ) -> impl Iterator<Item = &'a str> {
             row.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| of.name(pair[0]))
         }
         let rows = self.before.rows().zip(self.after.rows());
         let mut bases = self.before.digits().bases().zip(rows);
-        let is_given_again = |before: &[Name], after: &[Name]| {
+        let is_given_again = |before: &[MappingIndex], after: &[MappingIndex]| {
             let mut names = repeated(self.after, after);
             names.any(|name| repeated(self.before, before).all(|other| other != name))
         };
@@ -179,8 +182,9 @@ impl GoalCheck<'_> {
         let is_open =
             |name: &str| topology.find(name).is_some_and(|service| terms.is_open(service));
         let closed: Vec<_> = self.plan.names.iter().map(|name| !is_open(name)).collect();
-        let takes =
-            |change: &&RawChange<PlanName>| closed.get(change.to.index()).copied().unwrap_or(false);
+        let takes = |change: &&RawChange<PlanIndex>| {
+            closed.get(change.to.index()).copied().unwrap_or(false)
+        };
         match self.plan.changes.iter().find(takes) {
             Some(change) => Err(VerifyError::Closed {
                 base: self.plan.base(change.base),
@@ -204,7 +208,7 @@ impl GoalCheck<'_> {
             // No base has more than one change, so there are no intermediate states.
             return Ok(());
         }
-        let blank = RawChange { base: 0, from: PlanName::NONE, to: PlanName::NONE };
+        let blank = RawChange { base: 0, from: PlanIndex::NONE, to: PlanIndex::NONE };
         let changes = plan.changes.iter().map(|change| (change.base.into(), *change));
         let changes = Lists::sorted(plan.digits.count(), changes, blank);
         let mut check = SafetyCheck::new(plan, before, places, topology, shares, goal.rules());
@@ -335,7 +339,7 @@ impl SafetyCheck {
             places.push(topology.find(name).map_or(Place::NONE, |it| topology.place(it)));
             places.len() - 1
         };
-        let holder = |name| before.name_of(name).map_or_else(|| add(name), Name::index);
+        let holder = |name| before.name_of(name).map_or_else(|| add(name), MappingIndex::index);
         let plan_holders = plan.names.iter().map(AsRef::as_ref).map(holder).collect();
         let is_up = topology.are_up(&places);
         let cap = |RuleCaps { level, most, .. }| {
@@ -352,8 +356,8 @@ impl SafetyCheck {
     /// replicas that the rules want, and the last state is checked too.
     fn is_safe(
         &mut self,
-        row: &[Name],
-        changes: &[RawChange<PlanName>],
+        row: &[MappingIndex],
+        changes: &[RawChange<PlanIndex>],
         wanted: Option<usize>,
     ) -> bool {
         let checked = if wanted.is_some() { changes.len() } else { changes.len() - 1 };
@@ -380,7 +384,7 @@ impl SafetyCheck {
     }
 
     /// Loads a row of the mapping, in which equal names are adjacent.
-    fn start(&mut self, row: &[Name]) {
+    fn start(&mut self, row: &[MappingIndex]) {
         self.before.clear();
         self.repeats.clear();
         for holder in row.iter().map(|name| name.index()) {
@@ -396,8 +400,8 @@ impl SafetyCheck {
     }
 
     /// Applies a change. Returns the holder that receives a replica.
-    fn apply(&mut self, change: RawChange<PlanName>) -> Option<Holder> {
-        let holder = |name: PlanName| self.plan_holders.get(name.index()).copied();
+    fn apply(&mut self, change: RawChange<PlanIndex>) -> Option<Holder> {
+        let holder = |name: PlanIndex| self.plan_holders.get(name.index()).copied();
         let place = |holders: &[Holder], holder| holders.iter().position(|&it| it == holder);
         if let Some(from) = holder(change.from) {
             if let Some(repeat) = place(&self.repeats, from) {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use crate::mapping::distinct;
 use crate::planner::caps::Caps;
 use crate::planner::room::{FullDomains, Waiver};
-use crate::util::{Id, Lists, Name, Place};
+use crate::util::{Lists, MappingIndex, Place, TaskIndex};
 
 /// The replicas of all bases, current and before the plan.
 ///
@@ -95,7 +95,7 @@ impl<'a> Bases<'a> {
         let mut count = 0;
         let mut is_as_before = names.get(row.len()).is_none_or(|name| name.is_none());
         for (cell, &place) in row.iter().enumerate() {
-            let name = names.get(cell).copied().unwrap_or(Name::NONE);
+            let name = names.get(cell).copied().unwrap_or(MappingIndex::NONE);
             let is_repeated = cell > 0 && name.is_some() && names[cell - 1] == name;
             if place.is_none() {
                 (empty, count) = (u8::try_from(cell).ok(), count + 1);
@@ -340,10 +340,10 @@ impl<'a> Bases<'a> {
 /// names are adjacent.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Before<'a> {
-    pub(crate) table: &'a [Name],
+    pub(crate) table: &'a [MappingIndex],
     pub(crate) width: usize,
-    /// The ID of each name.
-    pub(crate) ids: &'a [Id],
+    /// The task index of each name.
+    pub(crate) ids: &'a [TaskIndex],
     /// The place of each name whose replicas may stay or move; none for other names. Empty if there
     /// are no such names.
     pub(crate) own: &'a [Place],
@@ -353,20 +353,21 @@ pub(crate) struct Before<'a> {
 
 impl Before<'_> {
     #[inline]
-    pub(super) fn names(&self, base: usize) -> &[Name] {
+    pub(super) fn names(&self, base: usize) -> &[MappingIndex] {
         &self.table[base * self.width..][..self.width]
     }
 
     /// The cell of an own service in the row of a base.
     pub(super) fn cell(&self, base: usize, service: Place) -> Option<usize> {
-        let is = |&name: &Name| self.own.get(name.index()) == Some(&service);
+        let is = |&name: &MappingIndex| self.own.get(name.index()) == Some(&service);
         self.names(base).iter().position(is)
     }
 
     /// The own services of a base. Repeated ones are repeated.
     pub(crate) fn own(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
         let names = if self.own.is_empty() { &[] } else { self.names(base) };
-        let place = |&name: &Name| self.own.get(name.index()).copied().unwrap_or(Place::NONE);
+        let place =
+            |&name: &MappingIndex| self.own.get(name.index()).copied().unwrap_or(Place::NONE);
         names.iter().map(place).filter(|place| place.is_some())
     }
 
@@ -378,7 +379,7 @@ impl Before<'_> {
 
     /// Whether a name stands for the service at a place.
     #[inline]
-    pub(super) fn is_named(&self, place: Place, name: Name) -> bool {
+    pub(super) fn is_named(&self, place: Place, name: MappingIndex) -> bool {
         self.ids.get(name.index()) == Some(&place.into())
     }
 
@@ -391,7 +392,7 @@ impl Before<'_> {
     /// Whether a cell has another service than before.
     #[inline]
     pub(super) fn differs(&self, base: usize, cell: usize, place: Place) -> bool {
-        let is_same = |&name: &Name| self.is_named(place, name);
+        let is_same = |&name: &MappingIndex| self.is_named(place, name);
         place.is_some() && !self.names(base).get(cell).is_some_and(is_same)
     }
 
@@ -404,7 +405,7 @@ impl Before<'_> {
     /// Whether a cell still has its fixed service.
     #[inline]
     pub(super) fn is_fixed(&self, base: usize, cell: usize, place: Place) -> bool {
-        let is = |name: &Name| self.fixed.get(name.index()) == Some(&place);
+        let is = |name: &MappingIndex| self.fixed.get(name.index()) == Some(&place);
         !self.fixed.is_empty() && self.names(base).get(cell).is_some_and(is)
     }
 }

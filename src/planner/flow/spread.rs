@@ -385,7 +385,7 @@ mod tests {
     use super::*;
     use crate::cluster::Rules;
     use crate::planner::tests::{caps_in, cluster};
-    use crate::util::Name;
+    use crate::util::MappingIndex;
 
     /// The services of each base after the pass. Each base has two services before the plan, and
     /// two after the flow. Services are on the given hosts, which ascend.
@@ -393,7 +393,8 @@ mod tests {
         let topology = cluster(hosts.iter().enumerate().map(|(n, host)| format!("{host}.v{n}")));
         let rules = Rules::new(2).unwrap().min_dist("2".parse().unwrap());
         let caps = caps_in(&topology, rules);
-        let table: Vec<_> = bases.iter().flat_map(|(before, _)| before.map(Name::new)).collect();
+        let table: Vec<_> =
+            bases.iter().flat_map(|(before, _)| before.map(MappingIndex::new)).collect();
         let own: Vec<_> = Place::all(hosts.len()).collect();
         let ids: Vec<_> = own.iter().map(|&place| place.into()).collect();
         let before = Before { table: &table, width: 2, ids: &ids, own: &own, fixed: &[] };

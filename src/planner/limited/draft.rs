@@ -17,7 +17,7 @@ use crate::planner::flow::{Bases, CapKind, Changed, Key, Layer, Solver, SortedSe
 use crate::planner::room::Waiver;
 use crate::planner::task::Task;
 use crate::proof::Role;
-use crate::util::{Id, Place};
+use crate::util::{Place, TaskIndex};
 
 /// The sort key of all candidates, so that any of them can be picked.
 const ANY: Key = (Layer::NONE, 0);
@@ -418,6 +418,6 @@ fn leaving_to_keep(task: &Task<'_>, base: usize, placed: usize, choice: usize) -
 }
 
 /// The places of some IDs. Unknown names have none.
-fn places(task: &Task<'_>, ids: impl Iterator<Item = Id>) -> Vec<Place> {
+fn places(task: &Task<'_>, ids: impl Iterator<Item = TaskIndex>) -> Vec<Place> {
     ids.map(|id| task.ids.place(id)).filter(|place| place.is_some()).collect()
 }

@@ -45,11 +45,11 @@ use super::{Broken, Survey};
 use crate::cluster::RuleSet;
 use crate::mapping::{PrefixMapping, Tally, distinct};
 use crate::planner::caps::Caps;
-use crate::planner::names::Ids;
+use crate::planner::names::TaskIndices;
 use crate::planner::roles::Roles;
 use crate::planner::room::{Capacity, Waiver, broken_by};
 use crate::proof::{Counts, Role};
-use crate::util::{Id, Name, Place};
+use crate::util::{MappingIndex, Place, TaskIndex};
 
 /// Adds broken bases to a survey.
 #[derive(Debug)]
@@ -75,12 +75,12 @@ struct NameState {
 impl<'a> BrokenBases<'a> {
     pub(super) fn new(
         mapping: &'a PrefixMapping,
-        ids: &Ids,
+        ids: &TaskIndices,
         roles: &'a Roles,
         caps: &'a Caps,
         replicas: usize,
     ) -> Self {
-        let state = |&id: &Id| NameState {
+        let state = |&id: &TaskIndex| NameState {
             role: roles.role(id),
             place: ids.place(id),
             is_up: caps.is_up(id),
@@ -152,7 +152,7 @@ impl<'a> BrokenBases<'a> {
     /// decommission, loads are counted by name instead. A fixed replica with an unknown name
     /// counts, but has no place.
     fn place_fixed(&self, survey: &mut Survey<'_>, base: usize) -> Counts {
-        let (mut counts, mut last) = (Counts::default(), Name::NONE);
+        let (mut counts, mut last) = (Counts::default(), MappingIndex::NONE);
         if self.names.is_empty() {
             return counts;
         }
@@ -178,7 +178,12 @@ impl<'a> BrokenBases<'a> {
 
     /// Returns the number of replicas that a base places, and the rules that it waives. `row` has
     /// its services before the plan, and `wanted` is the number that it lacks.
-    fn choose_waiver(&self, row: &[Name], counts: Counts, wanted: usize) -> (usize, Waiver) {
+    fn choose_waiver(
+        &self,
+        row: &[MappingIndex],
+        counts: Counts,
+        wanted: usize,
+    ) -> (usize, Waiver) {
         let caps = self.capacity.caps;
         let had: Vec<NameState> = distinct(row).map(|name| self.names[name.index()]).collect();
         let least = counts.all.min(self.replicas).saturating_sub(counts.fixed);

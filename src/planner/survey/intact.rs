@@ -4,7 +4,7 @@
 use super::Survey;
 use crate::mapping::{PrefixMapping, by_width, map_row};
 use crate::planner::caps::{Caps, Tier};
-use crate::util::{Lists, Name, Place};
+use crate::util::{Lists, MappingIndex, Place};
 
 /// Lets each base keep all its own services, if it has at least `least` of them and they keep the
 /// rules.
@@ -141,7 +141,7 @@ impl OwnName {
     }
 
     #[inline]
-    fn look_up(name: Name, names: &[Self]) -> Self {
+    fn look_up(name: MappingIndex, names: &[Self]) -> Self {
         names.get(name.index()).copied().unwrap_or(Self::NONE)
     }
 
@@ -186,7 +186,7 @@ impl<'a, 'b> Keeper<'a, 'b> {
     #[inline(never)]
     fn keep_rows<const WIDTH: usize, const HAS_WIDER: bool>(
         &mut self,
-        table: &[[Name; WIDTH]],
+        table: &[[MappingIndex; WIDTH]],
         names: &[OwnName],
     ) {
         let Survey { bases, short, loads, .. } = &mut *self.survey;

@@ -12,7 +12,7 @@ pub(crate) use self::intact::Intact;
 use self::intact::keep_intact;
 use super::caps::Caps;
 use super::flow::{Bases, Before};
-use super::names::Ids;
+use super::names::TaskIndices;
 use super::roles::Roles;
 use crate::mapping::{PrefixMapping, distinct};
 use crate::util::Place;
@@ -45,7 +45,7 @@ pub(crate) struct Broken {
 impl<'a> Survey<'a> {
     pub(crate) fn new(
         mapping: &'a PrefixMapping,
-        ids: &'a Ids,
+        ids: &'a TaskIndices,
         roles: &'a Roles,
         caps: &Caps,
         replicas: u16,
@@ -92,7 +92,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Excludes the frozen bases from the plan. Their replicas become fixed loads.
-    fn exclude_frozen(&mut self, mapping: &PrefixMapping, ids: &Ids, roles: &Roles) {
+    fn exclude_frozen(&mut self, mapping: &PrefixMapping, ids: &TaskIndices, roles: &Roles) {
         for base in roles.frozen() {
             for place in self.bases.row_mut(base) {
                 if let Some(load) = self.loads.get_mut(place.index()) {
@@ -177,7 +177,7 @@ mod tests {
     use super::*;
     use crate::planner::Task;
     use crate::proof::{Goal, Role};
-    use crate::util::Id;
+    use crate::util::TaskIndex;
     use crate::util::depth;
 
     /// The number of services that may receive a replica of a base beside `held`.
@@ -191,14 +191,14 @@ mod tests {
         all.len() - held.len()
     }
 
-    fn places(task: &Task<'_>, ids: impl IntoIterator<Item = Id>) -> Vec<Place> {
+    fn places(task: &Task<'_>, ids: impl IntoIterator<Item = TaskIndex>) -> Vec<Place> {
         ids.into_iter().map(|id| task.ids.place(id)).filter(|place| place.is_some()).collect()
     }
 
     /// Whether nothing is wrong with a base, except that it may lack replicas. If anything is held,
     /// it may not lack any either.
-    fn is_intact(task: &Task<'_>, row: &[Id]) -> bool {
-        let own: Vec<Id> =
+    fn is_intact(task: &Task<'_>, row: &[TaskIndex]) -> bool {
+        let own: Vec<TaskIndex> =
             row.iter().copied().filter(|&id| task.roles.role(id) == Role::Own).collect();
         let (places, most) = (places(task, own), usize::from(task.replicas));
         let fits = |at: usize| task.caps.allows(&places[..at].iter().copied(), places[at]);
@@ -216,9 +216,9 @@ mod tests {
         loads.resize(task.caps.places(), 0);
         fixed_loads.resize(task.caps.places(), 0);
         for (base, names) in (0..).zip(task.mapping.rows()) {
-            let row: Vec<Id> = names.iter().map(|&name| task.ids.id(name)).collect();
+            let row: Vec<TaskIndex> = names.iter().map(|&name| task.ids.id(name)).collect();
             let each = |role| row.iter().copied().filter(move |&id| task.roles.role(id) == role);
-            let fixed: BTreeSet<Id> = each(Role::Fixed).collect();
+            let fixed: BTreeSet<TaskIndex> = each(Role::Fixed).collect();
             let stays = if task.roles.is_frozen(base as usize) {
                 row.iter().copied().collect()
             } else if is_intact(task, &row) {
@@ -230,8 +230,10 @@ mod tests {
                 short.extend((lacking > 0).then_some((base, lacking)));
                 continue;
             } else {
-                let all: BTreeSet<Id> = row.iter().copied().collect();
-                let up = |ids: &BTreeSet<Id>| ids.iter().filter(|id| task.caps.is_up(**id)).count();
+                let all: BTreeSet<TaskIndex> = row.iter().copied().collect();
+                let up = |ids: &BTreeSet<TaskIndex>| {
+                    ids.iter().filter(|id| task.caps.is_up(**id)).count()
+                };
                 let most = usize::from(task.replicas);
                 let down = fixed.len() - up(&fixed);
                 let for_quorum = if 2 * up(&all) > all.len() { down + 1 } else { 0 };

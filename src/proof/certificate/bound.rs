@@ -11,7 +11,7 @@ use super::waiver::Waivers;
 use crate::cluster::Base;
 use crate::mapping::{PrefixMapping, Tally, distinct};
 use crate::placement::Band;
-use crate::util::Name;
+use crate::util::MappingIndex;
 
 /// The number of values that a cell of a table can have.
 const ALL_NAMES: usize = 1 << 16;
@@ -161,7 +161,7 @@ impl Terms<'_> {
         for base in marked.into_iter().filter(|&base| !self.roles.is_frozen(base)) {
             let row = self.mapping.row(base);
             let mut counts = Counts::default();
-            for name in distinct(row).map(Name::index) {
+            for name in distinct(row).map(MappingIndex::index) {
                 counts.add(self.names.role[name], self.names.up[name]);
                 loads[name] -= u32::from(is_leaving(&self.names.role[name]));
             }
@@ -318,14 +318,14 @@ impl Terms<'_> {
     /// replicas, and those that should have left. A new replica on a held service counts as fixed.
     fn split_after(
         &self,
-        row: &[Name],
+        row: &[MappingIndex],
         names: &NameRoles,
         is_frozen: bool,
         before: &Replicas,
         after: &mut Replicas,
     ) {
         after.clear();
-        for name in distinct(row).map(Name::index) {
+        for name in distinct(row).map(MappingIndex::index) {
             let place = names.place[name];
             let is_fixed = is_frozen || names.role[name] == Role::Fixed;
             let is_old = is_fixed && (place.is_none() || before.fixed.contains(&place));

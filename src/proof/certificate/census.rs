@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use super::greedy::{Caps, DomainCounts, Greedy};
 use super::terms::{Counts, NameRoles, Replicas, Role, Terms};
 use crate::mapping::{PrefixMapping, by_width, distinct, moves_to_quorum};
-use crate::util::{Name, Place};
+use crate::util::{MappingIndex, Place};
 
 /// The number of invalid bases, by the moves that they need.
 pub(super) type Invalid = BTreeMap<RepairCost, usize>;
@@ -54,8 +54,9 @@ impl Terms<'_> {
     }
 
     /// The number of moves that restore the quorum of a base. `None` if it has one, or no replica up.
-    pub(super) fn quorum_moves(&self, row: &[Name], names: &NameRoles) -> Option<usize> {
-        let count = |(all, up), name: Name| (all + 1, up + usize::from(names.up[name.index()]));
+    pub(super) fn quorum_moves(&self, row: &[MappingIndex], names: &NameRoles) -> Option<usize> {
+        let count =
+            |(all, up), name: MappingIndex| (all + 1, up + usize::from(names.up[name.index()]));
         let (all, up) = distinct(row).fold((0, 0), count);
         moves_to_quorum(all, up, self.replicas)
     }
@@ -211,7 +212,11 @@ impl<'a> Counter<'a> {
 }
 
 /// Adds up the loads of a row. Returns the number of replicas that can stay and that `take` accepts.
-fn count_kept(row: &[Name], counts: &mut [NameCount], mut take: impl FnMut(Place) -> bool) -> u16 {
+fn count_kept(
+    row: &[MappingIndex],
+    counts: &mut [NameCount],
+    mut take: impl FnMut(Place) -> bool,
+) -> u16 {
     let mut count = 0;
     for name in distinct(row) {
         let entry = &mut counts[name.index()];
@@ -223,7 +228,7 @@ fn count_kept(row: &[Name], counts: &mut [NameCount], mut take: impl FnMut(Place
 
 /// Like `count_kept` for a short row, if only exclusive domains have a cap.
 #[inline]
-fn count_domains<const WIDTH: usize>(row: &[Name; WIDTH], counts: &mut [NameCount]) -> u16 {
+fn count_domains<const WIDTH: usize>(row: &[MappingIndex; WIDTH], counts: &mut [NameCount]) -> u16 {
     let (mut domains, mut count) = ([NOWHERE; WIDTH], 0);
     let empty_cell = counts.len().saturating_sub(1);
     for at in 0..WIDTH {

@@ -28,7 +28,7 @@
 use super::greedy::{Caps, Greedy};
 use super::terms::{NameRoles, Role};
 use crate::mapping::{PrefixMapping, by_width, map_row};
-use crate::util::{Name, Place};
+use crate::util::{MappingIndex, Place};
 
 /// The effect of a replica on the sum of its base, for one name.
 #[derive(Debug, Clone, Copy)]
@@ -140,8 +140,9 @@ impl<'a> Savings<'a> {
 
     /// Adds a base if its minimum term follows from savings. Returns whether it does.
     #[inline]
-    fn add<const WIDTH: usize>(&mut self, row: &[Name; WIDTH], has_wider: bool) -> bool {
-        let effect = |name: Name| self.effects.get(name.index()).copied().unwrap_or(Effect::NONE);
+    fn add<const WIDTH: usize>(&mut self, row: &[MappingIndex; WIDTH], has_wider: bool) -> bool {
+        let effect =
+            |name: MappingIndex| self.effects.get(name.index()).copied().unwrap_or(Effect::NONE);
         let effects = map_row(row, Effect::NONE, effect);
         let (mut saved, mut savers, mut fixed) = (self.saved_at_first, self.savers_at_first, 0);
         for (at, one) in effects.iter().enumerate() {

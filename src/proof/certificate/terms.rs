@@ -10,7 +10,7 @@ use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::placement::{Band, DomainCaps, RuleCaps, Shares};
 use crate::proof::goal::Goal;
-use crate::util::{Name, Place};
+use crate::util::{MappingIndex, Place};
 
 /// The requirements that a goal sets for a mapping.
 #[derive(Debug)]
@@ -260,7 +260,7 @@ pub(super) fn absent_replicas(
     let drained = resolve(mapping, topology, goal.drained_names())?;
     let roles = roles.with(topology, drained, Role::Leaving);
     let NameRoles { place, role, .. } = NameRoles::new(mapping, topology, places, &roles);
-    let is_absent = |name: &Name| {
+    let is_absent = |name: &MappingIndex| {
         role[name.index()] == Role::Fixed
             && topology
                 .index_at(place[name.index()])
@@ -314,7 +314,7 @@ impl NameRoles {
     }
 
     /// Groups the replicas of a base by role.
-    pub(super) fn split(&self, row: &[Name], is_frozen: bool, split: &mut Replicas) {
+    pub(super) fn split(&self, row: &[MappingIndex], is_frozen: bool, split: &mut Replicas) {
         split.clear();
         for name in distinct(row) {
             let role = if is_frozen { Role::Fixed } else { self.role[name.index()] };

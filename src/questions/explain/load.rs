@@ -12,7 +12,7 @@ use crate::mapping::{PrefixMapping, distinct};
 use crate::placement::Band;
 use crate::planner::{RebalanceError, Selection};
 use crate::proof::RebalanceOptions;
-use crate::util::{Name, Shown, padded, plural};
+use crate::util::{MappingIndex, Shown, padded, plural};
 
 /// The maximum number of partners that are printed.
 const SHOWN: usize = 8;
@@ -233,7 +233,7 @@ fn holdings(mapping: &PrefixMapping, names: &[&str]) -> (u64, Vec<Base>, Vec<Par
     let (mut load, mut bases) = (0, Vec::new());
     let mut common = vec![0; is_wanted.len()];
     for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
-        let services = || distinct(row).map(Name::index);
+        let services = || distinct(row).map(MappingIndex::index);
         let held = services().filter(|&name| is_wanted[name]).count();
         if held > 0 {
             load += held as u64;
