@@ -96,6 +96,7 @@ impl PrefixMapping {
         let row = &mut self.table[start..start + self.width];
         row.fill(MappingIndex::NONE);
         row[..places.len()].copy_from_slice(&places);
+        debug_assert!(row.is_sorted(), "the assigned row is unsorted");
     }
 
     /// Inserts new names, which are ascending.

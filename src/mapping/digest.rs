@@ -78,7 +78,8 @@ impl PrefixMapping {
             base += 1;
         });
         assert!(left.is_empty(), "changes ascend by base");
-        let digest = *self.digest.get_or_init(|| digest);
+        let cached = *self.digest.get_or_init(|| digest);
+        debug_assert_eq!(cached, digest, "the mapping changed and kept its digest");
         (digest, digest.wrapping_add(difference))
     }
 

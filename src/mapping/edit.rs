@@ -46,6 +46,7 @@ impl PrefixMapping {
         if mapping.width > self.width || is_added[names.len()] {
             mapping.narrow();
         }
+        mapping.debug_check();
         Some(mapping)
     }
 

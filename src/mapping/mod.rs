@@ -21,7 +21,7 @@ use std::ops::Range;
 use std::sync::OnceLock;
 use std::{fmt, mem};
 
-use self::rows::{sort_rows, without_empty_cells};
+use self::rows::{are_rows_sorted, sort_rows, without_empty_cells};
 use crate::cluster::{Base, Digits};
 use crate::util::{MappingIndex, renumbered};
 
@@ -152,7 +152,20 @@ impl PrefixMapping {
         assert_eq!(table.len(), digits.count() * width);
         let mut mapping = Self { names, width, table, ..Self::new(digits) };
         mapping.sort();
+        mapping.debug_check();
         mapping
+    }
+
+    /// Checks invariants 1 and 2 in one pass over the table, if debug assertions are on.
+    fn debug_check(&self) {
+        debug_assert!(self.names.is_sorted_by(|a, b| a < b), "names are unsorted or repeated");
+        debug_assert_eq!(
+            self.table.len(),
+            self.num_bases() * self.width,
+            "the table has a wrong size"
+        );
+        debug_assert!(are_rows_sorted(&self.table, self.width), "a row is unsorted");
+        debug_assert!(MappingIndex::are_below(&self.table, self.names.len()), "a cell has no name");
     }
 
     /// Restores invariants 1 and 2.

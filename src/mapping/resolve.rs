@@ -57,6 +57,7 @@ impl PrefixMapping {
 
     /// Sets the names that were replaced, which are ascending.
     pub(crate) fn with_replaced(mut self, replaced: Vec<Alias>) -> Self {
+        debug_assert!(replaced.is_sorted_by(|a, b| a.0 < b.0), "aliases are unsorted or repeated");
         self.replaced = replaced;
         self
     }

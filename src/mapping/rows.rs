@@ -111,6 +111,14 @@ fn sort_each<const WIDTH: usize>(
     }
 }
 
+/// Whether each row ascends. Empty cells are the greatest, so they have to be last.
+pub(super) fn are_rows_sorted(table: &[MappingIndex], width: usize) -> bool {
+    by_width!(width, WIDTH => {
+        let rows = table.as_chunks::<WIDTH>().0;
+        rows.iter().all(|row| (1..row.len()).all(|at| row[at - 1] <= row[at]))
+    }, else table.chunks_exact(width.max(1)).all(<[_]>::is_sorted))
+}
+
 /// The result of one pass over a table.
 pub(crate) struct Tally {
     /// The number of bases of each name. If a base has a name twice, it counts once.

@@ -129,6 +129,11 @@ impl Shares {
         }
         let services = fair_shares(topology, digits, rules, &room, total);
         let domains = sum_by_domain(topology, &services);
+        debug_assert_eq!(
+            domains[Level::Site.index()].iter().copied().fold(Ratio::ZERO, Ratio::plus),
+            Ratio::whole(total),
+            "the shares don't add up to the replicas"
+        );
         let max_loads = topology.services().iter().map(|service| service.limit(u64::MAX));
         let max_loads = if topology.has_max_loads() { max_loads.collect() } else { Vec::new() };
         Ok(Self { services, domains, max_loads, bases, tolerance: Tolerance::default() })

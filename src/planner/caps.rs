@@ -67,6 +67,7 @@ impl Tier {
     pub(super) fn new(tiles: impl IntoIterator<Item = Tile>, count: usize) -> Self {
         let mut around = Vec::with_capacity(count);
         for Tile { places, most: cap } in tiles {
+            debug_assert_eq!(places.start, around.len(), "domains overlap or leave a gap");
             let end = u16::try_from(places.end).expect("at most 65,535 places");
             around.resize(places.end, CappedDomain { first: Place::new(places.start), end, cap });
         }

@@ -136,6 +136,12 @@ impl From<Place> for Node {
 }
 
 impl MappingIndex {
+    /// Whether each cell is empty or has an index below `count`.
+    pub(crate) fn are_below(cells: &[Self], count: usize) -> bool {
+        // `NONE` wraps to 0, so the loop needs no branch and is vectorized.
+        usize::from(cells.iter().fold(0, |end, cell| cell.0.wrapping_add(1).max(end))) <= count
+    }
+
     /// The index of this name after a new name is inserted at `new`: names from there on move up by
     /// one. `NONE` stays `NONE`.
     #[inline]

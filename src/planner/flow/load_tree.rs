@@ -58,6 +58,10 @@ impl LoadTree {
     ///   at most the `min` of their sums. Both are equal if all parts pass on at most their `k`, or
     ///   all at least. In the second pass, all parts change in the same direction.
     pub(crate) fn new(nodes: Vec<NodeSpec>, loads: &[i64], total: i64) -> Self {
+        debug_assert!(
+            nodes.iter().enumerate().all(|(at, node)| at < node.parent.index()),
+            "a parent comes before its child"
+        );
         let count = nodes.len();
         let with_parent = nodes.iter().enumerate().filter(|(_, node)| node.parent.is_some());
         let by_parent = with_parent.map(|(at, node)| (node.parent.index(), Node::new(at)));

@@ -129,7 +129,7 @@
 //! most one raise more than there are nodes.
 //!
 //! Users need not trust this text: the [`certificate`](crate::proof) proves the result of each
-//! plan.
+//! plan. Tests also check the [`invariants`] while the solver runs.
 //!
 //! # Complexity
 //!
@@ -142,6 +142,7 @@
 
 mod bases;
 mod direct;
+mod invariants;
 mod level;
 mod load_tree;
 mod pairs;

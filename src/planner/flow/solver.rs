@@ -9,6 +9,7 @@ use std::cell::OnceCell;
 use std::ops::RangeInclusive;
 
 use super::bases::Bases;
+use super::invariants::{debug_check_bases, debug_check_tree};
 use super::load_tree::LoadTree;
 use super::random::Random;
 use super::sorted_services::{Layer, SortedServices};
@@ -102,6 +103,7 @@ impl<'a> Solver<'a> {
         if mixing == Mixing::None {
             self.ignore_spread();
         }
+        debug_check_tree(&self.tree, &self.short);
         let cap_kinds = [CapKind::Floors, CapKind::Even, CapKind::Rules];
         self.take_all_paths(&cap_kinds);
         let mut passes = 1;
@@ -109,15 +111,28 @@ impl<'a> Solver<'a> {
             // No tight arc leads to an unreached node, and reduced costs are integers. So the raise
             // is at least 1.
             self.raise_by(1);
+            debug_check_tree(&self.tree, &self.short);
             passes = self.move_directly(mixing);
             self.take_all_paths(&cap_kinds);
         }
         while self.has_source() {
             // Without limits, penalty arcs lead from every source to a deficit.
             let step = self.lowest_raise()?;
+            debug_assert!(step > 0, "the search missed a tight arc");
             self.raise_by(step);
+            debug_check_tree(&self.tree, &self.short);
             self.take_all_paths(&cap_kinds);
         }
+        self.break_ties(mixing, passes);
+        debug_check_tree(&self.tree, &self.short);
+        debug_check_bases(&self.bases, &self.tree, self.caps);
+        Some((self.bases, self.tree.potential))
+    }
+
+    /// Chooses among the flows of minimum cost. The direct moves took `passes` passes.
+    fn break_ties(&mut self, mixing: Mixing, passes: usize) {
+        let is_checked = cfg!(debug_assertions) && self.bases.is_any_changed;
+        let moves = is_checked.then(|| self.bases.total_moves());
         self.uncrowd(mixing);
         if mixing == Mixing::Free && self.bases.is_any_changed {
             self.level_loads();
@@ -126,7 +141,8 @@ impl<'a> Solver<'a> {
             self.spread_second_moves();
         }
         self.separate_pairs();
-        Some((self.bases, self.tree.potential))
+        debug_assert!(!self.has_source(), "breaking ties left a source");
+        debug_assert!(moves.is_none_or(|it| it == self.bases.total_moves()), "a tie was not free");
     }
 
     /// Stops preferring the even caps and the floors. The number of moves doesn't depend on them.

@@ -1,0 +1,82 @@
+//! The invariants of a complete flow, which builds with debug assertions check.
+//!
+//! 1. *Flow is conserved.* Each node receives its flow plus its excess. The excesses and the
+//!    replicas that bases lack add up to 0.
+//! 2. *No arc is above its capacity.* No node exceeds its limit. Each movable replica is on an open
+//!    service, and keeps the caps of its base.
+//! 3. *No residual arc has a negative reduced cost*, in the load tree or through a base.
+//! 4. *Changes are recorded.* [`Changed`] covers each cell that has a new service.
+//! 5. *Breaking ties is free.* It keeps the number of moves, and leaves no source.
+//!
+//! The load tree is checked at the start, after each raise and at the end. The table is checked at
+//! the end. A check of all arcs through bases would take longer than the plan, so only a sample is
+//! checked. The [certificate](crate::proof) covers all bases.
+
+use super::bases::{Bases, Changed};
+use super::load_tree::LoadTree;
+use crate::planner::caps::Caps;
+use crate::util::{Node, Place};
+
+/// The number of bases in the sample.
+const SAMPLE: usize = 8;
+
+/// Checks invariants 1 to 3 on the load tree. `short` has the bases that lack replicas.
+pub(super) fn debug_check_tree(tree: &LoadTree, short: &[(u32, u16)]) {
+    if !cfg!(debug_assertions) {
+        return;
+    }
+    let lacking: i64 = short.iter().map(|&(_, lacking)| i64::from(lacking)).sum();
+    debug_assert_eq!(tree.excess.iter().sum::<i64>(), -lacking, "sources and deficits differ");
+    for (at, spec) in tree.nodes.iter().enumerate().filter(|(_, spec)| spec.parent.is_some()) {
+        let (node, flow) = (Node::new(at), tree.flow[at]);
+        let children = tree.children(node);
+        let received: i64 = children.iter().map(|child| tree.flow[child.index()]).sum();
+        debug_assert!(
+            children.is_empty() || received == flow + tree.excess[at],
+            "flow is not conserved at domain {at}"
+        );
+        debug_assert!(flow <= spec.limit, "node {at} exceeds its limit");
+        debug_assert!(
+            tree.cost_up(node) >= 0 && (flow == 0 || tree.cost_down(node) >= 0),
+            "negative reduced cost between node {at} and its parent"
+        );
+    }
+}
+
+/// Checks invariants 1 to 4 on the table.
+pub(super) fn debug_check_bases(bases: &Bases<'_>, tree: &LoadTree, caps: &Caps) {
+    if !cfg!(debug_assertions) || !bases.is_any_changed {
+        return;
+    }
+    let count = bases.changed.len();
+    for (turn, base) in (0..count).step_by(count.div_ceil(SAMPLE)).enumerate() {
+        debug_assert!(are_changes_recorded(bases, base), "base {base} has an unrecorded change");
+        debug_assert!(
+            bases.movable(base).all(|it| caps.is_open(it) && bases.allows(base, it, it, caps)),
+            "base {base} exceeds a cap, or is on a service that is not open"
+        );
+        // Each replica has an arc to each service, so one replica of a base has to be enough.
+        if let Some(from) = bases.movable(base).nth(turn % bases.width) {
+            let cost = |place: Place| bases.cost(base, place) - tree.potential[place.index()];
+            let now = cost(from);
+            debug_assert!(
+                caps.open().all(|to| cost(to) >= now || !bases.allows(base, from, to, caps)),
+                "negative reduced cost from place {from:?} through base {base}"
+            );
+        }
+    }
+    for (at, load) in bases.movable_loads(caps.places()).into_iter().enumerate() {
+        let expected = tree.flow[at] + tree.excess[at];
+        debug_assert_eq!(load, expected, "flow is not conserved at place {at}");
+    }
+}
+
+fn are_changes_recorded(bases: &Bases<'_>, base: usize) -> bool {
+    let is_recorded = |cell: usize| match bases.changed[base] {
+        Changed::Nowhere => false,
+        Changed::Cell(only) => cell == usize::from(only),
+        Changed::Anywhere => true,
+    };
+    let mut cells = bases.row(base).iter().enumerate();
+    cells.all(|(cell, &place)| is_recorded(cell) || !bases.before.differs(base, cell, place))
+}
