@@ -67,10 +67,14 @@
 //! `cli` builds the program `meta0`, and `tls` adds `https://` to it. They add nothing to the
 //! library. `serde` is always on, since the file formats are part of the library.
 
-// The order of the modules is that of the methods on the page of `PrefixMapping`.
+// The order of the modules is that of the methods on the page of `PrefixMapping`. Blank lines keep
+// rustfmt from sorting them.
 mod operations;
 
 mod check;
+mod mapping;
+mod plan;
+mod replacement;
 
 mod guards;
 
@@ -80,9 +84,7 @@ mod cluster;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod impact;
-mod mapping;
 mod placement;
-mod plan;
 mod planner;
 pub mod proof;
 pub mod proxy;
@@ -154,12 +156,14 @@ pub mod plans {
     //! More about a [`Plan`](crate::Plan): its waves, its progress and its verification, and other
     //! ways to make one.
 
-    pub use crate::operations::{Prepared, ReaddressError, ReplaceError, ReplaceOptions, Stuck};
+    pub use crate::operations::Stuck;
     pub use crate::plan::{
         ApplyError, DiffError, Partial, Progress, RestError, Shortfall, Verified, VerifyError,
         Wave, WavePartial, WithoutSteps,
     };
     pub use crate::planner::{Candidate, Freed};
+    pub use crate::questions::prepared::Prepared;
+    pub use crate::replacement::{ReaddressError, ReplaceError, ReplaceOptions};
 }
 
 pub mod reports {

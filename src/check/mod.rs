@@ -21,8 +21,8 @@
 //!    been examined before, and no more examples of its breaches are needed, the base is only
 //!    counted. Otherwise it is [examined](inspection::Inspection) in full.
 //! 3. The loads of names are added up for services and domains, and compared with the bands of
-//!    their [`Shares`]. If the rules can't be satisfied, there are no bands, and the report has the
-//!    proof instead.
+//!    their [`Shares`](crate::Shares). If the rules can't be satisfied, there are no bands, and the
+//!    report has the proof instead.
 //!
 //! # How many domains can fail
 //!
@@ -35,6 +35,7 @@
 mod breach;
 mod inspection;
 mod load;
+mod operation;
 mod plain;
 mod report;
 mod shape;
@@ -43,10 +44,7 @@ mod tolerated;
 
 use serde::{Deserialize, Serialize};
 
-use self::inspection::Inspection;
-use crate::cluster::{Rules, Tolerance, Topology};
-use crate::mapping::PrefixMapping;
-use crate::placement::Shares;
+use crate::cluster::{Rules, Tolerance};
 
 pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
 pub use load::{DomainLoad, ServiceLoad};
@@ -109,35 +107,5 @@ impl CheckOptions {
 impl Default for CheckOptions {
     fn default() -> Self {
         Self::new(Rules::default())
-    }
-}
-
-impl PrefixMapping {
-    /// Finds every broken rule, every load outside its band, bases without a quorum, and how many
-    /// domains can fail.
-    ///
-    /// This never fails. If no mapping on this topology can satisfy the rules, for example because
-    /// a site is gone, the report has a proof ([`CheckReport::unsatisfiable`]) and no bands. It is
-    /// complete otherwise.
-    ///
-    /// Each rule is checked with its own cap: the minimum distance, the degradation
-    /// ([`Rules::degradation_cap`]), and the caps that were set directly ([`Rules::get_at_most`],
-    /// [`Topology::at_most`]). With [`Rules::spread`], the even caps take the place of the last.
-    /// A base that breaks several rules counts once for each [kind](BreachKind).
-    ///
-    /// The number of domains that can fail ([`CheckReport::tolerated`]) is exact.
-    ///
-    /// The check uses no code of the planner, so that it can judge plans.
-    ///
-    /// Takes `O(bases * replicas)` for bases that keep the rules, and `O(replicas * log(replicas))`
-    /// for each other base. Besides the report, it allocates at most 200 bytes for each service and
-    /// name, and 4 KiB.
-    #[doc(alias = "check_replicas")]
-    #[must_use]
-    pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {
-        let shares = Shares::new(topology, self.digits(), options.rules);
-        let shares = shares.map(|shares| shares.tolerance(options.tolerance));
-        let findings = Inspection::new(self, topology, options).run(shares.as_ref().ok());
-        CheckReport::new(topology, shares, findings)
     }
 }

@@ -71,6 +71,7 @@ pub enum Mistake {
     },
 }
 
+/// # Guards and what-ifs
 impl PrefixMapping {
     /// Lists what looks like a mistake in the input of a plan. Call this first, and ask a person
     /// unless it is empty: the operations plan for any valid input.

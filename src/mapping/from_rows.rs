@@ -5,12 +5,26 @@
 //! one base after another would renumber the table for each new name.
 
 use std::ops::Range;
+use std::sync::OnceLock;
 
 use super::{AssignError, Declined, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
 use crate::util::{LIMIT, MappingIndex};
 
+/// # Build and edit
 impl PrefixMapping {
+    /// Creates a mapping in which all bases are missing. It allocates nothing.
+    pub const fn new(digits: Digits) -> Self {
+        Self {
+            digits,
+            names: Vec::new(),
+            width: 0,
+            table: Vec::new(),
+            digest: OnceLock::new(),
+            replaced: Vec::new(),
+        }
+    }
+
     /// Creates a mapping from bases, each with the names of its services.
     ///
     /// The bases can be in any order. Those that are absent or have no names are missing.

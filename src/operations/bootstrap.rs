@@ -109,6 +109,7 @@ impl BootstrapOptions {
     }
 }
 
+/// # Bootstrap, rebalance, decommission
 impl PrefixMapping {
     /// Creates a valid, balanced and mixed mapping. Unavailable and
     /// [put-locked](crate::Service::is_put_locked) services get no replicas.

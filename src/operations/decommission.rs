@@ -107,7 +107,7 @@ impl PrefixMapping {
         self.plan_decommission(topology, services, options, solve)
     }
 
-    pub(super) fn plan_decommission(
+    pub(crate) fn plan_decommission(
         &self,
         topology: &Topology,
         services: impl IntoIterator<Item: AsRef<str>>,

@@ -6,16 +6,10 @@ mod bootstrap;
 mod rebalance;
 
 mod decommission;
-mod readdress;
-mod replace;
 mod rules_file;
 
 pub use bootstrap::{BootstrapError, BootstrapOptions};
 pub use decommission::{DecommissionError, Stuck};
-pub use readdress::ReaddressError;
-pub use rebalance::Prepared;
-pub use replace::{ReplaceError, ReplaceOptions};
 pub use rules_file::{Degradation, RulesFile, RulesFileError};
 
-pub(crate) use replace::same_restrictions;
 pub(crate) use rules_file::{level_named, names, read_cluster, texts, truth, unquoted, whole};

@@ -18,6 +18,7 @@ mod explain;
 mod loss;
 mod outlive;
 mod planned_services;
+pub(crate) mod prepared;
 mod scenario;
 
 pub use crate::impact::{DomainsLost, Harm, RollingRestart, WorstLosses, WorstOptions};

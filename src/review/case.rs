@@ -6,10 +6,10 @@ use super::{Concern, Review, Setting, Verdict, Wish};
 use crate::check::{CheckReport, ServiceLoad};
 use crate::cluster::{Base, Level, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::operations::{ReplaceError, ReplaceOptions, same_restrictions};
 use crate::plan::{Plan, WithoutSteps};
 use crate::planner::RebalanceError;
 use crate::proof::{RebalanceOptions, Strategy};
+use crate::replacement::{ReplaceError, ReplaceOptions, same_restrictions};
 
 /// The maximum number of plans that are tried before all bases without a quorum are left out.
 const TRIES: usize = 4;

@@ -24,9 +24,9 @@ use serde::Serialize;
 use crate::cluster::{Base, InputError, Topology};
 use crate::guards::{Mistake, Safety};
 use crate::mapping::PrefixMapping;
-use crate::operations::ReplaceError;
 use crate::plan::Plan;
 use crate::proof::RebalanceOptions;
+use crate::replacement::ReplaceError;
 
 /// A plan, and all that a person should know before it is carried out.
 #[derive(Debug, Clone)]

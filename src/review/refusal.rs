@@ -6,8 +6,9 @@ use std::mem::discriminant;
 use super::case::Case;
 use super::{Concern, Proposal, Refusal, Review, ReviewError, Setting};
 use crate::cluster::{Level, MinDist};
-use crate::operations::{DecommissionError, ReplaceError};
+use crate::operations::DecommissionError;
 use crate::planner::RebalanceError;
+use crate::replacement::ReplaceError;
 
 /// The maximum number of alternatives that are planned.
 const TRIES: usize = 32;

@@ -5,10 +5,11 @@ use super::{Refusal, Review, Wish};
 use crate::cluster::{Base, InputError, Topology};
 use crate::guards::Mistake;
 use crate::mapping::{Naming, PrefixMapping};
-use crate::operations::{ReplaceError, RulesFile, read_cluster};
+use crate::operations::{RulesFile, read_cluster};
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
+use crate::replacement::ReplaceError;
 
 /// All that a plan needs.
 #[derive(Debug, Clone)]

@@ -40,6 +40,7 @@ pub use error::{JsonError, SyntaxError};
 /// The number of bytes that are read or written at once.
 const PIECE: usize = 64 << 10;
 
+/// # Read and write JSON
 impl PrefixMapping {
     /// Reads a mapping from the JSON object of meta0 or its proxy, as text or as bytes.
     ///
@@ -75,6 +76,18 @@ impl PrefixMapping {
     #[doc(alias = "load_json")]
     pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
         read(text.as_ref())?.into_mapping(digits, None)
+    }
+
+    /// The mapping as the JSON object that the request `meta0_force` takes, with ascending prefixes.
+    ///
+    /// It has no newline, not even at the end, since meta0 rejects a body with any control
+    /// character. Missing bases are left out, so meta0 keeps their services.
+    ///
+    /// Takes `O(t)` for a text of `t` bytes. It allocates the text once, and at most 100 bytes and
+    /// twice the name for each name of the mapping.
+    #[must_use]
+    pub fn to_json(&self) -> String {
+        self.text(self.digits().bases())
     }
 
     /// Like [`PrefixMapping::from_json`], with [resolved](Self::resolve) names.
@@ -150,18 +163,6 @@ impl PrefixMapping {
         topology: &Topology,
     ) -> Result<Self, JsonError> {
         stream::read(input, PIECE)?.into_mapping(digits, Some(topology))
-    }
-
-    /// The mapping as the JSON object that the request `meta0_force` takes, with ascending prefixes.
-    ///
-    /// It has no newline, not even at the end, since meta0 rejects a body with any control
-    /// character. Missing bases are left out, so meta0 keeps their services.
-    ///
-    /// Takes `O(t)` for a text of `t` bytes. It allocates the text once, and at most 100 bytes and
-    /// twice the name for each name of the mapping.
-    #[must_use]
-    pub fn to_json(&self) -> String {
-        self.text(self.digits().bases())
     }
 
     /// Like [`PrefixMapping::to_json`], for some bases only.

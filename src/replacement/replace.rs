@@ -26,9 +26,9 @@ use std::collections::BTreeSet;
 
 use thiserror::Error;
 
-use super::decommission::DecommissionError;
 use crate::cluster::{Base, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
+use crate::operations::DecommissionError;
 use crate::plan::{Origin, Plan};
 use crate::planner::{RebalanceError, Role, Selection, Survey, Task, count_moves};
 use crate::proof::{DecommissionOptions, Goal, RebalanceOptions};

@@ -1,0 +1,226 @@
+//! Looks up the services of a base and the bases of a service, by name.
+
+use std::fmt;
+use std::iter::FusedIterator;
+use std::ops::Range;
+
+use super::{PrefixMapping, Tally};
+use crate::cluster::{Base, Digits};
+use crate::util::MappingIndex;
+
+/// # Look up bases and services
+impl PrefixMapping {
+    /// The number of digits that name a base.
+    #[must_use]
+    pub const fn digits(&self) -> Digits {
+        self.digits
+    }
+
+    /// The number of bases, including missing ones: `16^digits`.
+    #[must_use]
+    pub const fn num_bases(&self) -> usize {
+        self.digits.count()
+    }
+
+    /// All names in the mapping, ascending.
+    ///
+    /// After changes, this can include names that no base has.
+    pub fn names(&self) -> impl DoubleEndedIterator<Item = &str> + ExactSizeIterator + Clone {
+        self.names.iter().map(AsRef::as_ref)
+    }
+
+    /// The services of a base, ascending by name.
+    ///
+    /// There are none if the base is missing, or if its number of digits is not that of the
+    /// mapping.
+    ///
+    /// Takes `O(log r)` for `r` replicas.
+    #[must_use]
+    #[inline]
+    pub fn services_of(&self, base: Base) -> ServicesOf<'_> {
+        let row = if base.digits() == self.digits { self.row(base.index()) } else { &[] };
+        ServicesOf::new(&self.names, row)
+    }
+
+    /// The bases that a service holds, ascending.
+    ///
+    /// `name` is the name of the service in the mapping. Takes `O(b + r)` for `b` bases and `r`
+    /// replicas. For many services, use [`PrefixMapping::iter`], which visits each base once.
+    #[doc(alias = "get_managed_bases")]
+    pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
+        let wanted = self.name_of(name);
+        let holds = move |row: &[MappingIndex]| wanted.is_some_and(|wanted| row.contains(&wanted));
+        self.digits.bases().filter(move |base| holds(self.row(base.index())))
+    }
+
+    /// The number of bases that each service holds, ascending by name.
+    ///
+    /// Takes `O(b + r + n)` for `b` bases, `r` replicas and `n` names.
+    #[doc(alias = "count_pfx_by_svc")]
+    pub fn count_bases_by_service(
+        &self,
+    ) -> impl DoubleEndedIterator<Item = (&str, usize)> + ExactSizeIterator + Clone {
+        let Tally { loads, .. } = self.tally(self.names.iter().map(|_| false));
+        self.names.iter().map(AsRef::as_ref).zip(loads.into_iter().map(|load| load as usize))
+    }
+
+    /// The bases without any service, ascending.
+    ///
+    /// Takes `O(bases)`.
+    pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
+        let first_cell = |base: &Base| self.table.get(base.index() * self.width);
+        self.digits.bases().filter(move |base| first_cell(base).is_none_or(|cell| cell.is_none()))
+    }
+
+    /// All bases, ascending, each with its services, ascending by name.
+    ///
+    /// A missing base has no services. Each step takes `O(log r)` for a base with `r` replicas.
+    #[must_use]
+    pub fn iter(&self) -> Rows<'_> {
+        Rows { mapping: self, bases: 0..self.num_bases() }
+    }
+
+    /// The smallest number of digits with which all prefixes of each base have the same services.
+    ///
+    /// `None` if this is the number of [digits](PrefixMapping::digits) of the mapping. Otherwise,
+    /// the mapping may have been made for the smaller number, and a plan for more digits would
+    /// split the bases of the namespace. Only the operator can tell: if all bases have the same
+    /// services, every number of digits fits.
+    ///
+    /// Reading a mapping can't detect this mistake.
+    ///
+    /// Takes `O(bases * replicas)`, and less if neighbouring bases differ early.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let digits = Digits::try_from(1)?;
+    /// let rows = digits.bases().map(|base| (base, [format!("service-{base}")]));
+    /// let text = PrefixMapping::from_rows(digits, rows)?.to_json();
+    /// let read = PrefixMapping::from_json(&text, Digits::MAX)?;
+    /// assert_eq!(read.coarser_digits(), Some(digits));
+    /// assert_eq!(PrefixMapping::from_json(&text, digits)?.coarser_digits(), None);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn coarser_digits(&self) -> Option<Digits> {
+        // If two neighbouring rows differ, a base must begin at the second one. With `n` digits
+        // fewer, bases begin at the multiples of `16^n`.
+        let mut fewer = u32::from(self.digits().get());
+        let mut rows = self.rows();
+        let mut last = rows.next();
+        for (place, row) in (1_u32..).zip(rows) {
+            if fewer == 0 {
+                return None;
+            }
+            if Some(row) != last {
+                fewer = fewer.min(place.trailing_zeros() / 4);
+                last = Some(row);
+            }
+        }
+        let digits = u32::from(self.digits().get()) - fewer;
+        Digits::new(u8::try_from(digits).ok()?).filter(|digits| *digits < self.digits())
+    }
+}
+
+impl<'a> IntoIterator for &'a PrefixMapping {
+    type Item = (Base, ServicesOf<'a>);
+    type IntoIter = Rows<'a>;
+
+    fn into_iter(self) -> Rows<'a> {
+        self.iter()
+    }
+}
+
+/// Iterator over the bases of a mapping and their services, made by [`PrefixMapping::iter`].
+#[derive(Debug, Clone)]
+pub struct Rows<'a> {
+    mapping: &'a PrefixMapping,
+    bases: Range<usize>,
+}
+
+impl<'a> Rows<'a> {
+    #[inline]
+    fn row(&self, index: usize) -> Option<(Base, ServicesOf<'a>)> {
+        let base = self.mapping.digits().base(index)?;
+        Some((base, self.mapping.services_of(base)))
+    }
+}
+
+impl<'a> Iterator for Rows<'a> {
+    type Item = (Base, ServicesOf<'a>);
+
+    #[inline]
+    fn next(&mut self) -> Option<Self::Item> {
+        let index = self.bases.next()?;
+        self.row(index)
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.bases.size_hint()
+    }
+}
+
+impl DoubleEndedIterator for Rows<'_> {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        let index = self.bases.next_back()?;
+        self.row(index)
+    }
+}
+
+impl ExactSizeIterator for Rows<'_> {}
+impl FusedIterator for Rows<'_> {}
+
+/// Iterator over the services of a base, ascending by name. It is made by
+/// [`PrefixMapping::services_of`].
+#[derive(Clone)]
+pub struct ServicesOf<'a> {
+    names: &'a [Box<str>],
+    row: std::slice::Iter<'a, MappingIndex>,
+}
+
+impl<'a> ServicesOf<'a> {
+    #[inline]
+    fn new(names: &'a [Box<str>], row: &'a [MappingIndex]) -> Self {
+        Self { names, row: row.iter() }
+    }
+
+    #[inline]
+    fn name(&self, name: MappingIndex) -> &'a str {
+        &self.names[name.index()]
+    }
+}
+
+impl<'a> Iterator for ServicesOf<'a> {
+    type Item = &'a str;
+
+    #[inline]
+    fn next(&mut self) -> Option<&'a str> {
+        let &name = self.row.next()?;
+        Some(self.name(name))
+    }
+
+    #[inline]
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.row.size_hint()
+    }
+}
+
+impl DoubleEndedIterator for ServicesOf<'_> {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        let &name = self.row.next_back()?;
+        Some(self.name(name))
+    }
+}
+
+impl ExactSizeIterator for ServicesOf<'_> {}
+impl FusedIterator for ServicesOf<'_> {}
+
+impl fmt::Debug for ServicesOf<'_> {
+    /// Prints the remaining services as a list.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.clone()).finish()
+    }
+}

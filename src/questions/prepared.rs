@@ -1,0 +1,92 @@
+//! Many plans for one mapping, which share the survey of its bases.
+
+use crate::cluster::{Rules, Topology};
+use crate::mapping::PrefixMapping;
+use crate::plan::Plan;
+use crate::planner::{Baseline, RebalanceError, Task};
+use crate::proof::{Goal, RebalanceOptions};
+
+/// A mapping prepared for many plans, such as one for each service that could be drained or down.
+///
+/// What all plans have in common is computed once. The plans are the same as those of
+/// [`PrefixMapping::rebalance`], in less than half the time.
+///
+/// # Examples
+///
+/// Which service needs the most moves to drain?
+///
+/// ```
+/// use meta0::{
+///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+/// };
+///
+/// let service = |n: u8| Service::new(format!("s{n}"), format!("host{}.d{n}", n / 2).parse().unwrap());
+/// let topology = Topology::new((0..7).map(service))?;
+/// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+/// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
+///
+/// let prepared = mapping.prepare(&topology, rules);
+/// let mut moves = Vec::new();
+/// for service in topology.services() {
+///     let options = RebalanceOptions::new(rules).drain([service.address()]);
+///     let plan = prepared.rebalance(&topology, &options)?;
+///     assert_eq!(plan, mapping.rebalance(&topology, &options)?);
+///     moves.push((plan.moves(), service.address()));
+/// }
+/// assert_eq!(moves.iter().max(), Some(&(110, "s6")));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug)]
+pub struct Prepared<'a> {
+    mapping: &'a PrefixMapping,
+    /// `None` if the rules can't be satisfied, or if services are put-locked.
+    baseline: Option<Baseline>,
+}
+
+impl PrefixMapping {
+    /// Prepares the mapping for many plans with these rules.
+    ///
+    /// The plans can be for this topology, or for the same one with other services unavailable,
+    /// down or drained.
+    ///
+    /// This takes about as long as a plan without moves. It allocates at most 16 bytes for each
+    /// replica and for each base, and 800 for each service.
+    #[must_use]
+    pub fn prepare(&self, topology: &Topology, rules: Rules) -> Prepared<'_> {
+        let task = Task::new(self, topology, Goal::Rebalance(RebalanceOptions::new(rules)));
+        // A baseline judges each base on its own. This isn't possible with held services, and
+        // put-locked ones are held.
+        let task = task.ok().filter(|task| task.roles.fixed_place.is_empty());
+        Prepared { mapping: self, baseline: task.map(|task| task.baseline(rules)) }
+    }
+}
+
+impl Prepared<'_> {
+    /// Returns the same plan as [`PrefixMapping::rebalance`], in less time.
+    ///
+    /// It takes less time if all of these are true:
+    ///
+    /// - the rules are those of [`PrefixMapping::prepare`];
+    /// - the topology is the same, or was made from it by [`Topology::drained`] or
+    ///   [`Topology::with_down`];
+    /// - the rules are without [`Rules::spread`], and no service or base is held;
+    /// - the mapping names services by address.
+    ///
+    /// Otherwise it takes as long as `rebalance`.
+    ///
+    /// # Errors
+    ///
+    /// Those of `PrefixMapping::rebalance`.
+    pub fn rebalance(
+        &self,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Result<Plan, RebalanceError> {
+        let task = Task::new(self.mapping, topology, Goal::Rebalance(options.clone()))?;
+        let task = match &self.baseline {
+            Some(baseline) => task.with_baseline(baseline),
+            None => task,
+        };
+        Ok(task.rebalance())
+    }
+}
