@@ -53,6 +53,11 @@ pub use spread::Spread;
 
 /// The options of a check: the rules, the tolerance, and the number of examples.
 ///
+/// Each rule is checked with its own cap: the minimum distance, the
+/// [degradation](Rules::degradation_cap), and the direct caps of [levels](Rules::get_at_most) and
+/// [domains](crate::Topology::at_most). With [`Rules::spread`], the even caps replace the direct
+/// caps. A base that breaks several rules counts once for each [kind](BreachKind).
+///
 /// With serde, they are an object with the keys `rules`, `tolerance` and `examples`. An absent key
 /// has its default, and an unknown key is an error.
 #[must_use]

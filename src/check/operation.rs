@@ -9,25 +9,27 @@ use crate::placement::Shares;
 
 /// # Check
 impl PrefixMapping {
-    /// Finds every broken rule, every load outside its band, bases without a quorum, and how many
-    /// domains can fail.
+    /// Finds every broken rule, every load outside its band, bases without a quorum, and exactly
+    /// how many domains can fail.
     ///
-    /// This never fails. If no mapping on this topology can satisfy the rules, for example because
-    /// a site is gone, the report has a proof ([`CheckReport::unsatisfiable`]) and no bands. It is
-    /// complete otherwise.
+    /// The check uses no code of the planner, and never fails. If the topology can't satisfy the
+    /// rules, the report has a [proof](CheckReport::unsatisfiable) instead of bands.
     ///
-    /// Each rule is checked with its own cap: the minimum distance, the degradation
-    /// ([`Rules::degradation_cap`]), and the caps that were set directly ([`Rules::get_at_most`],
-    /// [`Topology::at_most`]). With [`Rules::spread`], the even caps take the place of the last.
-    /// A base that breaks several rules counts once for each [kind](crate::BreachKind).
+    /// # Examples
     ///
-    /// The number of domains that can fail ([`CheckReport::tolerated`]) is exact.
-    ///
-    /// The check uses no code of the planner, so that it can judge plans.
-    ///
-    /// Takes `O(bases * replicas)` for bases that keep the rules, and `O(replicas * log(replicas))`
-    /// for each other base. Besides the report, it allocates at most 200 bytes for each service and
-    /// name, and 4 KiB.
+    /// ```
+    /// # use meta0::*;
+    /// # let host = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
+    /// # let four_hosts = Topology::new((1..=4).map(host))?;
+    /// # let (rules, before) = (Rules::new(3)?, Topology::new((1..=3).map(host))?);
+    /// # let mapping = PrefixMapping::bootstrap(&before, 2.try_into()?, &BootstrapOptions::new(rules))?;
+    /// // A fourth host has joined, and is still empty.
+    /// let report = mapping.check(&four_hosts, &CheckOptions::new(rules));
+    /// assert!(report.is_valid()); // No base breaks a rule,
+    /// assert!(!report.is_clean()); // but the loads are uneven.
+    /// assert_eq!(report.tolerated(Level::Host), Some(1));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[doc(alias = "check_replicas")]
     #[must_use]
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {

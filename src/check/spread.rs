@@ -78,8 +78,6 @@ impl Serialize for Spread {
 
 impl PrefixMapping {
     /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
-    ///
-    /// Takes `O(bases * replicas * log(replicas))`.
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
         CappedServices::even(topology, self.digits(), rules).spread(self)
@@ -89,8 +87,7 @@ impl PrefixMapping {
     /// another mapping; ascending. With the mapping before a plan, these are the bases that the plan
     /// crowds.
     ///
-    /// Takes as long as [`PrefixMapping::spread`], and `O(replicas^2)` for each crowded base. If
-    /// the other mapping has other digits, all its bases count as missing.
+    /// If the other mapping has other digits, all its bases count as missing.
     #[must_use]
     pub fn bases_more_crowded_than(
         &self,

@@ -11,24 +11,7 @@ impl PrefixMapping {
     /// so are missing bases. With `losses` 0, there are no others. If `losses` is at most
     /// [`CheckReport::tolerated`](crate::CheckReport::tolerated), there is no such base.
     ///
-    /// Takes `O(replicas * log(replicas))` for each base.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, Level, PrefixMapping, Service, Topology};
-    ///
-    /// let locations = ["par.h1.d", "par.h2.d", "rbx.h3.d", "sbg.h4.d"];
-    /// let services = ["a", "b", "c", "d"].into_iter().zip(locations);
-    /// let services = services.map(|(name, at)| Service::new(name, at.parse().unwrap()));
-    /// let topology = Topology::new(services)?;
-    /// let json = r#"{"0000": ["a", "b", "c"], "1000": ["a", "c", "d"]}"#;
-    /// let mapping = PrefixMapping::from_json(json, Digits::try_from(1)?)?;
-    ///
-    /// let at_risk = mapping.bases_at_risk(&topology, Level::Rack, 1).take(2);
-    /// assert!(at_risk.map(|base| base.to_string()).eq(["0", "2"]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// The guide has an [example](crate::guide::recipes#find-bases-at-risk).
     pub fn bases_at_risk<'a>(
         &'a self,
         topology: &'a Topology,

@@ -269,6 +269,18 @@ pub const fn count_prefixes(digits: Digits) -> usize {
 
 /// The first prefix of every base, in ascending order: the short names padded with `0` to four
 /// digits.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Digits, generate_prefixes};
+///
+/// assert_eq!(generate_prefixes(Digits::MAX).len(), 65_536);
+///
+/// let prefixes = generate_prefixes(Digits::try_from(2)?).map(|prefix| prefix.to_string());
+/// assert!(prefixes.take(3).eq(["0000", "0100", "0200"]));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub fn generate_prefixes(
     digits: Digits,
 ) -> impl DoubleEndedIterator<Item = Prefix> + ExactSizeIterator + Clone {

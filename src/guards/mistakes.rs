@@ -72,14 +72,14 @@ pub enum Mistake {
 }
 
 /// # Guards and what-ifs
+///
+/// The guide has examples of the [guards](crate::guide::guards) and the
+/// [questions](crate::guide::questions).
 impl PrefixMapping {
     /// Lists what looks like a mistake in the input of a plan. Call this first, and ask a person
     /// unless it is empty: the operations plan for any valid input.
     ///
     /// Unknown services that the options drain or hold are no mistake, nor are held dead bases.
-    /// Takes a few passes over the table.
-    ///
-    /// See also the [guide](crate::guide::guards).
     #[must_use]
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {
         let missing: Vec<_> = self.missing_bases().collect();

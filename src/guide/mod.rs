@@ -1,5 +1,6 @@
 //! A guide for programs that use this library. Its examples are tests.
 //!
+//! - [`recipes`]: read, query, compare and change a mapping, in a few lines each.
 //! - [`in_memory`]: build a mapping and a topology from your own tables.
 //! - [`guards`]: write a planning service that has the answers of the command line.
 //! - [`questions`]: answer the questions of an operator before a change, with one call each.
@@ -11,10 +12,14 @@
 //! - [`containers`]: move all containers off a meta2 service.
 //! - [`dashboard`]: show all results as JSON.
 //! - [`proof`]: check the proof of a plan yourself.
+//! - [`costs`]: look up the time and memory of each method.
 //! - [`openio_names`]: find the names of the Python package `oio.directory` in this library.
 //!
 //! This module has only text. It is compiled for the documentation and its tests, and not for
 //! programs that use the library.
+
+#[doc = include_str!("recipes.md")]
+pub mod recipes {}
 
 #[doc = include_str!("in_memory.md")]
 pub mod in_memory {}
@@ -45,6 +50,9 @@ pub mod dashboard {}
 
 #[doc = include_str!("proof.md")]
 pub mod proof {}
+
+#[doc = include_str!("costs.md")]
+pub mod costs {}
 
 #[doc = include_str!("openio_names.md")]
 pub mod openio_names {}

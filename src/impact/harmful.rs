@@ -21,22 +21,7 @@ impl PrefixMapping {
     /// `None` for more than three domains, and if the bases have so many replicas that counting
     /// would take more than seconds.
     ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::questions::{Harm, WorstOptions};
-    /// use meta0::{Digits, Level, PrefixMapping, Service, Topology};
-    ///
-    /// let service = |name: &str| Service::new(name, format!("{name}.disk").parse().unwrap());
-    /// let topology = Topology::new(["a", "b", "c", "d", "e"].map(service))?;
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b", "c"]}"#, Digits::MAX)?;
-    ///
-    /// // Of the 10 losses of three hosts, 7 stop the base, and one of these destroys it.
-    /// let three = WorstOptions::new(Level::Host, 3);
-    /// assert_eq!(mapping.count_harmful_losses(&topology, &three), Some(7));
-    /// assert_eq!(mapping.count_harmful_losses(&topology, &three.harm(Harm::Dead)), Some(1));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// The guide has an [example](crate::guide::recipes#count-harmful-losses).
     #[must_use]
     pub fn count_harmful_losses(&self, topology: &Topology, options: &WorstOptions) -> Option<u64> {
         let (level, count) =

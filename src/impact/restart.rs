@@ -102,12 +102,6 @@ impl PrefixMapping {
     /// gives a lower bound. Bases that have no quorum already are ignored.
     ///
     /// Indices of another topology are ignored if they are out of range here.
-    ///
-    /// Takes `O(domains^2 + rounds * bases * replicas^2)`. Besides the result, it allocates at most
-    /// 16 bytes for each replica, 200 for each service, and 4 for each pair of domains that share a
-    /// base.
-    ///
-    /// See also the [guide](crate::guide::questions).
     #[must_use]
     pub fn rolling_restart(
         &self,

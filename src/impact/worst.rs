@@ -249,11 +249,6 @@ impl PrefixMapping {
     /// how much worse others can be. Whether any loss hurts a base is always exact.
     ///
     /// A replica counts if its service is up, as in a [check](PrefixMapping::check).
-    ///
-    /// One domain takes `O(bases * replicas)`, and two take
-    /// `O(bases * replicas^2 + domains^2)`. Besides the result, this allocates at most
-    /// 16 bytes for each replica and 200 for each service. For three or more domains, it allocates
-    /// at most 56 bytes for each replica.
     #[must_use]
     pub fn worst_losses(&self, topology: &Topology, options: &WorstOptions) -> WorstLosses {
         let WorstOptions { level, count, harm, examples, max_steps } = *options;

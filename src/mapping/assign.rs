@@ -20,9 +20,7 @@ impl PrefixMapping {
     ///
     /// Without any service, `assign_services(base, [""; 0])`, the base is missing afterwards.
     ///
-    /// Takes `O(r log n)` for `r` services and `n` names. If a name is new, or if no base had so many
-    /// services before, it also takes a pass over the table, `O(bases * replicas)`. To make a whole
-    /// mapping, [`PrefixMapping::from_rows`] is faster.
+    /// To make a whole mapping, [`from_rows`](Self::from_rows) is faster.
     ///
     /// # Errors
     ///
@@ -56,8 +54,6 @@ impl PrefixMapping {
     }
 
     /// Adds a service to a base, which keeps its other services.
-    ///
-    /// Takes as long as [`PrefixMapping::assign_services`].
     ///
     /// # Errors
     ///

@@ -17,22 +17,7 @@ impl PrefixMapping {
     /// Equal mappings have the same digest on every machine, whatever the order in which they were
     /// read. The probability that a changed mapping has the same digest is 2^-64.
     ///
-    /// The first call takes `O(b + r)` for `b` bases and `r` replicas. Further calls take `O(1)`
-    /// until the mapping changes.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping};
-    ///
-    /// let [one, other, third] = [r#"["a","b"]"#, r#"["b","a"]"#, r#"["a"]"#].map(|row| {
-    ///     PrefixMapping::from_json(format!("{{\"0000\":{row}}}"), Digits::MAX)
-    /// });
-    /// let (one, other, third) = (one?, other?, third?);
-    /// assert_eq!(one.digest(), other.digest());
-    /// assert_ne!(one.digest(), third.digest());
-    /// # Ok::<(), meta0::files::JsonError>(())
-    /// ```
+    /// The guide has an [example](crate::guide::recipes#compare-digests).
     #[must_use]
     pub fn digest(&self) -> u64 {
         *self.digest.get_or_init(|| {

@@ -29,9 +29,6 @@ impl PrefixMapping {
     ///
     /// The bases can be in any order. Those that are absent or have no names are missing.
     ///
-    /// Takes `O(b + r + n log n)` for `b` bases, `r` replicas and `n` names. Besides the mapping,
-    /// it allocates at most 4 bytes for each replica, 9 for each base and about 100 for each name.
-    ///
     /// See also the [guide](crate::guide::in_memory).
     ///
     /// # Errors
@@ -53,8 +50,7 @@ impl PrefixMapping {
 
     /// Replaces the services of some bases. The other bases keep theirs.
     ///
-    /// Takes `O(b + r + n log n)` for all bases, replicas and names of the result, even if few
-    /// bases change. For a few bases, [`PrefixMapping::assign_services`] is faster.
+    /// For a few bases, [`assign_services`](Self::assign_services) is faster.
     ///
     /// # Errors
     ///

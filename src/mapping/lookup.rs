@@ -9,6 +9,8 @@ use crate::cluster::{Base, Digits};
 use crate::util::MappingIndex;
 
 /// # Look up bases and services
+///
+/// The guide has an [example](crate::guide::recipes#assign-and-look-up-services).
 impl PrefixMapping {
     /// The number of digits that name a base.
     #[must_use]
@@ -33,8 +35,6 @@ impl PrefixMapping {
     ///
     /// There are none if the base is missing, or if its number of digits is not that of the
     /// mapping.
-    ///
-    /// Takes `O(log r)` for `r` replicas.
     #[must_use]
     #[inline]
     pub fn services_of(&self, base: Base) -> ServicesOf<'_> {
@@ -44,8 +44,8 @@ impl PrefixMapping {
 
     /// The bases that a service holds, ascending.
     ///
-    /// `name` is the name of the service in the mapping. Takes `O(b + r)` for `b` bases and `r`
-    /// replicas. For many services, use [`PrefixMapping::iter`], which visits each base once.
+    /// `name` is the name of the service in the mapping. For many services, use
+    /// [`PrefixMapping::iter`], which visits each base once.
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let wanted = self.name_of(name);
@@ -54,8 +54,6 @@ impl PrefixMapping {
     }
 
     /// The number of bases that each service holds, ascending by name.
-    ///
-    /// Takes `O(b + r + n)` for `b` bases, `r` replicas and `n` names.
     #[doc(alias = "count_pfx_by_svc")]
     pub fn count_bases_by_service(
         &self,
@@ -65,8 +63,6 @@ impl PrefixMapping {
     }
 
     /// The bases without any service, ascending.
-    ///
-    /// Takes `O(bases)`.
     pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let first_cell = |base: &Base| self.table.get(base.index() * self.width);
         self.digits.bases().filter(move |base| first_cell(base).is_none_or(|cell| cell.is_none()))
@@ -74,7 +70,7 @@ impl PrefixMapping {
 
     /// All bases, ascending, each with its services, ascending by name.
     ///
-    /// A missing base has no services. Each step takes `O(log r)` for a base with `r` replicas.
+    /// A missing base has no services.
     #[must_use]
     pub fn iter(&self) -> Rows<'_> {
         Rows { mapping: self, bases: 0..self.num_bases() }
@@ -89,21 +85,7 @@ impl PrefixMapping {
     ///
     /// Reading a mapping can't detect this mistake.
     ///
-    /// Takes `O(bases * replicas)`, and less if neighbouring bases differ early.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping};
-    ///
-    /// let digits = Digits::try_from(1)?;
-    /// let rows = digits.bases().map(|base| (base, [format!("service-{base}")]));
-    /// let text = PrefixMapping::from_rows(digits, rows)?.to_json();
-    /// let read = PrefixMapping::from_json(&text, Digits::MAX)?;
-    /// assert_eq!(read.coarser_digits(), Some(digits));
-    /// assert_eq!(PrefixMapping::from_json(&text, digits)?.coarser_digits(), None);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// The guide has an [example](crate::guide::recipes#detect-wrong-digits).
     #[must_use]
     pub fn coarser_digits(&self) -> Option<Digits> {
         // If two neighbouring rows differ, a base must begin at the second one. With `n` digits

@@ -47,69 +47,22 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 
 /// The services of each base, and the operations that plan their changes.
 ///
-/// | task | method | result |
-/// |---|---|---|
-/// | create a mapping | [`bootstrap`](Self::bootstrap) | a valid, balanced and mixed mapping |
-/// | read and write one | [`from_json`](Self::from_json), [`to_json`](Self::to_json), [`from_rows`](Self::from_rows) | the format of `meta0_force`, or your own tables |
-/// | find its problems | [`check`](Self::check) | broken rules, uneven loads, and the losses that the cluster survives |
-/// | correct them | [`rebalance`](Self::rebalance) | the plan with the fewest moves |
-/// | empty services | [`decommission`](Self::decommission) | a plan that moves nothing else |
-/// | see the result of a plan | [`apply`](Self::apply) | the new mapping |
+/// | task | call |
+/// |---|---|
+/// | list the prefixes that name the bases | [`generate_prefixes`](crate::generate_prefixes) |
+/// | create a valid and balanced mapping | [`bootstrap`](Self::bootstrap) |
+/// | plan the fewest moves that repair and balance it | [`rebalance`](Self::rebalance), then [`apply`](Self::apply) |
+/// | plan to empty services, and move nothing else | [`decommission`](Self::decommission), then [`apply`](Self::apply) |
+/// | find broken rules and uneven loads | [`check`](Self::check) |
+/// | read and write the format of meta0 | [`from_json`](Self::from_json), [`to_json`](Self::to_json) |
 ///
-/// ```
-/// use meta0::{BootstrapOptions, CheckOptions, DecommissionOptions, RebalanceOptions};
-/// use meta0::{Digits, MinDist, PrefixMapping, Rules, Service, Topology};
+/// Other methods [build and edit](#build-and-edit) a mapping,
+/// [look up](#look-up-bases-and-services) its bases, make [other plans](#apply-diff-replace), and
+/// answer [what-ifs](#guards-and-what-ifs). The guide lists their
+/// [time and memory](crate::guide::costs).
 ///
-/// let host = |n: u8| Service::new(format!("10.0.0.{n}:6001"), format!("host{n}.disk").parse().unwrap());
-/// let (five, six) = (Topology::new((1..=5).map(host))?, Topology::new((1..=6).map(host))?);
-/// let rules = Rules::new(3)?.min_dist(MinDist::HOST);
-/// let mapping = PrefixMapping::bootstrap(&five, Digits::try_from(2)?, &BootstrapOptions::new(rules))?;
-///
-/// // A sixth host joins, and gets its share.
-/// assert!(!mapping.check(&six, &CheckOptions::new(rules)).is_clean());
-/// let plan = mapping.rebalance(&six, &RebalanceOptions::new(rules))?;
-/// assert_eq!(plan.moves(), 128);
-/// let mapping = mapping.apply(&plan)?;
-///
-/// // The first host leaves.
-/// let plan = mapping.decommission(&six, ["host1"], &DecommissionOptions::new(rules))?;
-/// assert_eq!(mapping.apply(&plan)?.managed_bases("10.0.0.1:6001").count(), 0);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// [`mistakes`](Self::mistakes) guards against wrong input. [`replace`](Self::replace) and
-/// [`diff`](Self::diff) make other plans, and [`questions`](crate::questions) lists the what-ifs.
-///
-/// # As a value
-///
-/// A mapping is a value without a link to a cluster. It names services by address or by service ID,
-/// and these names need not be in any topology.
-///
-/// Two mappings are equal if they have the same number of digits and each base has the same
-/// services. Comparing them takes `O(b + r)` for `b` bases and `r` replicas.
-///
-/// In memory, a mapping takes `2 * bases * replicas` bytes and its names, where `replicas` is that
-/// of the base that has, or had, the most.
-///
-/// ```
-/// use meta0::{Base, Digits, PrefixMapping};
-///
-/// let digits = Digits::try_from(1)?;
-/// let mut mapping = PrefixMapping::new(digits);
-/// assert_eq!((mapping.num_bases(), mapping.missing_bases().count()), (16, 16));
-///
-/// let [first, second] = ["0", "1"].map(|name| Base::parse(name, digits).unwrap());
-/// mapping.assign_services(first, ["b", "a"])?;
-/// mapping.assign_services(second, ["c", "b"])?;
-/// assert!(mapping.names().eq(["a", "b", "c"]));
-/// assert!(mapping.services_of(first).eq(["a", "b"]));
-/// assert!(mapping.managed_bases("b").eq([first, second]));
-/// assert!(mapping.count_bases_by_service().eq([("a", 1), ("b", 2), ("c", 1)]));
-/// assert!(mapping.missing_bases().eq(digits.bases().skip(2)));
-/// let (base, services) = mapping.iter().next().ok_or("no base")?;
-/// assert!(base == first && services.eq(["a", "b"]));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
+/// A mapping names services by address or by service ID, and has no link to a topology. Two
+/// mappings are equal if they have the same digits and each base has the same services.
 #[doc(alias = "Meta0PrefixMapping")]
 #[doc(alias = "MetaMapping")]
 #[doc(alias = "placement")]

@@ -33,27 +33,7 @@ impl PrefixMapping {
     /// as [not up](crate::Service::is_up). Its score does not matter. Bases without replicas are
     /// [missing](PrefixMapping::missing_bases), not dead.
     ///
-    /// Takes `O(bases * replicas + names * log(services))`.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Base, Digits, PrefixMapping, Service, Topology};
-    ///
-    /// let service = |name: &str| Service::new(name, format!("host-{name}.d0").parse().unwrap());
-    /// let topology = Topology::new([service("a"), service("b"), service("c").with_up(false)])?;
-    /// let digits = Digits::try_from(1)?;
-    /// let rows = [["a", "b", "c", "x", "y"], ["a", "c", "x", "y", "z"], ["c", "w", "x", "y", "z"]];
-    /// let mapping = PrefixMapping::from_rows(digits, digits.bases().zip(rows))?;
-    ///
-    /// let names = |bases: Vec<Base>| bases.iter().map(ToString::to_string).collect::<String>();
-    /// assert_eq!(names(mapping.bases_without_quorum(&topology)), "012");
-    /// assert_eq!(names(mapping.dead_bases(&topology)), "2");
-    /// assert_eq!(names(mapping.bases_to_revive(&topology)), "01");
-    /// // One more replica is not enough for a majority of 5.
-    /// assert_eq!(names(mapping.stuck_bases(&topology)), "1");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// The guide has an [example](crate::guide::recipes#find-bases-without-a-quorum).
     #[must_use]
     pub fn dead_bases(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| replicas > 0 && up == 0)
@@ -62,8 +42,6 @@ impl PrefixMapping {
     /// The bases without a quorum, ascending: they have replicas, but too few of them are up.
     ///
     /// A base with `n` services needs `n / 2 + 1` that are up. This includes dead bases.
-    ///
-    /// Takes as long as [`PrefixMapping::dead_bases`].
     #[must_use]
     pub fn bases_without_quorum(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| replicas > 0 && up <= replicas / 2)
@@ -74,8 +52,6 @@ impl PrefixMapping {
     /// The other replicas can be copied from this replica, so restore these bases first. If this
     /// replica was down itself, it may lack the latest writes: if the others can return soon, hold
     /// the base. For bases with no replica up, see [`PrefixMapping::dead_bases`].
-    ///
-    /// Takes as long as [`PrefixMapping::dead_bases`].
     #[must_use]
     pub fn bases_to_revive(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, can_restore_quorum)
@@ -87,8 +63,6 @@ impl PrefixMapping {
     /// This can only be the case with 4 or more replicas. Such a base works again when one of its
     /// services is back. Until then, [hold](crate::RebalanceOptions::hold_bases) it: otherwise a plan
     /// has changes for it that [can't be carried out](crate::Plan::bases_without_steps).
-    ///
-    /// Takes as long as [`PrefixMapping::dead_bases`].
     #[must_use]
     pub fn stuck_bases(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| up > 0 && up < replicas / 2)

@@ -22,8 +22,6 @@ impl PrefixMapping {
     ///
     /// Mappings for meta0 must name addresses. If a base named one service both by address and by
     /// ID, it has the service twice afterwards. The check counts it as a duplicate.
-    ///
-    /// Takes `O(b + r + n log n)` for `b` bases, `r` replicas and `n` names.
     pub fn resolve(&self, topology: &Topology) -> Self {
         self.resolved(topology).into_owned()
     }
@@ -33,24 +31,7 @@ impl PrefixMapping {
     /// The names are ascending. A plan for this mapping also fits a mapping that still has these
     /// names.
     ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
-    ///
-    /// let topology = Topology::new([
-    ///     Service::new("10.0.0.1:6001", "host1.disk1".parse()?).with_id("meta1-a"),
-    ///     Service::new("10.0.0.2:6001", "host2.disk1".parse()?),
-    /// ])?;
-    /// let read = PrefixMapping::from_json(r#"{"0000": ["meta1-a"]}"#, Digits::try_from(0)?)?;
-    /// let mapping = read.resolve(&topology);
-    /// assert!(mapping.names().eq(["10.0.0.1:6001"]));
-    /// assert!(mapping.replaced_names().eq([("meta1-a", "10.0.0.1:6001")]));
-    ///
-    /// let plan = mapping.rebalance(&topology, &RebalanceOptions::new(Rules::new(2)?))?;
-    /// assert_eq!(read.apply(&plan)?, mapping.apply(&plan)?);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// The guide has an [example](crate::guide::recipes#plan-with-service-ids).
     pub fn replaced_names(&self) -> impl ExactSizeIterator<Item = (&str, &str)> + Clone {
         self.replaced.iter().map(|(name, address)| (&**name, &**address))
     }

@@ -111,28 +111,36 @@ impl BootstrapOptions {
 
 /// # Bootstrap, rebalance, decommission
 impl PrefixMapping {
-    /// Creates a valid, balanced and mixed mapping. Unavailable and
-    /// [put-locked](crate::Service::is_put_locked) services get no replicas.
+    /// Creates a valid, balanced and mixed mapping.
     ///
     /// - *Valid*: every base has the wanted number of replicas and keeps all caps.
-    /// - *Balanced*: the load of every service and every domain is in its [`Band`](crate::Band),
-    ///   with put-locked services counted as unavailable. A check of the mapping expects replicas
-    ///   on them.
-    /// - *Spread*: if the [share](Shares) of a domain is `f` replicas of each base, the domain
-    ///   holds `floor(f)` or `ceil(f)` replicas of each base. This holds at all levels at once.
-    /// - *Mixed*: a service shares its bases with about as many other services as in a random
-    ///   placement. So if it fails, many services each take over a few bases.
+    /// - *Balanced*: the load of every service and domain is in its [`Band`](crate::Band).
+    /// - *Spread*: each domain holds its [share](Shares) of each base, rounded down or up.
+    /// - *Mixed*: a service shares its bases with about as many others as in a random placement.
     ///
-    /// The same topology, digits and options give the same mapping on every machine, and in every
-    /// version of this library unless its changelog says otherwise.
-    ///
-    /// This takes `O(bases * replicas + services * log(services))`. Beside the mapping, it
-    /// allocates at most 100 bytes for each service, one for each 16 replicas, and 4 KiB.
+    /// Unavailable and [put-locked](crate::Service::is_put_locked) services get no replicas and no
+    /// share, although a check expects replicas on put-locked services. The same input gives the
+    /// same mapping on every machine, and in every version unless the changelog says otherwise.
     ///
     /// # Errors
     ///
     /// [`BootstrapError`] if the topology can't satisfy the rules, or if a mapping has no room for
     /// this many replicas.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let three_hosts = Topology::new([
+    ///     Service::new("s1", "host1.disk".parse()?),
+    ///     Service::new("s2", "host2.disk".parse()?),
+    ///     Service::new("s3", "host3.disk".parse()?),
+    /// ])?;
+    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// let mapping = PrefixMapping::bootstrap(&three_hosts, digits, &BootstrapOptions::new(rules))?;
+    /// assert_eq!(mapping.managed_bases("s1").count(), 256);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[doc(alias = "placement")]
     pub fn bootstrap(
         topology: &Topology,

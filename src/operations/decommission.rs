@@ -19,36 +19,32 @@ use crate::util::{MappingIndex, Shown, plural};
 impl PrefixMapping {
     /// Plans to take bases off some services, and moves nothing else.
     ///
-    /// The services are named by address, by ID, by a location that stands for all its services
-    /// (`paris.rack1`), or by a name that only the mapping has.
+    /// Name the services by address, by ID, by location (`paris.rack1`), or as the mapping does.
+    /// They get no replicas. Each freed replica goes where its base keeps all caps. The default
+    /// [`Strategy`] brings the loads nearest to their bands, with a [proof](Plan::certificate).
     ///
-    /// These services get no replicas. Each freed replica goes to a service where the base stays
-    /// within all caps. The bands are those of the remaining services or, if only [some
-    /// bases](DecommissionOptions::bases) leave, of all available services. If a base has more
-    /// replicas than the rules want, the extra ones are not replaced. There is one exception: if
-    /// replicas that stay are down, a base may need an extra one that is up, to keep its quorum or
-    /// as many live replicas as the rules want.
-    ///
-    /// A decommission repairs nothing else. So bases can be invalid after it, for example if a
-    /// replica that stays is on an unavailable service. Such replicas need no room on the other
-    /// services: a host can be emptied while another site is down.
-    ///
-    /// With [`Strategy::Optimal`], the total distance of all loads from their bands is minimal, and
-    /// [`Plan::certificate`] proves it. The other strategies place one replica after another, in
-    /// ascending order of bases, and have no proof. If all freed replicas have a place at the
-    /// start, no choice can leave a later one without a place. Only [maximum
-    /// loads](crate::Service::with_max_load) can, which no strategy exceeds.
-    ///
-    /// This takes one pass over the table. The optimal strategy then searches like a
-    /// [rebalance](PrefixMapping::rebalance). The others take `O(replicas * log(services))` for
-    /// each freed replica. Beside the plan, this allocates at most 6 bytes for each replica, 24 for
-    /// each change, 1000 for each service, and 4 KiB.
+    /// Other replicas stay, even on unavailable services. So a host can be emptied while another
+    /// site is down, and bases can remain invalid.
     ///
     /// # Errors
     ///
-    /// [`DecommissionError`] if no service can take a freed replica. This is found before anything
-    /// is planned, and the error has the bases and the reasons. It is also returned if the
-    /// remaining services can't satisfy the rules, or if a name is unknown or ambiguous.
+    /// [`DecommissionError`], with bases and reasons, if no service can take a freed replica. Also
+    /// if the remaining services can't satisfy the rules, or if a name is unknown or ambiguous.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// # let host = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
+    /// # let four_hosts = Topology::new((1..=4).map(host))?;
+    /// # let (rules, before) = (Rules::new(3)?, Topology::new((1..=4).map(host))?);
+    /// # let mapping = PrefixMapping::bootstrap(&before, 2.try_into()?, &BootstrapOptions::new(rules))?;
+    /// // Each of four hosts has 192 replicas. The first host, with the service s1, leaves.
+    /// let plan = mapping.decommission(&four_hosts, ["host1"], &DecommissionOptions::new(rules))?;
+    /// assert_eq!(plan.moves(), 192);
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s1").count(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[doc(alias = "evacuate")]
     pub fn decommission(
         &self,
@@ -75,13 +71,8 @@ impl PrefixMapping {
     /// Like [`PrefixMapping::decommission`], but a closure chooses the new service of each freed
     /// replica.
     ///
-    /// `choose` is called for one freed replica after another, in ascending order of bases. It gets
-    /// the base, the services that the base leaves, those that it keeps, and those that the rules
-    /// allow. It returns an index into [`Freed::candidates`]. If it returns `None`, there is no
-    /// plan.
-    ///
-    /// The [`Strategy`] of the options has no effect. This takes `O(services * replicas)` for each
-    /// freed replica, and the time of the closure.
+    /// `choose` gets each [`Freed`] replica, in ascending order of bases, and returns an index into
+    /// [`Freed::candidates`]. The [`Strategy`] of the options has no effect.
     ///
     /// See also the [guide](crate::guide::strategy).
     ///

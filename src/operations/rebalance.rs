@@ -8,51 +8,42 @@ use crate::planner::{CompletePlan, MoveLimits, RebalanceError, Task};
 use crate::proof::{Goal, RebalanceOptions};
 
 impl PrefixMapping {
-    /// Plans the fewest moves to a valid and balanced mapping.
+    /// Plans the fewest moves to a valid and balanced mapping, with a [proof](Plan::certificate).
     ///
-    /// The plan repairs every [kind of breach](crate::BreachKind). Among all possible results it
-    /// chooses, in this order, the one with:
-    ///
-    /// 1. the fewest broken rules;
-    /// 2. the loads of services nearest to their bands;
-    /// 3. the loads of domains nearest to their bands;
-    /// 4. the fewest moves.
-    ///
-    /// Each criterion is exact. Without restrictions, no rule is broken and all loads are in their
-    /// bands. [`Plan::certificate`] proves that the number of moves is minimal, and
-    /// [`Plan::verify`] checks the proof.
+    /// With held services or bases, the plan minimizes exactly, in this order:
+    /// [broken rules](crate::BreachKind), the distance of services from their bands, that of domains,
+    /// and moves. [Limited moves](RebalanceOptions::max_moves) have their own guarantees.
     ///
     /// If a minimal plan makes no base more [crowded](crate::Spread), the result is such a plan.
-    /// Otherwise few crowded bases are preferred. Other ties are broken as if at random, and the
-    /// same way for the same input. After each wave, no base breaks a rule that it kept before the
-    /// plan.
+    /// Otherwise few crowded bases are preferred. Other ties are broken as if at random, but
+    /// reproducibly. No wave makes a base break a rule that it kept. The plan names services
+    /// [by address](Self::resolve).
     ///
-    /// A plan with [limited moves](RebalanceOptions::max_moves) is found by heuristics instead. It
-    /// may share few changes with the complete plan, and a larger limit doesn't always give a
-    /// better plan.
-    ///
-    /// If the mapping names services by ID, the plan and the new mapping name them by address
-    /// ([`PrefixMapping::resolve`]).
-    ///
-    /// If services join, leave or are drained, this takes a few passes over the table:
-    /// `O(bases * replicas + services * log(services))`. If replicas have to move along chains of
-    /// services, there is one more pass for each length of these chains. Such a pass takes
-    /// `O(bases * replicas^2)` if one level has a cap.
-    ///
-    /// Beside the plan, this allocates at most 11 bytes for each replica, 24 for each change, 800
-    /// for each service, and 4 KiB. With a limit on moves, it is at most 72 bytes for each replica
-    /// and 1000 for each service.
-    ///
-    /// **A site that is down** can leave the others too little room for the rules. Hold it: the
-    /// available services then share only the replicas that don't stay there.
-    ///
-    /// **Dead bases** get new services too, and start empty there. If their old services may
-    /// return, hold these bases: `options.hold_bases(mapping.dead_bases(&topology))`.
+    /// - **A site that is down** can leave too little room for the rules.
+    ///   [Hold](RebalanceOptions::hold) it, so that the other sites share only the remaining replicas.
+    /// - **[Dead bases](Self::dead_bases)** start empty on new services. If their old services may
+    ///   return, [hold these bases](RebalanceOptions::hold_bases).
     ///
     /// # Errors
     ///
     /// [`RebalanceError`] if the topology can't satisfy the rules or its maximum loads, if an option
     /// names an unknown service or has an ambiguous name, or if a service is both held and drained.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// # let host = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
+    /// # let four_hosts = Topology::new((1..=4).map(host))?;
+    /// # let (rules, before) = (Rules::new(3)?, Topology::new((1..=3).map(host))?);
+    /// # let mapping = PrefixMapping::bootstrap(&before, 2.try_into()?, &BootstrapOptions::new(rules))?;
+    /// // 256 bases have 3 replicas on three hosts. A fourth host joins, and gets a quarter.
+    /// let plan = mapping.rebalance(&four_hosts, &RebalanceOptions::new(rules))?;
+    /// assert_eq!(plan.moves(), 192);
+    /// assert!(plan.verify(&mapping, &four_hosts)?.is_minimal());
+    /// let mapping = mapping.apply(&plan)?;
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn rebalance(
         &self,
         topology: &Topology,

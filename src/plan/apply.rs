@@ -18,48 +18,17 @@ use crate::util::{PlanIndex, distinct_sorted, renumbered};
 impl PrefixMapping {
     /// Returns the mapping after a plan.
     ///
-    /// Takes a pass over the table for the digest, and `O(replicas)` for each change. Besides the
-    /// new mapping, allocates at most 64 bytes per service and 4 KiB, and 2 more bytes per replica
-    /// if it resolves service IDs.
+    /// The guide has an [example](crate::guide::recipes#apply-and-undo-a-plan).
     ///
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping, or its changes were edited.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping};
-    ///
-    /// let digits = Digits::try_from(0)?;
-    /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);
-    /// let (old, new) = (mapping(r#"{"0000": ["a", "b"]}"#)?, mapping(r#"{"0000": ["c", "d"]}"#)?);
-    /// let plan = old.diff(&new)?;
-    /// assert_eq!(plan.to_string(), "2 moves of 1 base in 2 waves");
-    /// assert_eq!(old.apply(&plan)?, new);
-    /// assert_eq!(old.apply_waves(&plan, 1)?, mapping(r#"{"0000": ["b", "c"]}"#)?);
-    ///
-    /// // A plan applies only to its own mapping.
-    /// let refused = new.apply(&plan).unwrap_err();
-    /// assert!(refused.to_string().starts_with("the plan is for another mapping "));
-    /// assert_eq!(new.apply(&plan.inverse())?, old);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    ///
-    /// The mapping itself stays as it is, so the compiler warns if you drop the result:
-    ///
-    /// ```compile_fail
-    /// #![deny(unused_must_use)]
-    /// let mapping = meta0::PrefixMapping::new(meta0::Digits::MAX);
-    /// mapping.apply(&mapping.diff(&mapping)?)?;
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
     pub fn apply(&self, plan: &Plan) -> Result<Self, ApplyError> {
         self.apply_waves(plan, plan.ends.len())
     }
 
     /// Returns the mapping after the first `waves` waves of a plan. If there are fewer, all are
-    /// applied. Takes as long as [`PrefixMapping::apply`].
+    /// applied.
     ///
     /// # Errors
     ///

@@ -17,10 +17,8 @@ use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
 impl PrefixMapping {
     /// Returns the plan that changes this mapping into another.
     ///
-    /// Replicas that both mappings have stay. Other changes are paired by name: the first service
-    /// that loses a base is replaced by the first one that gets it, and so on. Services without a
-    /// partner become added or removed replicas. So no plan between the two mappings has fewer
-    /// moves.
+    /// Common replicas stay. The services that lose a base are paired by name with those that get
+    /// it, and the rest are removed or added. No plan between the mappings has fewer moves.
     ///
     /// A diff has no rules. So it has no [goal](Plan::goal) and no proof, and between its waves a
     /// base may break a rule that it keeps before and after the plan.
@@ -28,34 +26,12 @@ impl PrefixMapping {
     /// Names are compared as text. If a mapping may name services by ID, call
     /// [`PrefixMapping::resolve`] on both first.
     ///
-    /// Takes `O(bases * replicas + names)`. Besides the plan, allocates at most 40 bytes per
-    /// change, 100 per service, and 4 KiB. If one mapping has wider rows than the other, it also
-    /// allocates a table.
+    /// The guide has an [example](crate::guide::recipes#compare-two-mappings).
     ///
     /// # Errors
     ///
     /// [`DiffError`] when the two mappings have different digits, or together more names than a
     /// mapping can have.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping};
-    ///
-    /// let mapping = |text: &str| PrefixMapping::from_json(text, Digits::try_from(1).unwrap());
-    /// let old = mapping(r#"{"0000": ["a", "b"], "1000": ["a", "b", "c"]}"#)?;
-    /// let new = mapping(r#"{"0000": ["b", "d"], "1000": ["a", "b"]}"#)?;
-    ///
-    /// let plan = old.diff(&new)?;
-    /// let changes: Vec<_> = plan.changes().collect();
-    /// assert_eq!(changes[0].to_string(), "0000: a -> d");
-    /// assert_eq!(changes[1].to_string(), "1000: c -> -");
-    /// assert!(changes[0].is_move() && !changes[1].is_move());
-    /// let json = serde_json::to_string(&changes[0])?;
-    /// assert_eq!(json, r#"{"base":"0000","from":"a","to":"d"}"#);
-    /// assert_eq!(old.apply(&plan)?, new);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn diff(&self, other: &Self) -> Result<Plan, DiffError> {
         if self.digits() != other.digits() {
             return Err(DiffError::OtherDigits { old: self.digits(), new: other.digits() });

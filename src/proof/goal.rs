@@ -302,7 +302,10 @@ impl RebalanceOptions {
 /// How a decommission chooses the new service of each freed replica, among those that the rules
 /// allow.
 ///
-/// Only the default strategy comes with a proof.
+/// Only the default strategy comes with a proof. The others place one replica after another, in
+/// ascending order of bases. If all freed replicas have a place at the start, no choice leaves a
+/// later replica without one. Exception: [maximum loads](crate::Service::with_max_load), which no
+/// strategy exceeds, can leave a replica no place.
 ///
 /// For your own strategy, pass a closure to
 /// [`PrefixMapping::decommission_with`](crate::PrefixMapping::decommission_with).
@@ -347,6 +350,12 @@ impl FromStr for Strategy {
 
 /// Options of [`PrefixMapping::decommission`](crate::PrefixMapping::decommission): the rules, the
 /// bases and the strategy.
+///
+/// Loads are compared with the bands of the remaining services. If only [some bases](Self::bases)
+/// leave, the bands are those of all available services.
+///
+/// Replicas beyond the number in the rules are not replaced. Exception: if replicas that stay are
+/// down, a base may get an extra replica, to keep its quorum or the wanted number of replicas up.
 ///
 /// With serde, the options have the same form as [`RebalanceOptions`], with the keys `rules`,
 /// `tolerance`, `bases`, `drain`, `hold` and `strategy`.

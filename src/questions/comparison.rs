@@ -62,11 +62,6 @@ impl PrefixMapping {
     /// The result has two [rebalances](PrefixMapping::rebalance) of this mapping: with the old
     /// options and with the new ones.
     ///
-    /// This takes two rebalances, a [bootstrap](PrefixMapping::bootstrap), a
-    /// [diff](PrefixMapping::diff) and four checks.
-    ///
-    /// See also the [guide](crate::guide::questions).
-    ///
     /// # Errors
     ///
     /// The errors of a rebalance. It is no error if the cluster can't satisfy the old rules: a lost

@@ -71,11 +71,6 @@ impl PrefixMapping {
     /// reaches the curve, but this is not guaranteed: for example, the best moves may take a load
     /// further from its band until later moves correct it.
     ///
-    /// This takes about as long as a rebalance, and one more search for each number of replicas
-    /// that bases lack. If services or bases are held, it takes twice as long.
-    ///
-    /// See also the [guide](crate::guide::questions).
-    ///
     /// # Errors
     ///
     /// The errors of a rebalance.

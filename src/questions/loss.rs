@@ -268,8 +268,7 @@ impl PrefixMapping {
     /// The plan is that of [`PrefixMapping::rebalance`] on the topology with the services
     /// [down](Topology::with_down).
     ///
-    /// Indices of another topology are ignored if they are out of range here. Takes as long as a
-    /// rebalance and three checks.
+    /// Indices of another topology are ignored if they are out of range here.
     ///
     /// # Errors
     ///

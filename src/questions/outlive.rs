@@ -103,10 +103,6 @@ impl PrefixMapping {
     /// loads need more services than a topology can have. Bases without a quorum
     /// that no plan can change don't count.
     ///
-    /// This takes one rebalance for each way. There are at most eleven.
-    ///
-    /// See also the [guide](crate::guide::questions).
-    ///
     /// # Errors
     ///
     /// The errors of a rebalance, except unsatisfiable rules.

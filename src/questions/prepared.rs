@@ -48,9 +48,6 @@ impl PrefixMapping {
     ///
     /// The plans can be for this topology, or for the same one with other services unavailable,
     /// down or drained.
-    ///
-    /// This takes about as long as a plan without moves. It allocates at most 16 bytes for each
-    /// replica and for each base, and 800 for each service.
     #[must_use]
     pub fn prepare(&self, topology: &Topology, rules: Rules) -> Prepared<'_> {
         let task = Task::new(self, topology, Goal::Rebalance(RebalanceOptions::new(rules)));

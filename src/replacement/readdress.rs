@@ -13,32 +13,12 @@ impl PrefixMapping {
     ///
     /// The services already have their data, so the [steps](Plan::steps) of the plan copy nothing.
     ///
+    /// The guide has an [example](crate::guide::recipes#change-an-address).
+    ///
     /// # Errors
     ///
     /// [`ReaddressError`] if the mapping doesn't have an old address, or if a changed base would
     /// have an address twice.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::proxy::StepKind;
-    /// use meta0::{Digits, PrefixMapping, Service, Topology};
-    ///
-    /// let digits = Digits::try_from(0)?;
-    /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);
-    /// let old = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.0.0.3:6001"]}"#)?;
-    /// let plan = old.readdress([("10.0.0.3:6001", "10.9.0.3:6001")])?;
-    /// let new = mapping(r#"{"0000": ["10.0.0.1:6001", "10.0.0.2:6001", "10.9.0.3:6001"]}"#)?;
-    /// assert_eq!(old.apply(&plan)?, new);
-    ///
-    /// let today = Topology::new([
-    ///     Service::new("10.0.0.1:6001", "h1.d".parse()?),
-    ///     Service::new("10.0.0.2:6001", "h2.d".parse()?),
-    ///     Service::new("10.9.0.3:6001", "h3.d".parse()?),
-    /// ])?;
-    /// assert!(plan.steps(&old, &today, "NS")?.all(|step| step.kind() != StepKind::Copy));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn readdress<O: Into<String>, N: Into<String>>(
         &self,
         pairs: impl IntoIterator<Item = (O, N)>,

@@ -77,9 +77,6 @@ impl PrefixMapping {
     /// [certificate](Plan::certificate) of this rebalance. Otherwise it has no goal and no proof,
     /// like a [diff](PrefixMapping::diff).
     ///
-    /// This takes as long as two rebalances. [`PrefixMapping::replace_pairs`] takes several pairs,
-    /// and can leave the rest of the mapping as it is.
-    ///
     /// See also the [guide](crate::guide::questions).
     ///
     /// # Errors
@@ -98,32 +95,12 @@ impl PrefixMapping {
 
     /// Like [`PrefixMapping::replace`], for several pairs of an old and a new name in one plan.
     ///
+    /// The guide has an [example](crate::guide::recipes#replace-hosts).
+    ///
     /// # Errors
     ///
     /// Those of `replace`. Also if a service is in two pairs, or if only the old services are to
     /// lose replicas and one of these has no place.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::plans::ReplaceOptions;
-    /// use meta0::{
-    ///     BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-    /// };
-    ///
-    /// let host = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
-    /// let old = Topology::new((1..=4).map(host))?;
-    /// let mapping = PrefixMapping::bootstrap(&old, digits, &BootstrapOptions::new(rules))?;
-    ///
-    /// // Four new hosts are up. Two take over, and the others stay empty.
-    /// let all = Topology::new((1..=8).map(host))?;
-    /// let options = ReplaceOptions::new(RebalanceOptions::new(rules)).only(true);
-    /// let plan = mapping.replace_pairs(&all, [("host1", "host5"), ("host2", "host6")], &options)?;
-    /// assert_eq!(plan.moves(), 2 * 192);
-    /// assert!(plan.verify(&mapping, &all)?.is_minimal());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn replace_pairs<O: AsRef<str>, N: AsRef<str>>(
         &self,
         topology: &Topology,

@@ -45,34 +45,15 @@ impl PrefixMapping {
     /// Reads a mapping from the JSON object of meta0 or its proxy, as text or as bytes.
     ///
     /// Keys can be in any order, with digits in upper or lower case. White space and a byte order
-    /// mark are accepted. Prefixes that are absent or have an empty array say nothing: a base has
+    /// mark are accepted. Prefixes that are absent or have an empty array are ignored: a base has
     /// the services of its other prefixes, and is missing if none has any.
     ///
-    /// Takes `O(t + n log n)` for a text of `t` bytes with `n` distinct addresses. Besides the
-    /// mapping, it allocates 4 bytes for each address in the text, 512 KiB for the prefixes, and
-    /// about 100 bytes for each distinct address. If the text has anything unusual, such as an
-    /// escape, it allocates 1.5 MiB more, and 16 bytes for each address of the longest array.
+    /// The guide has an [example](crate::guide::recipes#locate-an-error-in-json).
     ///
     /// # Errors
     ///
     /// [`JsonError`] for the first error in the text. Prefixes of one base that disagree are an
     /// error. This also happens if the text was made for more digits.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping};
-    ///
-    /// let text = r#"{"0001": ["10.0.0.2:6001"], "00af": ["10.0.0.2:6001", "10.0.0.1:6001"]}"#;
-    /// let mapping = PrefixMapping::from_json(text, Digits::MAX)?;
-    /// assert_eq!(mapping.missing_bases().count(), 65_534);
-    ///
-    /// let error = PrefixMapping::from_json(text, Digits::try_from(2)?).unwrap_err();
-    /// assert!(error.to_string().starts_with("prefixes 0001 and 00AF of base \"00\" have "));
-    /// let error = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": 7}"#, Digits::MAX).unwrap_err();
-    /// assert_eq!((error.offset(), error.key()), (Some(24), Some("0001")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     #[doc(alias = "load_json")]
     pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
         read(text.as_ref())?.into_mapping(digits, None)
@@ -83,8 +64,14 @@ impl PrefixMapping {
     /// It has no newline, not even at the end, since meta0 rejects a body with any control
     /// character. Missing bases are left out, so meta0 keeps their services.
     ///
-    /// Takes `O(t)` for a text of `t` bytes. It allocates the text once, and at most 100 bytes and
-    /// twice the name for each name of the mapping.
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mapping = PrefixMapping::from_json(r#"{"00af": ["s2", "s1"]}"#, Digits::MAX)?;
+    /// assert_eq!(mapping.to_json(), r#"{"00AF":["s1","s2"]}"#);
+    /// # Ok::<(), AnyError>(())
+    /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
         self.text(self.digits().bases())
@@ -95,24 +82,11 @@ impl PrefixMapping {
     /// Names are resolved first, so prefixes agree even if one has the address of a service and
     /// another has its ID.
     ///
+    /// The guide has an [example](crate::guide::recipes#read-service-ids).
+    ///
     /// # Errors
     ///
     /// The errors of `from_json`.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping, Service, Topology};
-    ///
-    /// let service = Service::new("10.0.0.1:6001", "rack1.host1.disk1".parse()?).with_id("meta1-a");
-    /// let topology = Topology::new(vec![service])?;
-    /// let text = r#"{"0000": ["meta1-a"], "0001": ["10.0.0.1:6001"]}"#;
-    /// let digits = Digits::try_from(3)?;
-    /// assert!(PrefixMapping::from_json(text, digits).is_err());
-    /// let mapping = PrefixMapping::from_json_resolved(text, digits, &topology)?;
-    /// assert!(mapping.names().eq(["10.0.0.1:6001"]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn from_json_resolved(
         text: impl AsRef<[u8]>,
         digits: Digits,
@@ -123,31 +97,14 @@ impl PrefixMapping {
 
     /// Like [`PrefixMapping::from_json`], but reads a file, a pipe or a socket until its end.
     ///
-    /// It reads pieces of 64 KiB, so the text of an ordinary document is never in memory as a
-    /// whole. `input` needs no buffer.
+    /// `input` needs no buffer. [`io::Read::take`] limits an input of unknown length.
     ///
-    /// Besides the mapping, this allocates as much as `from_json`, 512 KiB for the keys, and one
-    /// piece, which grows to the length of the longest entry. If the text has anything unusual, or
-    /// an entry of more than 1 MiB, the rest of the text from there on is in memory.
-    /// [`io::Read::take`] limits an input of unknown length.
+    /// The guide has an [example](crate::guide::recipes#read-and-write-files).
     ///
     /// # Errors
     ///
     /// The errors of `from_json`, with the same offsets, and [`JsonError::Io`] for the errors of
     /// `input`.
-    ///
-    /// # Examples
-    ///
-    /// ```no_run
-    /// use std::fs::File;
-    ///
-    /// use meta0::{Digits, PrefixMapping};
-    ///
-    /// let mapping = PrefixMapping::read_json(File::open("mapping.json")?, Digits::MAX)?;
-    /// mapping.write_json(File::create("copy.json")?)?;
-    /// let piped = PrefixMapping::read_json(std::io::stdin(), Digits::MAX)?;
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     pub fn read_json(input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
         stream::read(input, PIECE)?.into_mapping(digits, None)
     }
@@ -175,9 +132,6 @@ impl PrefixMapping {
     }
 
     /// Writes the text of [`PrefixMapping::to_json`], in pieces of about 64 KiB.
-    ///
-    /// Allocates as `to_json` does, with one piece in place of the text. The piece grows if the
-    /// entries of one base are longer.
     ///
     /// # Errors
     ///

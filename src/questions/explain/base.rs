@@ -106,9 +106,6 @@ impl PrefixMapping {
     /// on moves are ignored. If the base has another number of digits than the mapping, it has no
     /// services.
     ///
-    /// Takes a check and `O(services * replicas)`. Besides the answer, it allocates at most 400
-    /// bytes for each service, and 4 KiB.
-    ///
     /// # Errors
     ///
     /// The errors of a rebalance.

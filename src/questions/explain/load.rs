@@ -162,9 +162,6 @@ impl PrefixMapping {
     /// `name` is an address, an ID, a location such as `paris.rack1`, or a name that only the
     /// mapping has. The options are those of the [rebalance](PrefixMapping::rebalance) in question.
     ///
-    /// Takes a check and `O(bases * replicas + services * log(services))`. Besides the answer, it
-    /// allocates at most 2 bytes for each replica, 400 for each service, and 4 KiB.
-    ///
     /// # Errors
     ///
     /// The errors of a rebalance. It is also [`RebalanceError::UnknownService`] if nothing has the
