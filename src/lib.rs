@@ -4,35 +4,49 @@
 //! # Example
 //!
 //! ```
-//! use meta0::{BootstrapOptions, CheckOptions, DecommissionOptions, RebalanceOptions};
-//! use meta0::{Digits, Level, Location, PrefixMapping, Rules, Service, Topology};
+//! use meta0::{
+//!     AnyError, BootstrapOptions, CheckOptions, DecommissionOptions, Digits, Level,
+//!     PrefixMapping, RebalanceOptions, Rules, Service, Topology, generate_prefixes,
+//! };
 //!
-//! fn main() -> Result<(), Box<dyn std::error::Error>> {
-//!     let cluster = |pattern| -> Result<Topology, Box<dyn std::error::Error>> {
-//!         let services = Location::expand(pattern)?.into_iter().zip(1..);
-//!         Ok(Topology::new(services.map(|(at, n)| Service::new(format!("10.0.0.{n}:6110"), at)))?)
-//!     };
+//! fn main() -> Result<(), AnyError> {
+//!     // Four hex digits name 65,536 bases, from 0000 to FFFF.
+//!     let digits = Digits::MAX;
+//!     assert_eq!(generate_prefixes(digits).len(), 65_536);
 //!
-//!     // 65,536 bases with 3 replicas. Each keeps its quorum if one rack fails.
+//!     // Each base gets 3 replicas, and keeps its quorum if one rack fails.
 //!     let rules = Rules::new(3)?.level(Level::Rack).degradation(1)?;
-//!     let three_racks = cluster("rack{1..3}.host{1..4}.disk")?;
-//!     let mapping = PrefixMapping::bootstrap(&three_racks, Digits::MAX, &BootstrapOptions::new(rules))?;
-//!     assert!(mapping.check(&three_racks, &CheckOptions::new(rules)).is_clean());
+//!     let options = BootstrapOptions::new(rules);
+//!     let mapping = PrefixMapping::bootstrap(&racks(3)?, digits, &options)?;
 //!
 //!     // A fourth rack joins, and gets a quarter of the replicas.
-//!     let four_racks = cluster("rack{1..4}.host{1..4}.disk")?;
-//!     let plan = mapping.rebalance(&four_racks, &RebalanceOptions::new(rules))?;
+//!     let cluster = racks(4)?;
+//!     let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules))?;
 //!     assert_eq!((plan.moves(), plan.is_minimal()), (49_152, true));
 //!     let mapping = mapping.apply(&plan)?;
+//!     assert!(mapping.check(&cluster, &CheckOptions::new(rules)).is_clean());
 //!
 //!     // One service leaves, and nothing else moves.
-//!     let plan = mapping.decommission(&four_racks, ["10.0.0.1:6110"], &DecommissionOptions::new(rules))?;
+//!     let options = DecommissionOptions::new(rules);
+//!     let plan = mapping.decommission(&cluster, ["10.0.1.1:6110"], &options)?;
 //!     assert_eq!(plan.moves(), 12_288);
 //!
 //!     // The JSON that `meta0_force` takes.
 //!     let json = mapping.apply(&plan)?.to_json();
-//!     assert!(json.starts_with(r#"{"0000":["10.0.0."#));
+//!     assert!(json.starts_with(r#"{"0000":["10.0."#));
 //!     Ok(())
+//! }
+//!
+//! /// A cluster with four hosts in each rack.
+//! fn racks(count: u8) -> Result<Topology, AnyError> {
+//!     let mut services = Vec::new();
+//!     for rack in 1..=count {
+//!         for host in 1..=4 {
+//!             let location = format!("rack{rack}.host{host}.disk").parse()?;
+//!             services.push(Service::new(format!("10.0.{rack}.{host}:6110"), location));
+//!         }
+//!     }
+//!     Ok(Topology::new(services)?)
 //! }
 //! ```
 //!
@@ -42,7 +56,7 @@
 //!    [`read_services`] reads the lists of OpenIO.
 //! 2. Set the [`Rules`]: the number of replicas of a base, and the distance between them.
 //! 3. Create a [`PrefixMapping`], or read one. It has the services of each [`Base`], and its page
-//!    begins with the four operations: bootstrap, check, rebalance and decommission.
+//!    begins with the four operations: bootstrap, rebalance, decommission and check.
 //! 4. The operations plan for any valid input. For a real cluster, ask for a [`review`]: the plan
 //!    of the command line, with the [`Mistake`]s of the input, a verdict and advice.
 //! 5. Carry the plan out with [`run`]. Don't upload the new mapping: that copies no data.
