@@ -11,6 +11,22 @@
 //! If moves are limited, [`limited`] makes a plan with heuristics. [`strategy`] places the replicas of
 //! a decommission without a flow. The code that checks proofs, [`proof`](crate::proof), uses none of
 //! these modules.
+//!
+//! # Terms
+//!
+//! | term | meaning |
+//! |---|---|
+//! | [place](crate::util::Place) | the position of a service in the order of locations |
+//! | row, cell | the services of a base, and one of them |
+//! | open service | may receive replicas |
+//! | own service | held the base before the plan, and may keep or lose it |
+//! | fixed, leaving replica | has to stay; has to be removed |
+//! | short base | lacks replicas |
+//! | frozen base | must not change |
+//! | tier | domains that cover all places, each with a cap |
+//! | exclusive domain | the largest domain around a service that has the cap 1 |
+//! | even cap, floor | the share of a domain for one base, rounded up; rounded down |
+//! | crowded base | exceeds an even cap |
 
 mod caps;
 mod error;

@@ -20,7 +20,9 @@ pub(crate) struct Bases<'a> {
     pub(crate) width: usize,
     pub(crate) rows: Vec<Place>,
     pub(crate) before: Before<'a>,
+    /// For each base, the cells that may differ from `before`. An undone change stays recorded.
     pub(crate) changed: Vec<Changed>,
+    /// If false, no base has changed, and passes over `changed` can be skipped.
     pub(crate) is_any_changed: bool,
     /// The bases that may break some rules.
     pub(crate) waivers: BTreeMap<usize, Waiver>,
@@ -51,7 +53,6 @@ impl<'a> Bases<'a> {
         &self.rows[base * self.width..][..self.width]
     }
 
-    /// The cells of a base.
     pub(crate) fn row_mut(&mut self, base: usize) -> &mut [Place] {
         &mut self.rows[base * self.width..][..self.width]
     }
@@ -72,6 +73,7 @@ impl<'a> Bases<'a> {
             if kept == need || !self.allows(base, Place::NONE, service, caps) {
                 continue;
             }
+            // A service in its old cell needs no record of a change.
             let cell = self.before.cell(base, service);
             let row = self.row_mut(base);
             let free = row.iter().position(|cell| cell.is_none()).expect("need is below the width");
@@ -104,6 +106,7 @@ impl<'a> Bases<'a> {
         }
         let has_lost = self.own(base).any(|own| !self.holds(base, own));
         match empty {
+            // `Task::changes` has to compare whole rows to find shifted or dropped replicas.
             _ if !is_as_before || count != lacking => self.change(base, Changed::Anywhere),
             Some(cell) if has_lost && count == 1 => self.change(base, Changed::Cell(cell)),
             _ if has_lost => self.change(base, Changed::Anywhere),
@@ -185,7 +188,8 @@ impl<'a> Bases<'a> {
     pub(crate) fn moves(&self, base: usize) -> usize {
         match self.changed[base] {
             Changed::Nowhere => 0,
-            // All other services are in their cells, so another one here is new.
+            // The other services are still in their cells. So a different service in this cell is
+            // new to the base.
             Changed::Cell(cell) => {
                 let cell = usize::from(cell);
                 self.before.differs(base, cell, self.rows[base * self.width + cell]).into()
@@ -274,7 +278,7 @@ impl<'a> Bases<'a> {
         }
     }
 
-    /// Whether a base could have a service beside these others.
+    /// Whether a base with replicas on `others` may also have one on `service`.
     pub(crate) fn allows_beside(
         &self,
         base: usize,
@@ -288,12 +292,14 @@ impl<'a> Bases<'a> {
         }
     }
 
-    /// The bases of each service that may lose them, in the given order of all bases.
+    /// For each service, the bases of its movable replicas. Each list follows `order`.
     pub(super) fn by_service(
         &self,
         services: usize,
         order: impl Iterator<Item = usize>,
     ) -> Lists<u32> {
+        // A counting sort. Counts are stored two slots ahead, so `start[s + 1]` is first the write
+        // position of service `s`, and ends as the start of the next service.
         let mut start = vec![0_u32; services + 2];
         self.for_each_movable(0..self.changed.len(), |_, service| start[service.index() + 2] += 1);
         for service in 2..start.len() {
@@ -328,7 +334,7 @@ impl<'a> Bases<'a> {
         }
     }
 
-    /// The number of replicas of each service that it may lose, by place.
+    /// The number of movable replicas of each service, by place.
     pub(crate) fn movable_loads(&self, services: usize) -> Vec<i64> {
         let mut loads = vec![0; services];
         self.for_each_movable(0..self.changed.len(), |_, place| loads[place.index()] += 1);
@@ -363,7 +369,7 @@ impl Before<'_> {
         self.names(base).iter().position(is)
     }
 
-    /// The own services of a base. Repeated ones are repeated.
+    /// The own services of a base. A service that the row lists twice appears twice.
     pub(crate) fn own(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
         let names = if self.own.is_empty() { &[] } else { self.names(base) };
         let place =
@@ -371,7 +377,8 @@ impl Before<'_> {
         names.iter().map(place).filter(|place| place.is_some())
     }
 
-    /// The places of all services of a base, without repeats. Those of unknown names are in no domain.
+    /// The places of all services of a base, without repeats. An unknown service gets a number
+    /// after the last place, so it is in no domain.
     pub(super) fn places(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
         let ids = distinct(self.names(base)).filter_map(|name| self.ids.get(name.index()));
         ids.map(|id| Place::new(id.index()))

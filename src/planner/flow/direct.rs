@@ -54,20 +54,22 @@ use crate::util::Place;
 /// The maximum number of services that are tried for a replica that a base lacks.
 const TRIES_TO_FILL: usize = 24;
 
-/// The maximum number of services that are tried for a replica that may as well stay.
+/// The maximum number of services that are tried for an [optional move](OptionalMoves).
 const TRIES_TO_MOVE: usize = 4;
 
 /// The services with too few replicas, each once for each replica that it lacks.
 #[derive(Debug)]
 struct Receivers {
     places: Vec<Place>,
-    /// Whether all are in one exclusive domain. A base can then have any of them, or none.
+    /// Whether all receivers are in one exclusive domain. A base can then have any of them or none,
+    /// so one draw is enough.
     is_one_domain: bool,
     random: Random,
 }
 
 impl Receivers {
-    /// Draws services until `accept` returns something for one. Removes this one, and returns both.
+    /// Draws up to `tries` services. Removes the first accepted service from the list, and returns
+    /// it with the result of `accept`.
     #[inline]
     fn draw<T>(&mut self, tries: usize, accept: impl Fn(Place) -> Option<T>) -> Option<(Place, T)> {
         for _ in 0..if self.is_one_domain { 1 } else { tries } {
@@ -80,7 +82,7 @@ impl Receivers {
     }
 }
 
-/// Makes direct moves in rows of a constant width. 0 stands for any other width.
+/// Makes direct moves. `WIDTH` is the width of the rows, or 0 if it is known only at run time.
 struct Mover<'s, const WIDTH: usize> {
     rows: &'s mut [Place],
     width: usize,
@@ -88,18 +90,19 @@ struct Mover<'s, const WIDTH: usize> {
     excess: &'s mut [i64],
     even: &'s Caps,
     floors: &'s [Floors],
-    /// One for each level with floors.
+    /// The excess of the domains, for each level with floors.
     levels: Vec<DomainExcess<'s>>,
     /// Whether a base may move again while others have not moved.
     is_mixing: bool,
     receivers: Receivers,
-    /// The number of replicas that services have too many.
+    /// The total excess that is still to be moved.
     left: usize,
 }
 
 impl Solver<'_> {
     /// Makes direct moves. Returns the number of passes that are needed to mix the services.
     pub(crate) fn move_directly(&mut self, mixing: Mixing) -> usize {
+        // A move from a source costs 1, so only arcs to potential 1 are tight.
         let receivers = self.receivers(usize::MAX, |solver, place| solver.potential(place) == 1);
         let excess = self.tree.excess[..self.caps.places()].iter();
         let left = usize::try_from(excess.map(|&excess| excess.max(0)).sum::<i64>()).unwrap_or(0);
@@ -154,6 +157,7 @@ impl Solver<'_> {
             places.resize(places.len() + usize::try_from(part).unwrap_or(lacking), place);
         }
         let domain = |place: Option<&Place>| self.even_caps().exclusive().domain(*place?);
+        // The places ascend and domains are intervals, so the two ends decide.
         let is_one_domain = domain(places.first()) == domain(places.last());
         Receivers { places, is_one_domain, random: self.random.split() }
     }
@@ -188,8 +192,10 @@ impl Solver<'_> {
             receivers,
             left,
         };
+        // Bases with the least choice come first, while most receivers are left.
         mover.fill_all(&mut self.short);
         let is_free = mixing == Mixing::Free;
+        // A base stays listed as long as it improves and may have another move.
         while !crowded.is_empty() {
             crowded.retain(|&base| mover.left > 0 && mover.move_crowded(base as usize) && is_free);
         }
@@ -206,9 +212,9 @@ impl Solver<'_> {
     }
 }
 
-/// The direct moves of replicas that may as well stay.
+/// Moves that only balance the loads. If one base can't make such a move, another base can.
 struct OptionalMoves {
-    /// Their maximum number.
+    /// The maximum number of moves: the total excess of the services.
     left: usize,
     /// The crowded bases, which move first.
     crowded: Vec<u32>,
@@ -258,11 +264,12 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
         }
     }
 
-    /// Makes at least this number of passes over the bases, which share the moves equally.
+    /// Divides the remaining moves equally among `passes` passes, and adds passes while they help.
     fn move_in_passes(&mut self, passes: usize, random: &mut Random) {
         let count = self.changed.len();
         for pass in 0.. {
             let before = self.left;
+            // The last planned pass, and each further pass, aims at no excess.
             let goal = before - before / passes.saturating_sub(pass).max(1);
             let takes_changed = self.is_mixing || pass > 0;
             for base in random.order(count) {
@@ -310,7 +317,8 @@ impl<const WIDTH: usize> Mover<'_, WIDTH> {
         let kept = Floors::confining(self.floors, row, row[cell]);
         let fits =
             |to| goal.has(to) && kept.has(to) && self.even.allows_replacing(row, row[cell], to);
-        // A base that stays below a floor costs a search. So a domain with room gets more draws.
+        // A base that stays below a floor needs a slow search later. So a domain with a deficit
+        // gets more draws.
         let has_room = goal != CappedDomain::ALL
             && self.levels.iter().any(|it| it.excess[goal.first.index()] < 0);
         let tries = if has_room { 2 * TRIES_TO_FILL } else { TRIES_TO_FILL / 2 };
@@ -422,7 +430,7 @@ impl<'s> DomainExcess<'s> {
         old == new || self.excess[old] > 0 && self.excess[new] < 0
     }
 
-    /// Whether a move is allowed, and its row keeps the floor.
+    /// Like [`Self::allows`], but the base must also keep the floor of the domain that it leaves.
     #[inline]
     fn keeps(&self, row: &[Place], from: Place, to: Place) -> bool {
         let old = self.floors.domains.around(from).unwrap_or(CappedDomain::ALL);
@@ -436,6 +444,7 @@ fn passes(moves: usize, replicas: usize, bases: usize) -> usize {
     let (all, partners) = (width * bases, width.saturating_sub(1));
     let is_enough = |&passes: &usize| {
         let passes = passes as u128;
+        // The bound of 8/7 from the top of this file, multiplied by its denominators.
         8 * passes * partners * moves <= passes * partners * all + 7 * moves * width * (passes - 1)
     };
     (1..replicas).find(is_enough).unwrap_or(replicas)

@@ -7,7 +7,8 @@
 
 use super::solver::{CapKind, Mixing, Solver};
 
-/// A band grows by one replica, or by one in this many of those that it has grown by.
+/// Each step widens a band by 1 replica plus `1 / GROWTH` of its widening so far. So a wide band
+/// takes a logarithmic number of steps.
 const GROWTH: i64 = 16;
 
 impl Solver<'_> {
@@ -15,7 +16,9 @@ impl Solver<'_> {
     pub(super) fn level_loads(&mut self) {
         let (fair, tree) = (std::mem::take(&mut self.fair), &self.tree);
         let services = fair.into_iter().zip(tree.nodes.iter().copied()).enumerate();
-        // Any other service has the same load in all these flows, or is outside its band.
+        // A service is *free* if it has the potential of its parent: its load can change within its
+        // band at no cost. Other services have the same load in all optimal flows, or are outside
+        // their bands.
         let free = services.filter(|(at, (_, band))| {
             band.parent.is_some() && tree.potential[*at] == tree.potential[band.parent.index()]
         });
@@ -33,13 +36,15 @@ impl Solver<'_> {
             }
             self.outdate_index();
             self.take_all_paths(strictest.as_slice());
+            // Without a source, all loads fit into the narrow bands.
             is_narrow &= self.has_source();
             slack += 1 + slack / GROWTH;
         }
         for (at, (_, band)) in free {
             self.tree.set_band(at, band.low, band.high);
         }
-        // A path that has spread a base may have to be undone.
+        // The strictest caps can forbid the way back to the loads before this pass. Looser caps
+        // allow it, but may crowd bases again.
         if self.has_source() {
             self.take_all_paths(&kinds);
             self.uncrowd(Mixing::Free);

@@ -18,7 +18,6 @@ impl NodeSpec {
     pub(crate) const ROOT: Self =
         Self { parent: Node::NONE, low: 0, high: 0, weight: 0, limit: i64::MAX };
 
-    /// Whether two nodes have the same band.
     pub(crate) const fn has_band_of(&self, other: &Self) -> bool {
         self.low == other.low && self.high == other.high
     }
@@ -75,6 +74,7 @@ impl LoadTree {
         };
         tree.excess[..loads.len()].copy_from_slice(loads);
         let ranges = tree.ranges();
+        // Bottom up: children come first, so each node has received all its load.
         for (node, &(least, most)) in ranges.iter().enumerate() {
             let parent = tree.nodes[node].parent;
             if parent.is_some() {
@@ -87,6 +87,7 @@ impl LoadTree {
         if let Some(root) = tree.excess.last_mut() {
             *root -= total;
         }
+        // Top down: only services can trade replicas, so domains pass their excess to them.
         for node in (loads.len()..count).rev() {
             for child in tree.children.get(node).iter().map(|child| child.index()) {
                 let (least, most) = ranges[child];
@@ -132,17 +133,17 @@ impl LoadTree {
         self.excess[spec.parent.index()] += shift;
     }
 
-    /// The number of replicas beyond the load of their nodes.
+    /// The sum of the positive excesses.
     pub(crate) fn total_excess(&self) -> usize {
         sum(self.excess.iter().filter(|&&excess| excess > 0))
     }
 
-    /// The number of replicas that nodes lack.
+    /// The sum of the deficits, as a positive number.
     pub(crate) fn total_deficit(&self) -> usize {
         sum(self.excess.iter().filter(|&&excess| excess < 0))
     }
 
-    /// The number of replicas that some nodes lack.
+    /// The sum of the deficits of these nodes.
     pub(super) fn deficit_of(&self, nodes: &[Node]) -> usize {
         sum(nodes.iter().map(|node| &self.excess[node.index()]).filter(|&&excess| excess < 0))
     }
@@ -159,6 +160,7 @@ impl LoadTree {
     pub(super) fn cost_up(&self, node: Node) -> i64 {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
+        // Below the band, one more replica removes a penalty. Above the band, it adds one.
         let cost = if flow < spec.low {
             -spec.weight
         } else if flow < spec.high {

@@ -45,8 +45,8 @@
 //! 5. Among the flows of minimum cost, the solver chooses one with few crowded bases ([`spread`]).
 //!    With a tolerance, it then brings loads near their shares ([`level`]). [`random`] numbers
 //!    break other ties.
-//! 6. In a small plan, bases with several moves hand some over to bases without a move. So do bases
-//!    that give a new host too many in common with another ([`pairs`]).
+//! 6. In a small plan, second moves are transferred to bases without a move. A move is also
+//!    transferred if it lets two hosts share too many bases ([`pairs`]).
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
 //! cost `new(t) - new(s)`. [`solver`] finds these arcs without looking at each `t`, so a search looks

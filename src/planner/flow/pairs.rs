@@ -2,17 +2,17 @@
 //!
 //! If sites grow in turn, a new host has to take the bases that lack its site. Many of these are on
 //! the last host that joined, so the loss of these two hosts stops far more bases than after a
-//! bootstrap. The other moves to the new host can use any base. This pass hands them over to bases
-//! whose hosts have fewer in common with it. Loads, moves and spread stay the same.
+//! bootstrap. The other moves to the new host can use any base. This pass transfers them to bases
+//! whose hosts share fewer bases with the new host. Loads, moves and spread stay the same.
 
 use super::solver::Solver;
 use crate::util::Place;
 
-/// The pass is made if at most this many hosts receive replicas. More share the forced moves, so
-/// that no pair stands out.
+/// The pass is skipped if more hosts than this receive replicas. The forced moves are then divided
+/// among enough hosts.
 const MAX_RECEIVERS: usize = 4;
 
-/// The number of moves away from a service that each of its bases tries to take over.
+/// The maximum number of moves that are tried for one replica of an unchanged base.
 const MOVES_TRIED: usize = 4;
 
 /// For each host that receives replicas, the number of bases that it has in common with each host.
@@ -24,8 +24,9 @@ struct Pairs<'a> {
 
 struct Receiver {
     host: u16,
+    /// For each host, the number of bases that it shares with this receiver.
     common: Vec<u32>,
-    /// The number of common bases above which a pair stands out.
+    /// The acceptable number of shared bases: 25 % above the mean of the receiver's partners.
     usual: u32,
 }
 
@@ -37,17 +38,22 @@ struct Move {
 }
 
 impl<'a> Pairs<'a> {
-    /// `None` if no host or too many receive replicas.
+    /// Counts the shared bases. `None` if no host receives replicas, or more than
+    /// [`MAX_RECEIVERS`].
     fn new(solver: &Solver<'a>) -> Option<Self> {
         let (hosts, mut receivers) = (solver.hosts, Vec::<Receiver>::new());
         for Move { to, .. } in solver.new_replicas() {
             let host = hosts[to.index()];
             if receivers.iter().all(|it| it.host != host) {
-                (receivers.len() < MAX_RECEIVERS).then_some(())?;
+                if receivers.len() == MAX_RECEIVERS {
+                    return None;
+                }
                 receivers.push(Receiver { host, common: vec![0; hosts.len()], usual: 0 });
             }
         }
-        receivers.first()?;
+        if receivers.is_empty() {
+            return None;
+        }
         let is_receiver = |host: &u16| receivers.iter().any(|it| it.host == *host);
         let by_place: Vec<_> = hosts.iter().map(is_receiver).collect();
         let mut pairs = Self { hosts, receivers };
@@ -69,13 +75,17 @@ impl<'a> Pairs<'a> {
         found.expect("the place gets a replica")
     }
 
+    fn usual(&self, place: Place) -> u32 {
+        self.receivers[self.receiver(place)].usual
+    }
+
     /// The hosts of a row, except for the replica at one place.
     fn others(&self, row: &[Place], except: Place) -> impl Iterator<Item = usize> {
         let others = row.iter().filter(move |&&place| place != except);
         others.filter_map(|place| self.hosts.get(place.index())).map(|&host| host.into())
     }
 
-    /// Counts the pairs of the receiver at a place in a row.
+    /// Adds `bases` to the count of each pair that the receiver at `place` forms in this row.
     fn add(&mut self, row: &[Place], place: Place, bases: i32) {
         let at = self.receiver(place);
         let mut common = std::mem::take(&mut self.receivers[at].common);
@@ -83,8 +93,8 @@ impl<'a> Pairs<'a> {
         self.receivers[at].common = common;
     }
 
-    /// The most bases that `to` has in common with a host of a row in which it replaces `from`.
-    /// Numbers below the usual one count as that.
+    /// The maximum number of bases that the host of `to` shares with a host of the row, not
+    /// counting the replica at `from`. Returns at least `usual`.
     fn worst(&self, row: &[Place], from: Place, to: Place) -> u32 {
         let Receiver { common, usual, .. } = &self.receivers[self.receiver(to)];
         self.others(row, from).map(|host| common[host]).fold(*usual, u32::max)
@@ -92,15 +102,17 @@ impl<'a> Pairs<'a> {
 }
 
 impl Solver<'_> {
-    /// Hands moves over to bases without one, if this lowers the largest number of common bases.
+    /// Transfers moves to unchanged bases, where this lowers the number of bases that two hosts
+    /// share.
     pub(crate) fn separate_pairs(&mut self) {
         if self.floors.is_empty() || self.bases.are_all_fixed() {
             return;
         }
         let Some(mut pairs) = Pairs::new(self) else { return };
+        // The moves that form an unusually frequent pair, by the service that they leave.
         let mut moves = vec![Vec::new(); self.caps.places()];
         for it @ Move { base, to } in self.new_replicas() {
-            if pairs.worst(self.bases.row(base), to, to) > pairs.worst(&[], to, to) + 1
+            if pairs.worst(self.bases.row(base), to, to) > pairs.usual(to) + 1
                 && let Some(from) =
                     self.bases.lost(base).find(|&it| self.keeps_spread(base, to, it))
             {
@@ -122,7 +134,7 @@ impl Solver<'_> {
         }
     }
 
-    /// Lets a base take over one of the moves away from its service `from`, if one is better so.
+    /// Transfers one of `moves`, which all leave `from`, to `base` if the worst pair improves.
     fn take_over_one(
         &mut self,
         (base, from): (usize, Place),
@@ -133,6 +145,7 @@ impl Solver<'_> {
             let at = self.random.below(moves.len());
             let Move { base: giver, to } = moves[at];
             let (old, new) = (self.bases.row(giver), self.bases.row(base));
+            // The transfer adds one shared base to each new pair.
             if pairs.worst(new, from, to) + 1 < pairs.worst(old, to, to)
                 && self.can_take_over(base, giver, from, to)
             {

@@ -7,13 +7,13 @@ use rand_xoshiro::rand_core::{Rng, SeedableRng};
 pub(crate) struct Random(SplitMix64);
 
 impl Random {
-    /// Numbers that depend on each of these facts.
+    /// Creates a generator whose seed depends on all of `facts`.
     pub(crate) fn new(facts: impl Iterator<Item = u64>) -> Self {
         let seed = facts.fold(0, |seed, fact| SplitMix64::seed_from_u64(seed ^ fact).next_u64());
         Self(SplitMix64::seed_from_u64(seed))
     }
 
-    /// Other numbers, independent of those that follow here.
+    /// Creates a second generator. Its use doesn't change the later numbers of this one.
     pub(super) fn split(&mut self) -> Self {
         Self(SplitMix64::seed_from_u64(self.0.next_u64()))
     }
@@ -24,12 +24,13 @@ impl Random {
         usize::try_from(((self.0.next_u64() >> 32) * bound as u64) >> 32).unwrap_or_default()
     }
 
-    /// The numbers below `count`, which is a power of two, in a new order. This needs no memory, and
-    /// no time for the numbers that aren't used.
+    /// A random permutation of `0..count`, computed lazily and without allocation. `count` must be
+    /// a power of two.
     pub(crate) fn order(&mut self, count: usize) -> impl Iterator<Item = usize> + Clone + use<> {
         let (mask, half) = (count - 1, count.ilog2().div_ceil(2));
         let [first, second, offset] = [1, 1, 0].map(|odd| self.below(count) | odd);
-        // Each step is a permutation: a product with an odd number, and a sum with the upper bits.
+        // Each step is a bijection modulo `count`: a product with an odd number, a sum with a
+        // constant, or an exclusive or with the upper bits.
         (0..count).map(move |number: usize| {
             let number = number.wrapping_mul(first).wrapping_add(offset) & mask;
             let number = (number ^ number >> half).wrapping_mul(second) & mask;

@@ -1,8 +1,9 @@
 //! Sealed domains: those in which every base has reached the cap.
 //!
-//! A change of a base can lead into such a domain only from within. With caps such as 2+2+1 for five
-//! replicas, all sites are sealed. A search would look at every replica to find that it can't leave
-//! its site. With the sealed domains, it skips each service from which only these are left to reach.
+//! A change of a base can lead into such a domain only from within. With caps such as 2+2+1 for
+//! five replicas, all sites are sealed. A search would look at every replica to find that it can't
+//! leave its site. Instead, it skips a service if all remaining candidates are in sealed domains
+//! that the service is not in.
 //!
 //! A path can unseal a domain. The rest of its round may then miss paths, which the next one finds.
 
@@ -13,12 +14,12 @@ use super::sorted_services::Layer;
 use crate::planner::caps::CappedDomain;
 use crate::util::Place;
 
-/// The sealed domains take a quick pass over the table. A search finds them after it has looked at
-/// one in this many bases.
+/// Finding the sealed domains takes a pass over the table. So a search does this only after it has
+/// visited `1 / PATIENCE` of the bases.
 const PATIENCE: usize = 32;
 
 impl Solver<'_> {
-    /// Counts a base that the search looks at.
+    /// Counts a visited base, and finds the sealed domains once the search turns out to be long.
     #[inline]
     pub(super) fn count_visit(&mut self) {
         self.visits += 1;
@@ -28,6 +29,7 @@ impl Solver<'_> {
     }
 
     fn find_sealed(&self) -> Vec<CappedDomain> {
+        // A waiver raises the caps of single bases, so the caps of the rules then prove nothing.
         let caps = match self.even.filter(|_| self.cap_kind <= CapKind::Even) {
             Some(even) => even,
             None if self.bases.waivers.is_empty() => self.caps,
@@ -36,8 +38,9 @@ impl Solver<'_> {
         // A base with an empty row has no arc from a service.
         let rows = self.bases.rows.chunks_exact(self.bases.width);
         let rows = rows.filter(|row| row.iter().any(|place| place.is_some()));
+        // Every base has a replica in a sealed domain, so one row lists all candidates.
         let first = rows.clone().next().unwrap_or_default();
-        // An unfinished path may be undone, and leave the domains that it has entered.
+        // A domain that the current path has entered has room again if the path is undone.
         let is_entered = |domain: CappedDomain| {
             self.path.swaps().any(|it| domain.has(it.to) && !domain.has(it.from))
         };
@@ -55,8 +58,8 @@ impl Solver<'_> {
         sealed
     }
 
-    /// Whether sealed domains keep the bases of a service from all candidates with this layer and
-    /// one of these potentials.
+    /// Whether all candidates with this layer and one of these potentials are in sealed domains
+    /// that don't contain `place`. Overwrites `full_domains`.
     #[inline]
     pub(super) fn is_cut_off(
         &mut self,

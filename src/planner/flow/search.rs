@@ -11,8 +11,8 @@ use super::solver::{Cursor, Hop, Path, Solver, Stage, Vacancy};
 use super::sorted_services::Layer;
 use crate::util::{Node, Place};
 
-/// If at most this many paths are left, a search follows the load tree after each service, so that
-/// it can end early. Many paths need all arcs of a step.
+/// Up to this total deficit, a search follows the load tree after each service, so that it can end
+/// early. With a larger deficit, it completes each step first, since many paths need many arcs.
 const FEW_PATHS: usize = 4;
 
 impl Solver<'_> {
@@ -24,6 +24,7 @@ impl Solver<'_> {
         self.sealed.clear();
         self.visits = 0;
         let tree = &self.tree;
+        // Each reached service leaves the candidates, so no later base looks at it again.
         self.candidates.fill(self.caps, |place| {
             let potential = tree.potential[place.index()];
             (tree.excess[place.index()] <= 0).then_some((Layer::NONE, potential))
@@ -40,6 +41,7 @@ impl Solver<'_> {
                 return true;
             }
             let end = self.queue.len();
+            // Short bases are sources too, but they are not nodes, so the queue lacks them.
             if step == 0 {
                 self.reach_from_short_bases();
             }
@@ -50,7 +52,7 @@ impl Solver<'_> {
                 if are_few {
                     self.reach_along_tree(known);
                 }
-                // Once all deficits have their layers, other nodes lead to none.
+                // All deficits are reached, so the round needs no further nodes.
                 let reached = self.tree.deficit_of(&self.queue[known..]);
                 lacking -= reached;
                 if reached > 0 && lacking == 0 {
@@ -99,6 +101,8 @@ impl Solver<'_> {
 
     /// Reaches the services that bases with too few replicas could get.
     fn reach_from_short_bases(&mut self) {
+        // No base can return to an own service, so each arc costs 1 and is tight only at potential
+        // 1.
         if !self.bases.is_any_changed && !self.candidates.has((Layer::NONE, 1)) {
             return;
         }
@@ -112,6 +116,7 @@ impl Solver<'_> {
     /// Reaches the services that could replace this one in its bases.
     fn reach_from_place(&mut self, place: Place, layer: Layer) {
         let price = self.potential(place) + 1;
+        // Before the first change, all arcs cost 1. Returning here saves building the index.
         if !self.bases.is_any_changed && !self.candidates.has((Layer::NONE, price)) {
             return;
         }
@@ -119,8 +124,8 @@ impl Solver<'_> {
         let mut cursor = Cursor::START;
         let mut checked_at = None;
         while let Some(vacancy) = self.next_vacancy(place, &mut cursor, Layer::NONE) {
-            // A base leads somewhere only if a service with a nearby potential is left. This has to
-            // be checked again only after a service was reached.
+            // A tight arc needs an unreached service whose potential differs by at most 1. The
+            // answer changes only when a service is reached.
             if checked_at != Some(self.candidates.removed()) {
                 checked_at = Some(self.candidates.removed());
                 if !self.may_lead_to(place, Layer::NONE) {
@@ -149,7 +154,8 @@ impl Solver<'_> {
     }
 
     /// Takes paths along the layers, and returns their number. At most `max` start at a node with
-    /// excess. A path that `accept` rejects is undone. If it accepts all, at least one is taken.
+    /// excess. A path that `accept` rejects is undone. If `accept` rejects no path, at least one is
+    /// taken.
     pub(crate) fn take_paths(
         &mut self,
         max: usize,
@@ -164,6 +170,7 @@ impl Solver<'_> {
         self.cursor.fill(Cursor::START);
         for index in 0..self.queue.len() {
             let node = self.queue[index];
+            // The sources are at the front of the queue.
             if self.layer[node.index()] != Layer::FIRST {
                 break;
             }
@@ -188,6 +195,7 @@ impl Solver<'_> {
         taken
     }
 
+    /// Takes a path that gives a short base one more replica. Returns whether there is one.
     fn follow_from_base(&mut self, base: u32, accept: &mut dyn FnMut(&Path) -> bool) -> bool {
         let vacancy = Vacancy { base: base as usize, leaving: Place::NONE, price: 1 };
         while let Some(next) = self.swap(vacancy, Layer::FIRST.next_step()) {
@@ -217,6 +225,7 @@ impl Solver<'_> {
             if let Some(next) = self.advance(node) {
                 self.path.0.push(next);
             } else {
+                // A dead end. Closing it keeps later paths of this round from exploring it again.
                 self.close(node);
                 self.undo(node, hop);
                 self.path.0.pop();
@@ -244,6 +253,7 @@ impl Solver<'_> {
         }
     }
 
+    /// Reverts the hop by which the current path reached `node`.
     fn undo(&mut self, node: Node, hop: Hop) {
         match hop {
             Hop::Source => {}
@@ -264,12 +274,14 @@ impl Solver<'_> {
             && self.cursor[at].index as usize <= self.tree.children(node).len()
         {
             let index = self.cursor[at].index;
+            // The cursor stays at a successful arc, since the next path may use it too.
             if let Some(next) = self.advance_in_tree(node, layer.next_hop(), index) {
                 return Some(next);
             }
             self.cursor[at].index += 1;
         }
         let place = self.as_place(node)?;
+        // Without an index, the search followed no arc from a service through a base.
         self.by_service.as_ref()?;
         self.advance_from_place(place, layer.next_step())
     }
@@ -304,6 +316,7 @@ impl Solver<'_> {
             if let Some(next) = self.swap(vacancy, layer) {
                 break Some(next);
             }
+            // After the first failure, test once whether any of the remaining bases can succeed.
             if !std::mem::replace(&mut is_checked, true) && !self.may_lead_to(place, layer) {
                 break None;
             }
@@ -320,6 +333,7 @@ impl Solver<'_> {
         if !self.prepare_offers(vacancy, layer) {
             return None;
         }
+        // A fixed start would give the bases of one service the same new partner.
         let start = self.random.below(1 << 16);
         let to = self.next_offer(vacancy, layer, start)?;
         let base = u32::try_from(vacancy.base).expect("at most 65,536 bases");
@@ -330,6 +344,8 @@ impl Solver<'_> {
     /// Replaces a service of a base, and records that the base has changed.
     fn replace(&mut self, base: u32, from: Place, to: Place) {
         let at = base as usize;
+        // From now on, the lists of unchanged bases skip this base. Its services have to find it
+        // among their changed bases.
         if let Some(by_service) = &mut self.by_service
             && !self.bases.is_changed(at)
         {
@@ -381,7 +397,8 @@ impl Solver<'_> {
         }
         let Some(place) = self.as_place(node) else { return };
         let here = self.potential(place);
-        // A change of a base costs at least -1. This limits the reduced costs of all arcs from here.
+        // A change of a base costs at least -1, so an arc to potential `p` has a reduced cost of at
+        // least `here - 1 - p`. Only potentials above `low` can lower the step.
         let low = (here - 1).saturating_sub(*step);
         let Some(nearest) = self.candidates.highest_between(Layer::NONE, low, here + 1) else {
             return;
@@ -389,6 +406,7 @@ impl Solver<'_> {
         if self.is_cut_off(place, Layer::NONE, low..=here + 1) {
             return;
         }
+        // No base of this service has a cheaper arc, so the loop can stop at this value.
         let least = (here - 1 - nearest).max(1);
         self.index_bases();
         let by_service = self.by_service.as_ref().expect("found above");
@@ -410,6 +428,7 @@ impl Solver<'_> {
             return;
         }
         self.bases.find_full_domains(base, leaving, self.caps, &mut self.full_domains);
+        // Returning to an own service is no move, so it costs 1 less than a new service.
         let cost = |own: Place| price - 1 - self.potential(own);
         let is_new = |own: Place| self.layer[own.index()] == Layer::NONE;
         while let Some(own) =

@@ -34,6 +34,7 @@ pub(crate) struct Solver<'a> {
     pub(crate) tree: LoadTree,
     /// The bases that lack replicas, each with the number that it lacks.
     pub(crate) short: Vec<(u32, u16)>,
+    /// Built by the first search that needs it. Many plans need none.
     pub(super) by_service: Option<BasesByService>,
     /// The former `by_service`, after bases have changed outside of a path. Most of it can be
     /// reused.
@@ -42,6 +43,7 @@ pub(crate) struct Solver<'a> {
     pub(super) layer: Vec<Layer>,
     /// The arcs that each node still has to try.
     pub(super) cursor: Vec<Cursor>,
+    /// The nodes that the last search reached, in that order.
     pub(super) queue: Vec<Node>,
     pub(super) path: Path,
     /// The services that the current search can still reach.
@@ -105,6 +107,7 @@ impl<'a> Solver<'a> {
         }
         debug_check_tree(&self.tree, &self.short);
         let cap_kinds = [CapKind::Floors, CapKind::Even, CapKind::Rules];
+        // At potential 0, only paths that need no move are tight.
         self.take_all_paths(&cap_kinds);
         let mut passes = 1;
         if self.has_source() {
@@ -137,6 +140,7 @@ impl<'a> Solver<'a> {
         if mixing == Mixing::Free && self.bases.is_any_changed {
             self.level_loads();
         }
+        // Several passes give bases second moves on purpose, to mix the services.
         if passes == 1 {
             self.spread_second_moves();
         }
@@ -164,7 +168,8 @@ impl<'a> Solver<'a> {
                 continue;
             }
             self.cap_kind = cap_kind;
-            // Only a base that exceeds the caps can block a path that the layers show.
+            // A base that already exceeds these caps can block every path of the layers. The loop
+            // would then never end without the test for 0 paths.
             while self.has_source()
                 && self.find_layers()
                 && self.take_paths(usize::MAX, |_| true) > 0
@@ -174,7 +179,7 @@ impl<'a> Solver<'a> {
         }
     }
 
-    /// Whether a kind of caps can differ from the next, which allows more.
+    /// Whether a kind of caps needs its own search: false if the next looser kind is the same.
     pub(crate) const fn differs(&self, cap_kind: CapKind) -> bool {
         match cap_kind {
             CapKind::Floors => !self.floors.is_empty(),
@@ -198,12 +203,13 @@ impl<'a> Solver<'a> {
 
     /// Whether a base that loses the service `leaving` may get one that it did not hold before.
     pub(crate) fn may_move(&self, base: usize, leaving: Place) -> bool {
+        // Replacing a new service only redirects a move, so it is allowed at the limit too.
         self.max_moves_per_base >= self.bases.width
             || self.bases.moves(base) < self.max_moves_per_base
             || leaving.is_some() && self.bases.cost(base, leaving) == 1
     }
 
-    /// Finds the bases by service, if they are not known.
+    /// Builds or updates `by_service`, unless it is up to date.
     pub(super) fn index_bases(&mut self) {
         if self.by_service.is_none() {
             let updated = self.outdated.take().map(|old| old.updated(&self.bases));
@@ -261,6 +267,7 @@ impl<'a> Solver<'a> {
     /// The vacancy that a base has if it loses the service `leaving`.
     pub(super) fn vacancy(&self, base: u32, leaving: Place) -> Vacancy {
         let base = base as usize;
+        // The new service costs a move. If `leaving` is new too, its move is saved.
         let price = self.potential(leaving) + 1 - self.bases.cost(base, leaving);
         Vacancy { base, leaving, price }
     }
@@ -304,7 +311,8 @@ impl<'a> Solver<'a> {
         self.bases.own(base).find(|&own| is_wanted(own) && !self.bases.holds(base, own))
     }
 
-    /// The first such service that the base has room for. Its full domains must have been found.
+    /// Like [`Self::find_lost`], but skips services in `full_domains`, which must be those of
+    /// `base`.
     pub(super) fn find_returnable(
         &self,
         base: usize,
@@ -354,7 +362,7 @@ pub(crate) enum CapKind {
 pub(super) struct Crowding {
     /// The number of crowded bases before the direct moves, if they were counted.
     pub(super) at_first: Option<usize>,
-    /// The number of bases that were below a floor then.
+    /// The number of bases below a floor before the direct moves.
     pub(super) below_floors: usize,
     /// Whether a path may have crowded a base.
     pub(super) may_have_grown: bool,
@@ -443,7 +451,7 @@ impl BasesByService {
         Self { all: OnceCell::new(), random, changed: vec![Vec::new(); services] }.updated(bases)
     }
 
-    /// Finds the changed bases again. All others still have their services.
+    /// Rebuilds the lists of changed bases. The lists of unchanged bases are still valid.
     pub(super) fn updated(mut self, bases: &Bases<'_>) -> Self {
         self.changed.iter_mut().for_each(Vec::clear);
         for (base, _) in bases.all_changed() {

@@ -55,7 +55,8 @@ pub(crate) struct SortedServices {
     order: Vec<Place>,
     /// The position of each place in `order`.
     position: Vec<u32>,
-    /// For each position, itself if its service is left, or else a later position.
+    /// Links that skip removed services. The position of a remaining service links to itself, and
+    /// that of a removed service to a later position.
     next: Vec<u32>,
     /// The range of each key in `order`, ascending by key.
     ranges: Vec<(Key, u32, u32)>,
@@ -82,6 +83,7 @@ impl SortedServices {
         self.removed = 0;
         let count = u32::try_from(self.sorting.len()).expect("at most 65,535 places");
         self.next.clear();
+        // The extra position is never removed, so `find` always ends.
         self.next.extend(0..=count);
         for (index, &(key, place)) in (0..).zip(&self.sorting) {
             self.position[place.index()] = index;
@@ -92,9 +94,10 @@ impl SortedServices {
         }
     }
 
-    /// Removes a service.
+    /// Removes a service. Does nothing if the last `fill` left it out.
     pub(crate) fn remove(&mut self, place: Place) {
         let at = self.position[place.index()];
+        // `fill` doesn't clear `position`, so a service without a key has a stale entry.
         if self.order.get(at as usize) == Some(&place) {
             self.next[at as usize] = at + 1;
             self.removed += 1;
@@ -106,9 +109,10 @@ impl SortedServices {
         self.removed
     }
 
-    /// The first position from `at` on whose service is left.
+    /// The position of the first remaining service at or after `at`.
     fn find(&mut self, mut at: u32) -> u32 {
         while self.next[at as usize] != at {
+            // Path halving, as in union-find: the next call needs half as many jumps.
             let next = self.next[self.next[at as usize] as usize];
             self.next[at as usize] = next;
             at = next;
@@ -139,8 +143,8 @@ impl SortedServices {
         self.find(start) < end
     }
 
-    /// Whether a layer has a service left whose potential differs by at most 1 from this one. The
-    /// bases of a service with this potential can't lead to any other.
+    /// Whether a layer has a service left whose potential differs by at most 1 from this one. A
+    /// change of a base costs -1, 0 or 1, so no tight arc leads further.
     pub(super) fn has_near(&mut self, layer: Layer, potential: i64) -> bool {
         (potential - 1..=potential + 1).any(|potential| self.has((layer, potential)))
     }
@@ -159,7 +163,7 @@ impl SortedServices {
         })
     }
 
-    /// The highest potential between two values among the services of a layer that are left.
+    /// The highest potential of a remaining service of a layer, strictly between `low` and `high`.
     pub(super) fn highest_between(&mut self, layer: Layer, low: i64, high: i64) -> Option<i64> {
         for at in (0..self.ranges.partition_point(|&(key, ..)| key < (layer, high))).rev() {
             let (key, start, end) = self.ranges[at];
@@ -189,7 +193,7 @@ impl SortedServices {
 
     /// Like [`SortedServices::pick`], but gives all services about equally many bases. `pick`
     /// favours the first service after a full domain, so this method first tries other positions.
-    /// `seed` counts them.
+    /// Each try increments `seed`.
     pub(crate) fn pick_evenly(
         &mut self,
         key: Key,
@@ -239,6 +243,7 @@ impl SortedServices {
 
 /// A position from `start` to `end`. Consecutive numbers lead to positions that are far apart.
 fn scatter(start: u32, end: u32, seed: usize) -> u32 {
+    // Fibonacci hashing: the factor is 2^64 divided by the golden ratio.
     let hash = (seed as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
     start + ((hash * u64::from(end - start)) >> 32) as u32
 }

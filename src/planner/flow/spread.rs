@@ -47,8 +47,8 @@ use crate::mapping::{by_width, map_row};
 use crate::planner::caps::{CappedDomain, Caps, Floors, Tier};
 use crate::util::Place;
 
-/// The maximum number of bases with several moves that are tried for one replica of a base without
-/// a move.
+/// The maximum number of givers that are tried for one replica. A *giver* is a base with several
+/// moves, which can transfer one to a base without a move.
 const GIVERS_TRIED: usize = 16;
 
 impl<'a> Solver<'a> {
@@ -134,6 +134,7 @@ impl<'a> Solver<'a> {
 
     /// The bases with a mark, in a random order.
     fn marked(&mut self, marks: &[bool]) -> Vec<u32> {
+        // Usually no base is marked. Unlike `any`, a fold can be vectorized.
         if !marks.iter().fold(false, |any, mark| any | mark) {
             return Vec::new();
         }
@@ -145,7 +146,7 @@ impl<'a> Solver<'a> {
             .collect()
     }
 
-    /// Spreads the bases of a flow of minimum cost better.
+    /// Reduces crowding at no cost, by steps 1 and 2 at the top of this file.
     pub(super) fn uncrowd(&mut self, mixing: Mixing) {
         let Crowding { at_first, below_floors, may_have_grown } = self.crowding;
         // If all services have the same potential, only replicas that have already moved can move
@@ -159,18 +160,21 @@ impl<'a> Solver<'a> {
         if crowded.is_empty() && below.is_empty() {
             return;
         }
-        // A base needs a move of its own to improve. If more bases changed than the plan has moves,
-        // the paths would only undo these changes.
+        // Each improved base needs a move, and the number of moves is fixed. So `spare` is the
+        // number of moves minus the bases that have improved already. Step 2 would undo any further
+        // changes.
         let moves = if mixing == Mixing::Free { self.bases.total_moves() } else { 0 };
         let spare =
             |first: usize, now: &[u32]| moves.saturating_sub(first.saturating_sub(now.len()));
         self.outdate_index();
+        // Step 1 ignores loads, so every open service is a candidate.
         self.layer.fill(Layer::NONE);
         let potentials = &self.tree.potential;
         self.candidates.fill(self.caps, |place| Some((Layer::NONE, potentials[place.index()])));
         for (at, &base) in crowded.iter().enumerate() {
             let is_spare = at < spare(at_first.unwrap_or(0), &crowded);
             while is_spare && self.leave_crowded_domain(base, CapKind::Even) {}
+            // The former caps are a guarantee, so `spare` doesn't limit these changes.
             while self.bases.moves(base as usize) > 0
                 && self.leave_crowded_domain(base, CapKind::Former)
             {}
@@ -178,6 +182,7 @@ impl<'a> Solver<'a> {
         for &base in below.iter().take(spare(below_floors, &below)) {
             while self.rise_to_floor(base) {}
         }
+        // Step 2 restores the loads.
         self.take_all_paths(&[CapKind::Floors, CapKind::Even, CapKind::Former, CapKind::Rules]);
     }
 
@@ -188,6 +193,7 @@ impl<'a> Solver<'a> {
         self.change_for_free(number, |solver, from| {
             solver.even_caps().is_crowded(solver.bases.row(base), from) && {
                 solver.find_full_domains(base, from, cap_kind);
+                // A domain that is full without this replica is over its cap with it.
                 !solver.full_domains.allows(from)
             }
         })
@@ -228,7 +234,7 @@ impl<'a> Solver<'a> {
         false
     }
 
-    /// Hands moves of bases with several over to bases without one.
+    /// Transfers second moves to bases that have no move.
     pub(crate) fn spread_second_moves(&mut self) {
         if !self.bases.is_any_changed {
             return;
@@ -255,7 +261,7 @@ impl<'a> Solver<'a> {
         }
     }
 
-    /// The bases with several moves, by each service that they gave up. Empty if there are none.
+    /// For each service, the bases with several moves that left it. Empty if there are none.
     fn givers(&self) -> Vec<Vec<u32>> {
         let mut givers = Vec::new();
         if self.bases.are_all_fixed() {
@@ -277,13 +283,14 @@ impl<'a> Solver<'a> {
         self.bases.moves(base) > 1
     }
 
-    /// Lets a base without a move take one over from a base with several, if possible.
+    /// Transfers one move of any giver to `base`, if possible.
     fn take_over_any(&mut self, base: usize, givers: &mut [Vec<u32>]) {
         for cell in 0..self.bases.width {
             let from = self.bases.row(base)[cell];
             let Some(givers) = givers.get_mut(from.index()) else { continue };
             for at in (givers.len().saturating_sub(GIVERS_TRIED)..givers.len()).rev() {
                 let giver = givers[at] as usize;
+                // A giver is in several lists, so an earlier transfer may have outdated this entry.
                 if !self.has_several_moves(giver) || self.bases.holds(giver, from) {
                     givers.swap_remove(at);
                 } else if self.take_over(base, giver, from) {
@@ -294,10 +301,10 @@ impl<'a> Solver<'a> {
         }
     }
 
-    /// Lets a base take over a move away from `from`, if both bases then keep their spread.
+    /// Transfers a move that leaves `from` from `giver` to `base`, if both bases keep their spread.
     ///
-    /// The new service must not have held the base before the plan. Otherwise the giver would save
-    /// a move and the base would have none, and the flow would cost less than the minimum.
+    /// The target is new to `base` too. Otherwise the transfer would save a move, but the flow
+    /// already has the minimum cost.
     fn take_over(&mut self, base: usize, giver: usize, from: Place) -> bool {
         for cell in 0..self.bases.width {
             let to = self.bases.row(giver)[cell];
@@ -312,8 +319,7 @@ impl<'a> Solver<'a> {
         false
     }
 
-    /// Whether both bases keep their spread if `base` moves from one service to the other instead of
-    /// `giver`.
+    /// Whether both bases keep their spread if `base` makes the move and `giver` undoes it.
     pub(super) fn can_take_over(&self, base: usize, giver: usize, from: Place, to: Place) -> bool {
         self.keeps_spread(base, from, to) && self.keeps_spread(giver, to, from)
     }
@@ -333,6 +339,7 @@ fn mark_below<const WIDTH: usize>(
     let pack = |count: &dyn Fn(&CappedDomain) -> u64| {
         domains.iter().fold(0, |all, it| all << 8 | count(it))
     };
+    // Each counter starts at 128 minus its floor.
     let start = REACHED - pack(&|domain| domain.cap.into());
     let codes: Vec<_> = Place::all(places).map(|place| pack(&|it| it.has(place).into())).collect();
     for (row, mark) in rows.iter().zip(marks) {
@@ -360,6 +367,7 @@ fn mark_crowded<const WIDTH: usize>(
     if wider.len() > 12 || WIDTH > 8 {
         return false;
     }
+    // Each counter starts at 7 minus its cap, so it reaches 8 with one replica too many.
     let slack: u64 = wider.iter().map(|(domain, shift)| (7 - u64::from(domain.cap)) << shift).sum();
     let code = |place| {
         let ones = wider.iter().map(|(domain, shift)| u64::from(domain.has(place)) << shift);
