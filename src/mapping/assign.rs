@@ -73,7 +73,7 @@ impl PrefixMapping {
         let new: Vec<_> = services.iter().copied().filter(|name| !self.has_name(name)).collect();
         let (names, replicas) = (self.names.len() + new.len(), services.len());
         if names > LIMIT || replicas * self.num_bases() > TABLE_LIMIT {
-            // This drops the names that no base has.
+            // Rebuilding the mapping drops unused names, which may make enough room.
             let extended = self.try_extend([(base, services)]);
             return extended.map_err(|_| AssignError::TooLarge { names, replicas });
         }
@@ -85,13 +85,13 @@ impl PrefixMapping {
 
     /// Replaces the row of a base. The mapping must have all the names, and the table enough cells.
     fn set_row(&mut self, base: Base, services: &[&str]) {
-        let place = |name: &&str| self.name_of(name).expect("the mapping has the name");
-        let places: Vec<_> = services.iter().map(place).collect();
+        let number = |name: &&str| self.name_of(name).expect("the mapping has the name");
+        let numbers: Vec<_> = services.iter().map(number).collect();
         self.digest.take();
         let start = base.index() * self.width;
         let row = &mut self.table[start..start + self.width];
         row.fill(MappingIndex::NONE);
-        row[..places.len()].copy_from_slice(&places);
+        row[..numbers.len()].copy_from_slice(&numbers);
         debug_assert!(row.is_sorted(), "the assigned row is unsorted");
     }
 
@@ -101,9 +101,9 @@ impl PrefixMapping {
             return self.merge_names(new);
         }
         for &name in new {
-            let place = self.names.partition_point(|other| **other < *name);
-            self.names.insert(place, name.into());
-            let new = MappingIndex::new(place);
+            let number = self.names.partition_point(|other| **other < *name);
+            self.names.insert(number, name.into());
+            let new = MappingIndex::new(number);
             for cell in &mut self.table {
                 *cell = cell.beside_new(new);
             }
@@ -134,6 +134,7 @@ impl PrefixMapping {
 /// The names of the services of a base, ascending.
 fn sorted(base: Base, mut services: Vec<&str>) -> Result<Vec<&str>, AssignError> {
     services.sort_unstable();
+    // The empty name sorts first.
     if services.first() == Some(&"") {
         return Err(AssignError::EmptyName { base });
     }

@@ -50,6 +50,7 @@ impl PrefixMapping {
         self.for_each_sum(&self.hashes(), |mut sum| {
             let here = digest_of_base(base, sum);
             digest = digest.wrapping_add(here);
+            // The digest is a sum, so only the summands of changed bases have to be replaced.
             if next == base {
                 while let [change, rest @ ..] = left
                     && usize::from(change.base) == base

@@ -20,10 +20,11 @@ impl PrefixMapping {
         let mut mapping = self.clone();
         mapping.digest.take();
         if mapping.names.len() + names.len() > LIMIT {
-            // This drops the names that no base has.
+            // Rebuilding the mapping drops unused names, which may make enough room.
             mapping.try_extend(std::iter::empty::<(Base, [&str; 0])>()).ok()?;
         }
-        // The last element of each is for the value "none".
+        // The extra flag is for `PlanIndex::NONE`. In `is_added`, it means that a replica is
+        // removed without a replacement.
         let [mut is_added, mut is_removed] =
             [vec![false; names.len() + 1], vec![false; names.len() + 1]];
         for change in changes {
@@ -37,12 +38,12 @@ impl PrefixMapping {
             return None;
         }
         mapping.insert_names(&new);
-        let places: Vec<_> = mapping.numbers_of(names).collect();
-        if places.iter().zip(&is_removed).any(|(place, is_removed)| *is_removed && place.is_none())
-        {
+        let numbers: Vec<_> = mapping.numbers_of(names).collect();
+        // A name that the mapping lacks is `NONE`, and would wrongly match an empty cell.
+        if numbers.iter().zip(is_removed).any(|(it, is_removed)| is_removed && it.is_none()) {
             return None;
         }
-        mapping.replace_all(changes, &places)?;
+        mapping.replace_all(changes, &numbers)?;
         if mapping.width > self.width || is_added[names.len()] {
             mapping.narrow();
         }
@@ -96,6 +97,7 @@ impl PrefixMapping {
             return None;
         }
         let most = TABLE_LIMIT / self.num_bases();
+        // Doubling avoids a copy of the table for each added replica. `narrow` trims the rest.
         self.widen(usize::clamp(2 * self.width, 1, most));
         self.set_cell(base, from, to)
     }
@@ -107,6 +109,7 @@ impl PrefixMapping {
             return;
         }
         let new = self.rows().map(<[MappingIndex]>::len).max().unwrap_or_default();
+        // Cells only move towards the front, so none is overwritten before it is read.
         for base in 0..self.num_bases() {
             for cell in 0..new {
                 self.table[base * new + cell] = self.table[base * old + cell];
@@ -141,13 +144,13 @@ impl PrefixMapping {
 /// Replaces `from` by `to` in a row, and keeps the row ascending with the empty cells last. Returns
 /// whether the row had `from`.
 fn exchange(row: &mut [MappingIndex], from: MappingIndex, to: MappingIndex) -> bool {
-    let place_of =
+    let cell_of =
         |row: &[MappingIndex], name: MappingIndex| row.partition_point(|&cell| cell < name);
-    let old = place_of(row, from);
+    let old = cell_of(row, from);
     if row.get(old) != Some(&from) {
         return false;
     }
-    let new = place_of(row, to);
+    let new = cell_of(row, to);
     if old < new {
         row.copy_within(old + 1..new, old);
         row[new - 1] = to;

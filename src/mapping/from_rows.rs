@@ -105,11 +105,11 @@ impl MappingBuilder {
             for name in names {
                 let name = name.as_ref();
                 let packed = PackedName::from_short(name);
-                let place = match self.names.find(packed, row) {
-                    Some(place) => place,
+                let index = match self.names.find(packed, row) {
+                    Some(index) => index,
                     None => self.search(packed, base, row, name)?,
                 };
-                self.rows.push(place);
+                self.rows.push(index);
             }
             let replicas = self.rows.open_len();
             if replicas > most {
@@ -132,8 +132,8 @@ impl MappingBuilder {
         if name.is_empty() {
             return Err(AssignError::EmptyName { base });
         }
-        let place = self.names.search(packed, name.as_bytes(), row, |_| Some(name));
-        place.map_err(|declined| match declined {
+        let index = self.names.search(packed, name.as_bytes(), row, |_| Some(name));
+        index.map_err(|declined| match declined {
             Declined::NoRoom => {
                 AssignError::TooLarge { names: LIMIT + 1, replicas: self.rows.open_len() + 1 }
             }
@@ -144,18 +144,20 @@ impl MappingBuilder {
     /// Copies the rows of another mapping for the bases that have had no row. Each name is looked up
     /// once.
     fn keep_rest_of(&mut self, mapping: &PrefixMapping) -> Result<(), AssignError> {
-        let mut places = vec![MappingIndex::NONE; mapping.names.len()];
+        let mut indices = vec![MappingIndex::NONE; mapping.names.len()];
         for base in mapping.digits.bases() {
             if self.has_row[base.index()] {
                 continue;
             }
             for &number in mapping.row(base.index()) {
-                let place = &mut places[number.index()];
-                if place.is_none() {
+                let index = &mut indices[number.index()];
+                if index.is_none() {
                     let name = mapping.name(number);
-                    *place = self.search(PackedName::from_short(name), base, u32::MAX, name)?;
+                    // No given row has the number `u32::MAX`, so the name is not taken for a
+                    // repeat.
+                    *index = self.search(PackedName::from_short(name), base, u32::MAX, name)?;
                 }
-                self.rows.push(*place);
+                self.rows.push(*index);
             }
             self.rows.close(base.index());
         }
@@ -176,13 +178,14 @@ impl MappingBuilder {
 /// same length, the cells are a table already, and need no ranges.
 pub(crate) struct GatheredRows {
     cells: Vec<MappingIndex>,
-    /// The number of places.
+    /// The number of rows of the finished table.
     rows: usize,
     /// The range of the cells of each row, which is empty until the row is added. There are none while the
     /// cells are a table.
     spans: Vec<Range<u32>>,
     /// The length of the longest row.
     width: usize,
+    /// The first cell of the *open* row, to which `push` adds.
     open: u32,
 }
 
@@ -198,26 +201,28 @@ impl GatheredRows {
         self.cells.push(name);
     }
 
-    /// Stores the open row at a place, and opens the next one. `None` if the place already has a
+    /// Stores the open row at an index, and opens the next one. `None` if the index already has a
     /// row, or if the open row is empty.
     #[inline]
-    pub(crate) fn close(&mut self, place: usize) -> Option<()> {
+    pub(crate) fn close(&mut self, index: usize) -> Option<()> {
         let end = u32::try_from(self.cells.len()).ok()?;
         let length = self.open_len();
-        if length == 0 || place >= self.rows {
+        if length == 0 || index >= self.rows {
             return None;
         }
-        let is_next = place * length == self.open as usize && (length == self.width || place == 0);
+        // The cells remain a table if this row follows the last one and is as long.
+        let is_next = index * length == self.open as usize && (length == self.width || index == 0);
         if !is_next || !self.spans.is_empty() {
             if self.spans.is_empty() {
                 self.list_spans();
             }
-            *self.spans.get_mut(place).filter(|known| known.end == 0)? = self.open..end;
+            *self.spans.get_mut(index).filter(|known| known.end == 0)? = self.open..end;
         }
         (self.open, self.width) = (end, self.width.max(length));
         Some(())
     }
 
+    /// Gives the rows so far their ranges, when the cells stop being a table.
     #[cold]
     fn list_spans(&mut self) {
         self.spans = vec![0..0; self.rows];
@@ -238,14 +243,14 @@ impl GatheredRows {
         self.cells.truncate(self.open as usize);
     }
 
-    /// The row at a place, with its names in the order in which they were added. Empty if there is
+    /// The row at an index, with its names in the order in which they were added. Empty if there is
     /// none.
     #[inline]
-    pub(crate) fn row(&self, place: usize) -> &[MappingIndex] {
-        match self.spans.get(place) {
+    pub(crate) fn row(&self, index: usize) -> &[MappingIndex] {
+        match self.spans.get(index) {
             Some(span) => &self.cells[span.start as usize..span.end as usize],
             None => {
-                self.cells.get(place * self.width..(place + 1) * self.width).unwrap_or_default()
+                self.cells.get(index * self.width..(index + 1) * self.width).unwrap_or_default()
             }
         }
     }
@@ -271,8 +276,8 @@ impl GatheredRows {
             return self.cells;
         }
         let mut table = vec![MappingIndex::NONE; self.rows * width];
-        for (place, row) in table.chunks_exact_mut(width.max(1)).enumerate() {
-            for (cell, &name) in row.iter_mut().zip(self.row(place)) {
+        for (index, row) in table.chunks_exact_mut(width.max(1)).enumerate() {
+            for (cell, &name) in row.iter_mut().zip(self.row(index)) {
                 *cell = name;
             }
         }

@@ -34,12 +34,12 @@ struct KnownName {
     row: u32,
 }
 
-/// Why a name has no place in the list.
+/// Why a name gets no index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Declined {
     /// The row already has this name.
     Again,
-    /// The name is not an accepted text.
+    /// The caller's function `text` rejected the bytes of the name.
     NoText,
     /// The list already has the maximum number of names.
     NoRoom,
@@ -64,22 +64,22 @@ impl KnownNames {
         self.list
     }
 
-    /// The place of a name in the list, if its first slot has it and `row` has not had it before.
+    /// The index of a name in the list, if its first slot has it and `row` has not had it before.
     ///
-    /// `packed` comes from [`PackedName::until_quote`] or [`PackedName::from_short`]. They leave the
-    /// words of a long name unknown, so it is not found here.
+    /// `packed` comes from [`PackedName::until_quote`] or [`PackedName::from_short`]. These don't
+    /// pack long names, so only [`Self::search`] finds a long name.
     #[inline]
     pub(crate) fn find(&mut self, packed: PackedName, row: u32) -> Option<MappingIndex> {
-        let place = self.slots[self.slot_of(packed)];
-        let name = self.known.get_mut(place.index())?;
+        let number = self.slots[self.slot_of(packed)];
+        let name = self.known.get_mut(number.index())?;
         if name.packed != packed || name.row == row {
             return None;
         }
         name.row = row;
-        Some(place)
+        Some(number)
     }
 
-    /// The place of any name in the list. A new name is appended if `text` accepts it. This is not
+    /// The index of any name in the list. A new name is appended if `text` accepts it. This is not
     /// part of [`KnownNames::find`], to keep that short.
     #[inline(never)]
     pub(crate) fn search<'a>(
@@ -93,26 +93,27 @@ impl KnownNames {
         let short = packed.third < LONG;
         let first = self.slot_of(packed);
         for slot in first..first + PROBES {
-            let place = self.slots[slot & (self.slots.len() - 1)];
-            if place.is_none() {
+            let number = self.slots[slot & (self.slots.len() - 1)];
+            // Names are never removed, so an empty slot ends the search.
+            if number.is_none() {
                 return self.insert(packed, text(name).ok_or(Declined::NoText)?, row);
             }
-            let other = &self.known[place.index()];
-            if other.packed == packed && (short || *name == *self.list[place.index()].as_bytes()) {
-                return self.named(place, row);
+            let other = &self.known[number.index()];
+            if other.packed == packed && (short || *name == *self.list[number.index()].as_bytes()) {
+                return self.named(number, row);
             }
         }
         let text = text(name).ok_or(Declined::NoText)?;
         match self.crowded.get(text) {
-            Some(&place) => self.named(place, row),
+            Some(&number) => self.named(number, row),
             None => self.insert(packed, text, row),
         }
     }
 
-    /// The place of a known name, unless `row` has had it before.
-    fn named(&mut self, place: MappingIndex, row: u32) -> Result<MappingIndex, Declined> {
-        let before = std::mem::replace(&mut self.known[place.index()].row, row);
-        if before == row { Err(Declined::Again) } else { Ok(place) }
+    /// The index of a known name, unless `row` has had it before.
+    fn named(&mut self, number: MappingIndex, row: u32) -> Result<MappingIndex, Declined> {
+        let before = std::mem::replace(&mut self.known[number.index()].row, row);
+        if before == row { Err(Declined::Again) } else { Ok(number) }
     }
 
     #[cold]
@@ -131,20 +132,20 @@ impl KnownNames {
             self.slots = vec![MappingIndex::NONE; 2 * self.slots.len()];
             self.shift -= 1;
             self.crowded.clear();
-            (0..self.list.len()).for_each(|place| self.place(place));
+            (0..self.list.len()).for_each(|number| self.add_to_slots(number));
         } else {
-            self.place(self.list.len() - 1);
+            self.add_to_slots(self.list.len() - 1);
         }
         Ok(MappingIndex::new(self.list.len() - 1))
     }
 
     /// Puts a name into its first free slot. If there is none, it goes to `crowded`.
-    fn place(&mut self, place: usize) {
-        let first = self.slot_of(self.known[place].packed);
+    fn add_to_slots(&mut self, number: usize) {
+        let first = self.slot_of(self.known[number].packed);
         let mask = self.slots.len() - 1;
         match (first..first + PROBES).find(|slot| self.slots[slot & mask].is_none()) {
-            Some(free) => self.slots[free & mask] = MappingIndex::new(place),
-            None => drop(self.crowded.insert(self.list[place].clone(), MappingIndex::new(place))),
+            Some(free) => self.slots[free & mask] = MappingIndex::new(number),
+            None => drop(self.crowded.insert(self.list[number].clone(), MappingIndex::new(number))),
         }
     }
 
@@ -187,7 +188,8 @@ impl PackedName {
     #[inline]
     pub(crate) fn from_short(name: &str) -> Self {
         let (name, length) = (name.as_bytes(), name.len());
-        // The last 8 bytes of the name, without those that the previous word has.
+        // The last 8 bytes of the name, without those of the previous word. It takes two shifts,
+        // since one shift by 64 bits would overflow.
         let last = |until: usize| match name.last_chunk() {
             Some(&word) => u64::from_le_bytes(word) >> (8 * (until - 1 - length)) >> 8,
             None => 0,
@@ -246,7 +248,7 @@ impl PackedName {
         Some((words.with_length(length), length))
     }
 
-    /// These words, or those of the name if these are unknown.
+    /// Packs `name`, unless it is a short name that is packed already.
     pub(crate) fn or_from(self, name: &[u8]) -> Self {
         if self.third < LONG { self } else { Self::of(name) }
     }
@@ -281,6 +283,7 @@ fn quote_in(rest: &[u8]) -> Option<usize> {
 /// The bytes of a word before its first quote, and their number.
 #[inline]
 const fn until_quote(word: u64) -> Option<(u64, usize)> {
+    // 0x22 is the quote, so each quote becomes a zero byte.
     let zeros = word ^ 0x2222_2222_2222_2222;
     // The top bit is set in the byte of every quote, and in some bytes after the first quote.
     let quotes = zeros.wrapping_sub(0x0101_0101_0101_0101) & !zeros & 0x8080_8080_8080_8080;

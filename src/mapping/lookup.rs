@@ -93,12 +93,12 @@ impl PrefixMapping {
         let mut fewer = u32::from(self.digits().get());
         let mut rows = self.rows();
         let mut last = rows.next();
-        for (place, row) in (1_u32..).zip(rows) {
+        for (base, row) in (1_u32..).zip(rows) {
             if fewer == 0 {
                 return None;
             }
             if Some(row) != last {
-                fewer = fewer.min(place.trailing_zeros() / 4);
+                fewer = fewer.min(base.trailing_zeros() / 4);
                 last = Some(row);
             }
         }

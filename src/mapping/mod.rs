@@ -122,8 +122,8 @@ impl PrefixMapping {
         let mut order: Vec<_> = MappingIndex::all(self.names.len()).collect();
         order.sort_by(|a, b| self.names[a.index()].cmp(&self.names[b.index()]));
         let mut rank = vec![MappingIndex::NONE; order.len()];
-        for (&name, place) in order.iter().zip(MappingIndex::all(order.len())) {
-            rank[name.index()] = place;
+        for (&name, number) in order.iter().zip(MappingIndex::all(order.len())) {
+            rank[name.index()] = number;
         }
         self.names = order.iter().map(|name| mem::take(&mut self.names[name.index()])).collect();
         let rank_of = |cell: MappingIndex| renumbered(cell.index(), &rank, MappingIndex::NONE);
@@ -178,6 +178,7 @@ impl PrefixMapping {
     /// The names of each base, ascending by base.
     #[inline]
     pub(crate) fn rows(&self) -> impl Iterator<Item = &[MappingIndex]> + Clone {
+        // A table without cells has no chunks, but still has an empty row for each base.
         let empty = if self.width == 0 { self.num_bases() } else { 0 };
         let rows = self.table.chunks_exact(self.width.max(1)).map(without_empty_cells);
         rows.chain(std::iter::repeat_n(&[][..], empty))
@@ -189,6 +190,7 @@ impl PartialEq for PrefixMapping {
         if self.digits != other.digits {
             return false;
         }
+        // Indices are comparable only if both mappings have the same names.
         if self.names == other.names {
             return self.rows().eq(other.rows());
         }

@@ -78,8 +78,8 @@ impl<'a> Naming<'a> {
         }
     }
 
-    /// The locations that differ from `name` only in letter case, or else by a typo. Numbers and
-    /// letters that count are no typos: `r01` is not meant as `r02`, nor `node-a` as `node-b`.
+    /// The locations that differ from `name` only in letter case, or else by a typo. Another serial
+    /// number or letter is not a typo: `r01` doesn't suggest `r02`, nor `node-a` `node-b`.
     fn similar(self, name: &str) -> Vec<&'a str> {
         fn counters(text: &str) -> impl Iterator<Item = &str> {
             let numbers = text.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty());

@@ -22,6 +22,7 @@ pub(crate) fn moves_to_quorum(replicas: usize, up: usize, full: usize) -> Option
 /// The base had `replicas`, of which `up` were up, and should have `full`. `down` replicas stay on
 /// services that are down.
 pub(crate) fn least_up(replicas: usize, up: usize, down: usize, full: usize) -> usize {
+    // A base that had a quorum keeps it if more replicas are up than down.
     let for_quorum = if up > replicas / 2 { down + 1 } else { 0 };
     up.min(full).max(for_quorum)
 }
@@ -73,8 +74,7 @@ impl PrefixMapping {
         self.bases_where(topology, |replicas, up| replicas > 0 && up < (replicas / 2).max(1))
     }
 
-    /// The bases for which `holds` is true, given the number of their services and how many of
-    /// these are up.
+    /// The bases for which `holds(replicas, up)` is true. It must be false if all replicas are up.
     fn bases_where(&self, topology: &Topology, holds: impl Fn(usize, usize) -> bool) -> Vec<Base> {
         // A service that a base names both by address and by ID counts once.
         let (mapping, places) = self.located(topology);

@@ -4,8 +4,8 @@
 //! a service has both names in a mapping, they become one. So cells are renumbered, and rows are
 //! sorted again.
 //!
-//! The mapping remembers the names that were replaced. A plan for it takes them over, and so fits
-//! the mapping in meta0, too.
+//! The mapping remembers the names that were replaced. A plan copies these names, so it also
+//! applies to the unresolved mapping in meta0.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -43,7 +43,7 @@ impl PrefixMapping {
         self
     }
 
-    /// The replaced names that a topology has for the same services.
+    /// The replaced names that still stand for the same addresses in this topology.
     pub(crate) fn replaced_in(&self, topology: &Topology) -> Vec<Alias> {
         let is_known = |(name, address): &&Alias| {
             topology.find(name).is_some_and(|it| topology.at(it).address() == &**address)
@@ -113,13 +113,13 @@ pub(crate) fn merge<'a>(
     names: impl ExactSizeIterator<Item = &'a Box<str>>,
 ) -> (Vec<Box<str>>, Vec<MappingIndex>) {
     let mut merged = Vec::with_capacity(names.len());
-    let mut place_of = HashMap::with_capacity(names.len());
-    let places = names.map(|name| {
-        *place_of.entry(name).or_insert_with(|| {
+    let mut number_of = HashMap::with_capacity(names.len());
+    let numbers = names.map(|name| {
+        *number_of.entry(name).or_insert_with(|| {
             merged.push(name.clone());
             MappingIndex::new(merged.len() - 1)
         })
     });
-    let places = places.collect();
-    (merged, places)
+    let numbers = numbers.collect();
+    (merged, numbers)
 }

@@ -14,7 +14,7 @@ use crate::cluster::{CapRule, Level, Rules, Topology};
 pub(crate) struct RuleCaps {
     pub(crate) rule: CapRule,
     pub(crate) level: Level,
-    /// By domain.
+    /// The cap of each domain of the level.
     pub(crate) most: Vec<u16>,
 }
 
@@ -90,6 +90,7 @@ impl DomainCaps {
         exclusive.sort_by_key(|tile| tile.places.start);
         let levels = Level::ALL.into_iter().rev();
         let levels = levels.filter(|level| has(level, |most| (2..NO_CAP).contains(most)));
+        // The first tier already has the caps of 1.
         let wider = |tile: Tile| if tile.most == 1 { Tile { most: NO_CAP, ..tile } } else { tile };
         [exclusive].into_iter().chain(levels.map(|level| of(level).map(wider).collect())).collect()
     }
@@ -105,11 +106,12 @@ fn tiles(
 
 /// The caps that bind, by level and domain.
 fn binding(topology: &Topology, rules: Rules, by_rule: &[RuleCaps]) -> [Vec<u16>; 4] {
-    // For each domain of the level, the number that its cap has to be below.
+    // For each domain of the current level, the smallest cap around it. Only a lower cap binds.
     let mut around = vec![rules.replicas(); topology.domains(Level::Site).len()];
     let apart = rules.get_min_dist().level();
     Level::ALL.map(|level| {
         let mut binding = vec![NO_CAP; topology.domains(level).len()];
+        // The minimum distance sets a cap of 1, so no finer cap can bind.
         if level > apart {
             return binding;
         }

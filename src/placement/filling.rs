@@ -78,7 +78,7 @@ pub(crate) fn fair_shares(
     total: u64,
 ) -> Vec<Ratio> {
     let mut shares = vec![Ratio::ZERO; topology.services().len()];
-    // Most services have the same share as the one before them.
+    // Most services have the share of their predecessor, which saves reducing the fraction.
     let mut last = (Water::whole(0), Ratio::ZERO);
     let mut set_share = |service: usize, holds: Water| {
         if last.0.cmp(holds).is_ne() {
@@ -218,6 +218,8 @@ impl<'a> Filling<'a> {
         } else {
             self.rise_services(domain_at.members());
         }
+        // If the parts can hold more than the domain, the domain is full first. All later stops
+        // then merge into one, at its fill level.
         let binds = self.stops[here..].iter().map(|stop| stop.amount).sum::<u64>() > room;
         if binds && let Some((water, kept, last)) = self.fill(here, Water::whole(room)) {
             let full_at = &mut self.full_at[level.index()];
@@ -226,7 +228,7 @@ impl<'a> Filling<'a> {
             self.stops.truncate(kept);
             self.stop(water, last.weight, last.amount, here);
         }
-        // If siblings stop at the same fill level, this is one stop.
+        // Equal siblings are the usual case. Merging their stops keeps the list short.
         if here > start && self.stops.len() == here + 1 {
             let Stop { at, weight, amount } = self.stops[here];
             self.stops.truncate(here);
@@ -278,7 +280,8 @@ impl<'a> Filling<'a> {
         let Water { numerator, denominator } = amount;
         let mut left = numerator;
         for (place, stop) in self.stops.iter().enumerate().skip(start) {
-            // stop.at * rising >= left / denominator
+            // The rising leaves hold the rest before this stop if `stop.at * rising >= left /
+            // denominator`. Both sides are multiplied by the denominators.
             let held = u128::from(stop.at.numerator) * u128::from(rising) * u128::from(denominator);
             if held >= u128::from(left) * u128::from(stop.at.denominator) {
                 let at = Water { numerator: left, denominator: denominator * rising };

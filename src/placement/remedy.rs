@@ -94,7 +94,7 @@ impl Addition {
     fn new(replicas: u64, level: Level, rules: Rules, domain: Option<&str>) -> Self {
         let services = usize::try_from(replicas).unwrap_or(usize::MAX);
         let count = services.div_ceil(rules.cap(level).into());
-        // The services without any token down to a level have no named domain.
+        // "-" stands for the domain of services whose locations lack this level.
         let domain = domain.filter(|name| *name != "-").map(str::to_owned);
         Self { count, level, services, domain }
     }
@@ -220,9 +220,11 @@ impl Topology {
     }
 
     /// The maximum load to expect for a new service: that of most services. If all services of its
-    /// domain have one, it may be a rule for the domain, so their lowest counts too.
+    /// domain have a maximum, a rule may apply to the whole domain. The result is then at most
+    /// their lowest maximum.
     pub(crate) fn new_max_load(&self, domain: Option<&str>) -> Option<NonZeroU32> {
         let members = domain.map_or_else(|| self.by_location().to_vec(), |it| self.in_location(it));
+        // `None` is the minimum, so one service without a maximum load makes this `None`.
         let lowest = members.iter().map(|&it| self.at(it).max_load()).min().flatten();
         lowest.into_iter().chain(self.usual(Service::max_load).flatten()).min()
     }
@@ -254,6 +256,7 @@ impl Topology {
                     .map(|coarser| (coarser.index(), self.domain_at(coarser, first)))
                     .collect();
                 assert_eq!(around.last(), Some(&(level.index(), at)));
+                // A new replica takes room in this domain and in each domain around it.
                 let fits = around.iter().map(|&(level, at)| spare[level][at]).min();
                 let count = fits.unwrap_or(0).min(left);
                 if count > 0 {

@@ -16,10 +16,11 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::{CapRule, Domain, Level, Rules, Topology};
 use crate::util::{Shown, first_few, padded, plural};
 
+/// The maximum number of replicas that each domain can hold.
 pub(crate) struct Room {
     /// By level and domain.
     domains: [Vec<u64>; 4],
-    /// The available services before each place, and finally all of them.
+    /// Prefix sums: entry `i` has the totals of the available services before place `i`.
     available: Vec<Totals>,
 }
 
@@ -54,6 +55,7 @@ impl Room {
             available.push(before);
         }
         let mut room = Self { domains: [const { Vec::new() }; 4], available };
+        // Finest first, since the room of a domain depends on its parts.
         for level in Level::ALL.into_iter().rev() {
             let cap = topology.caps(rules, level);
             let of = |(at, domain)| {
@@ -169,6 +171,7 @@ impl Unsatisfiable {
     /// contain every available service, and the sum of their caps is the room of the cluster.
     pub(crate) fn new(topology: &Topology, rules: Rules, bases: usize, all: u64) -> Self {
         let (room, wanted) = (Room::new(topology, rules), rules.replicas());
+        // The caps leave enough room, so the maximum loads are the cause.
         if room.total() * bases as u64 >= all {
             let fits = |it: &Topology| Room::for_bases(it, rules, bases as u64).total() >= all;
             return Self::overloaded(topology, rules, topology.smallest_max_load(bases, fits));

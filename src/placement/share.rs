@@ -109,9 +109,7 @@ impl Shares {
         Self::beside(topology, digits, rules, 0)
     }
 
-    /// The shares if `absent` replicas are on none of the available services. Other replicas may
-    /// stay where the rules have no room. So if less than one for each base exceeds the caps, the
-    /// shares fill the room that there is, and the plan decides whether its moves fit.
+    /// The shares if `absent` replicas stay outside the available services.
     pub(crate) fn beside(
         topology: &Topology,
         digits: Digits,
@@ -121,6 +119,8 @@ impl Shares {
         let bases = digits.count() as u64;
         let mut total = (bases * u64::from(rules.replicas())).saturating_sub(absent);
         let room = Room::for_bases(topology, rules, bases);
+        // Replicas that don't move may exceed the caps. So a lack of room for less than one replica
+        // per base is no error here: the shares fill the room, and the planner tests its moves.
         if absent > 0 && Room::new(topology, rules).total() >= total / bases {
             total = total.min(room.total());
         }

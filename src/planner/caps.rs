@@ -34,6 +34,7 @@ impl CappedDomain {
     #[inline]
     pub(crate) const fn has(self, place: Place) -> bool {
         let first = self.first.bits();
+        // One comparison tests both ends: a place before `first` wraps to a large number.
         place.bits().wrapping_sub(first) < self.end.wrapping_sub(first)
     }
 
@@ -59,7 +60,7 @@ impl CappedDomain {
     }
 }
 
-/// Domains that cover all places, as intervals with their caps.
+/// Domains that cover all places. Each place stores its domain, so a lookup needs no search.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Tier(Vec<CappedDomain>);
 
@@ -81,7 +82,7 @@ impl Tier {
         self.0.get(place.index()).map(|around| around.first)
     }
 
-    /// The cap of the domain around a place. There is none if there is no service at the place.
+    /// The cap of the domain around a place. `usize::MAX` if there is no service at the place.
     #[inline]
     pub(crate) fn cap(&self, place: Place) -> usize {
         self.0.get(place.index()).map_or(usize::MAX, |around| around.cap.into())
@@ -93,7 +94,7 @@ impl Tier {
         self.0[place.index()].interval()
     }
 
-    /// The number of these places in the domain around another.
+    /// The number of `places` in the domain that contains `around`.
     #[inline]
     pub(crate) fn count(&self, places: impl Iterator<Item = Place>, around: Place) -> usize {
         self.0.get(around.index()).map_or(0, |around| around.count(places))
@@ -191,6 +192,7 @@ impl Caps {
     #[inline]
     pub(crate) fn allows_replacing(&self, row: &[Place], from: Place, to: Place) -> bool {
         for around in self.tiers.iter().filter_map(|tier| tier.around(to)) {
+            // The row still has `from`, whose room is free after the change.
             if around.count_in(row) >= usize::from(around.cap) + usize::from(around.has(from)) {
                 return false;
             }
@@ -254,6 +256,8 @@ impl Floors {
         let levels = [Level::Site, Level::Rack, Level::Host].into_iter().map_while(floors_at);
         let needed = levels.filter_map(|(level, shares, floors)| {
             let caps = || shares.iter().map(|share| share.ceil().div_ceil(bases as u64));
+            // If a base fills all other domains to their even caps, `cap - room` replicas remain
+            // for this domain. Only a floor above this number restricts anything.
             let room = caps().sum::<u64>().saturating_sub(replicas.into());
             let can_fall =
                 caps().zip(&floors).any(|(cap, &floor)| floor > cap.saturating_sub(room));
@@ -266,6 +270,7 @@ impl Floors {
             Some(Self { large: domains.all().filter(|domain| domain.cap > 0).collect(), domains })
         });
         let mut all: Vec<_> = needed.collect();
+        // Two levels have the same domains if, for example, each site has one rack.
         all.dedup_by(|a, b| a.domains == b.domains);
         all
     }
@@ -280,8 +285,8 @@ impl Floors {
     /// The cell whose replica should move to a domain in which the row is below the floor. `choose`
     /// selects one among the places that pass a test.
     ///
-    /// A replica beyond a floor comes first. One from a domain without a floor would leave the base
-    /// lacking that domain when it grows.
+    /// Replicas in domains where the base exceeds the floor are preferred. Taking a replica from a
+    /// domain without a floor would leave the base below the floor once that domain grows.
     pub(crate) fn cell_for(
         levels: &[Self],
         row: &[Place],

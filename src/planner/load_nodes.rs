@@ -42,6 +42,7 @@ impl LoadNodes {
         let mut top: Vec<Node> = Vec::with_capacity(caps.places());
         let mut parts = Vec::new();
         let spec = |band: Band, places: Range<usize>, weight| {
+            // The flow carries only movable replicas, so fixed replicas lower the band.
             let fixed = fixed[places].iter().sum();
             let [low, high] = [band.floor, band.ceil].map(|end| left_beside(end, fixed));
             NodeSpec { low, high, weight, ..NodeSpec::ROOT }
@@ -111,6 +112,7 @@ impl LoadNodes {
                 if node.is_none() {
                     return 0;
                 }
+                // A node of a finer level means that the domain shares the node of its only part.
                 let own = if node.index() < self.finer[level.index()] {
                     above[domain.members().start]
                 } else {
@@ -138,6 +140,7 @@ fn most_frequent(mut numbers: Vec<i64>) -> i64 {
 fn find_children(top: &[Node], caps: &Caps, places: Range<usize>, parts: &mut Vec<Node>) {
     parts.clear();
     for (node, is_open) in top[places.clone()].iter().zip(&caps.open_flags[places]) {
+        // The places below one node are adjacent, so repeats are too.
         if *is_open && parts.last() != Some(node) {
             parts.push(*node);
         }

@@ -27,8 +27,8 @@ pub(crate) struct TaskIndices {
 }
 
 impl TaskIndices {
-    /// Numbers the names of a mapping, which have these places. If there are too many services and
-    /// names, fails with their number.
+    /// `places` has the place of each name of the mapping. If there are too many services and
+    /// names, the error is their number.
     pub(crate) fn new(places: &[Place], services: usize) -> Result<Self, usize> {
         let mut ids = Self { by_name: Vec::with_capacity(places.len()), services, unknown: vec![] };
         for (name, &place) in MappingIndex::all(places.len()).zip(places) {
@@ -112,6 +112,7 @@ impl Selection {
         let service = topology.find(name);
         let unknown = if service.is_some() { None } else { mapping.name_of(name) };
         let located = topology.in_location(name);
+        // A name may be both a service and its location, as long as no other service is there.
         let is_other = |located: &ServiceIndex| service != Some(*located);
         if (service.is_some() || unknown.is_some()) && located.iter().any(is_other) {
             return Err(RebalanceError::AmbiguousService {
@@ -142,7 +143,6 @@ impl Selection {
         self.unknown.retain(|name| others.unknown.binary_search(name).is_err());
     }
 
-    /// Adds services.
     pub(crate) fn add_services(&mut self, services: impl Iterator<Item = ServiceIndex>) {
         self.services.extend(services);
         self.sort();

@@ -85,6 +85,7 @@ impl NamedServices {
         let mut named =
             Self { drained: select(drain)?, leaving: select(services)?, held: select(hold)? };
         if let Goal::Decommission { options, .. } = goal {
+            // A service that loses only some bases keeps its share.
             if options.bases.is_none() {
                 named.drained.add_all(&named.leaving);
             }
@@ -151,11 +152,13 @@ impl NamedServices {
                     let is_named = |base| named.get(base) == Some(&true);
                     frozen = (0..mapping.num_bases()).map(|base| !is_named(base)).collect();
                 }
+                // A decommission moves only the named replicas, even if others are unavailable.
                 (Role::Fixed, Role::Fixed, frozen)
             }
         };
         let role = |it: &Service| if it.is_available() { if_available } else { otherwise };
         let mut by_id: Vec<Role> = topology.by_place().map(role).collect();
+        // Unknown services count as unavailable.
         by_id.resize(ids.len(), otherwise);
         let is_open = |it: &Service| it.is_available() && !it.is_put_locked();
         let mut open: Vec<bool> = topology.by_place().map(is_open).collect();

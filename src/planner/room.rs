@@ -38,6 +38,7 @@ impl FullDomains {
         waiver: Option<&Waiver>,
     ) {
         self.intervals.clear();
+        // If all caps are 1, each replica fills its domain, and nothing has to be counted.
         if waiver.is_none() && caps.wider().is_empty() {
             let exclusive = caps.exclusive();
             self.intervals.extend(held.map(|place| exclusive.interval(place)));
@@ -47,6 +48,7 @@ impl FullDomains {
             self.held.sort_unstable();
             self.fill_by_tiers(caps, waiver);
         }
+        // `around` needs this order for its binary search.
         if self.intervals.len() > FEW {
             self.intervals.sort_unstable();
         }
@@ -81,7 +83,7 @@ impl FullDomains {
         self.remove_inner();
     }
 
-    /// Adds all places outside a domain.
+    /// Marks all places outside `domain` as full, so that a new replica has to be inside it.
     pub(crate) fn confine(&mut self, domain: CappedDomain) {
         if domain == CappedDomain::ALL {
             return;
@@ -100,6 +102,7 @@ impl FullDomains {
 
     fn fill_by_tiers(&mut self, caps: &Caps, waiver: Option<&Waiver>) {
         let Some(waiver) = waiver else {
+            // Coarsest first, so that `add_full` can skip the domains within a full one.
             for tier in caps.tiers.iter().rev() {
                 self.add_full(tier, |place| tier.cap(place));
             }
@@ -179,6 +182,7 @@ impl<'a> Capacity<'a> {
         let (full, mut at, mut full_domains) = (held.len() + most, 0, FullDomains::default());
         while held.len() < full {
             full_domains.fill(held.iter().copied(), self.caps, waiver);
+            // A full domain stays full, so the scan never has to go back.
             while let Some(&place) = self.open.get(at)
                 && let Some(end) = full_domains.around(place)
             {

@@ -61,8 +61,9 @@ impl Task<'_> {
         (InitialFlow { caps, ties, bases: survey.bases, short, kept, total }, load_nodes)
     }
 
-    /// The random numbers that break ties. Their seed has all loads, which nearly every plan
-    /// changes, and a sample of the bases. The whole table would take longer and mix no better.
+    /// The random numbers that break ties. Successive plans need different numbers to keep a
+    /// mapping mixed. So the seed depends on all loads and on a sample of the bases. Hashing the
+    /// whole table would take longer and mix no better.
     fn random(&self, movable: &[i64], fixed: &[u64]) -> Random {
         let loads =
             movable.iter().zip(fixed).map(|(movable, fixed)| movable.unsigned_abs() + fixed);
@@ -81,6 +82,7 @@ impl Task<'_> {
     ) -> Solution {
         let changes = if bases.is_any_changed { self.changes(bases) } else { Vec::new() };
         let moves = count_moves(&changes);
+        // Zero moves need no proof, unless it has to show that no plan has better loads.
         if !self.may_miss_bands && moves == 0 {
             return changes.into();
         }
@@ -103,7 +105,8 @@ impl Task<'_> {
         };
         let (terms, moves) = (self.terms(), *moves as i128);
         let penalty = if loads.is_empty() { 0 } else { terms.penalty(loads) };
-        // No bound is above the cost of the complete solution.
+        // The bound covers moves and penalties together, and can't exceed their sum in this
+        // solution. Without the penalty, it is a bound on the moves.
         let bound = terms.bound(numbers, Some(moves + penalty)) - penalty;
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
         let certificate = numbers.by_name(&self.topology);
@@ -145,6 +148,7 @@ impl Task<'_> {
                     let name =
                         self.mapping.cells(index).get(cell).copied().unwrap_or(MappingIndex::NONE);
                     let (from, to) = (ids.id(name), bases.row(index)[cell].into());
+                    // A path may have returned the cell to its old service.
                     if from != to {
                         changes.push(RawChange { base, from, to });
                     }
@@ -155,6 +159,7 @@ impl Task<'_> {
                     wants.clear();
                     let placed = bases.row(index).iter().filter(|place| place.is_some());
                     wants.extend(placed.map(|&place| TaskIndex::from(place)));
+                    // Fixed replicas on unknown services have no place, so the row lacks them.
                     wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
                     if may_lack_room || bases.waivers.contains_key(&index) {
                         self.keep_leaving(bases, index, &mut wants);

@@ -163,6 +163,8 @@ impl<'a> Replacement<'a> {
                     continue;
                 }
                 ranking[first] = ranked(at, &survey.fixed_loads);
+                // Only this key has changed, and it can't have fallen. So one rotation restores the
+                // order.
                 let lower = ranking[first + 1..].partition_point(|other| *other < ranking[first]);
                 ranking[first..=first + lower].rotate_left(1);
             }

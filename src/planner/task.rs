@@ -65,10 +65,11 @@ impl<'a> Task<'a> {
         if !topology.has_max_loads() {
             return Self::prepare(mapping, topology, goal);
         }
+        // Both failures need the smallest maximum load that works, which is computed below.
         let mut proof = match Self::prepare(mapping, topology, goal.clone()) {
             Ok(task) if task.fits_max_loads() => return Ok(task),
             Ok(task) => Unsatisfiable::overloaded(&task.topology, goal.rules(), 0),
-            // The maximum that the shares need can be too small beside fixed replicas.
+            // The maximum load in this error ignores fixed replicas, so it may be too low.
             Err(RebalanceError::Unsatisfiable(proof)) if proof.max_load.is_some() => proof,
             Err(error) => return Err(error),
         };
@@ -130,6 +131,7 @@ impl<'a> Task<'a> {
     /// Adds known results for the mapping, if they apply to this task. The scores of services may
     /// differ.
     pub(crate) fn with_baseline(mut self, baseline: &'a Baseline) -> Self {
+        // Resolving service IDs renumbers the names that the baseline refers to.
         let is_renamed = matches!(self.mapping, Cow::Owned(_));
         let applies = !is_renamed
             && baseline.rules == self.goal.rules()

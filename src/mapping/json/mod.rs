@@ -219,6 +219,7 @@ impl Document {
         if width > TABLE_LIMIT / digits.count() {
             return Err(JsonError::TooManyReplicas { replicas: width, digits });
         }
+        // With 4 digits, each prefix is a base, so no prefixes have to agree.
         let table = if digits == Digits::MAX {
             rows.into_table()
         } else {

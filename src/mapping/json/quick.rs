@@ -19,7 +19,8 @@ use crate::mapping::PackedName;
 pub(super) struct QuickReader {
     pub(super) document: Document,
     pub(super) keys: SeenKeys,
-    /// The number of the current entry. An entry that is read again gets another number.
+    /// The number of the current entry. An entry that is read again gets a new number, so that its
+    /// names don't count as repeats.
     entry: u32,
     /// The next section.
     pub(super) next: Section,
@@ -35,7 +36,7 @@ pub(super) enum Section {
 }
 
 impl QuickReader {
-    /// `keys` can keep none if no other reader has to continue.
+    /// Pass [`SeenKeys::none`] if the thorough reader can start again from the beginning.
     pub(super) fn new(keys: SeenKeys) -> Self {
         Self { document: Document::new(), keys, entry: 0, next: Section::Opening, read: 0 }
     }
@@ -54,6 +55,7 @@ impl QuickReader {
         while self.step(&mut cursor, end).is_some() {
             read = piece.len() - cursor.len();
         }
+        // An incomplete entry is read again, so its names must not stay in the open row.
         self.document.rows.clear();
         self.read += read;
         read
@@ -64,8 +66,8 @@ impl QuickReader {
         self.next == Section::Rest
     }
 
-    /// Reads the next section. If it is not whole, it does not count. `end` is the offset in the
-    /// document at which the text of the cursor ends.
+    /// Reads the next section. Returns `None` if the section is incomplete or unusual. `end` is the
+    /// offset in the document at which the text of the cursor ends.
     #[inline]
     fn step(&mut self, cursor: &mut TextCursor<'_>, end: usize) -> Option<()> {
         self.next = match self.next {
@@ -104,8 +106,8 @@ impl QuickReader {
         let Document { names, rows } = &mut self.document;
         loop {
             let (packed, name) = cursor.string()?;
-            if let Some(place) = names.find(packed, self.entry) {
-                rows.push(place);
+            if let Some(number) = names.find(packed, self.entry) {
+                rows.push(number);
             } else {
                 rows.push(names.search(packed, name, self.entry, plain_text).ok()?);
             }
@@ -250,7 +252,7 @@ fn after_space(text: &[u8]) -> &[u8] {
     &text[space..]
 }
 
-/// A key with a digit in lower case, if it is one.
+/// Parses a key with a lower-case digit. `None` if the bytes are not hex digits.
 #[cold]
 #[inline(never)]
 fn unusual_key(digits: [u8; 4], ahead: usize) -> Option<Key> {
@@ -281,7 +283,7 @@ const HEX: [u8; 256] = {
 pub(super) struct SeenKeys {
     /// The offset of the key of each prefix, or 0 if there is none.
     offsets: Option<Box<[u32; PREFIXES]>>,
-    /// The digits of the keys with one in lower case.
+    /// The keys that have a lower-case digit, as they are written.
     in_lower_case: Vec<[u8; 4]>,
 }
 
@@ -309,7 +311,7 @@ impl SeenKeys {
         }
     }
 
-    /// Keeps the digits of a key with one in lower case. This must come before [`Self::see`].
+    /// Records the spelling of a key with a lower-case digit. Call this before [`Self::see`].
     #[cold]
     pub(super) fn spell(&mut self, prefix: Prefix, digits: [u8; 4]) {
         if self.offsets.is_some() && self.get(prefix).is_none() {

@@ -30,6 +30,8 @@ pub(super) fn read(mut input: impl Read, piece: usize) -> Result<Document, JsonE
         }
         text.copy_within(done..held, 0);
         held -= done;
+        // The quick reader stops alike at an incomplete entry and at an unusual one. If no more
+        // text can follow, or the piece has its maximum size, the thorough reader decides.
         if is_end || done == 0 && held >= GROWTH * piece {
             text.truncate(held);
             input.read_to_end(&mut text)?;

@@ -26,7 +26,7 @@ pub(super) fn read(document: &str) -> Result<Document, JsonError> {
     ThoroughReader::new(text, document.len() - text.len()).run()
 }
 
-/// Reads the rest of a document. It gets another start of an object, so that `serde_json` reports
+/// Reads the rest of a document. The start of an object is prepended, so that `serde_json` reports
 /// the same errors as for the whole document.
 pub(super) fn resume(begun: QuickReader, rest: &str) -> Result<Document, JsonError> {
     if begun.next == Section::Opening {
@@ -104,9 +104,9 @@ impl<'a> ThoroughReader<'a> {
         self.in_document(part.as_ptr().addr() - self.text.as_ptr().addr())
     }
 
-    /// The offset in the document of a place in the text.
-    const fn in_document(&self, place: usize) -> usize {
-        self.skipped + place - self.start
+    /// The offset in the document of a position in the text.
+    const fn in_document(&self, position: usize) -> usize {
+        self.skipped + position - self.start
     }
 
     /// The offset in the document of an error in a part of the text.
@@ -160,8 +160,8 @@ impl<'a> ThoroughReader<'a> {
         let values: Vec<&RawValue> =
             serde_json::from_str(part).map_err(|error| self.syntax(part, &error))?;
         for value in &values {
-            let place = self.read_address(prefix, value.get())?;
-            self.document.rows.push(place);
+            let number = self.read_address(prefix, value.get())?;
+            self.document.rows.push(number);
         }
         // A prefix with an empty array counts as absent.
         if !values.is_empty() {
@@ -177,12 +177,13 @@ impl<'a> ThoroughReader<'a> {
             return Err(JsonError::NotAnAddress { offset, key: self.key(), found: kind(part) });
         }
         let address = self.string(part)?;
-        // The quick reader has numbered its entries from 1.
+        // The quick reader counts its entries up from 1. Counting down avoids its numbers, which
+        // would make a name look repeated.
         let entry = u32::MAX - u32::from(prefix.get());
         let text = |_| Some(&*address).filter(|address| !address.is_empty());
         let packed = PackedName::from_short(&address);
-        let place = self.document.names.search(packed, address.as_bytes(), entry, text);
-        place.map_err(|declined| match declined {
+        let number = self.document.names.search(packed, address.as_bytes(), entry, text);
+        number.map_err(|declined| match declined {
             Declined::NoText => JsonError::EmptyAddress { offset, key: self.key() },
             Declined::NoRoom => JsonError::TooManyServices { offset, key: self.key() },
             Declined::Again => JsonError::RepeatedAddress { offset, key: self.key(), address },
@@ -207,6 +208,7 @@ impl<'de> Visitor<'de> for &mut ThoroughReader<'de> {
                 Err(refusal) => Err(refusal),
             };
             if let Err(refusal) = read {
+                // A serde error holds only text, so `run` takes the typed error from here.
                 self.refusal = Some(refusal);
                 return Err(A::Error::custom("refused"));
             }

@@ -12,8 +12,7 @@ use crate::cluster::{Base, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::util::MappingIndex;
 
-/// Up to 31 bytes, padded, and their number. [`TOO_LONG`] instead of the number if the name has
-/// more.
+/// The text of a name, padded to 31 bytes. The last byte is its length, or [`TOO_LONG`].
 type Head = [u8; 32];
 
 const TOO_LONG: u8 = u8::MAX;

@@ -58,7 +58,8 @@ pub(super) struct BrokenBases<'a> {
     roles: &'a Roles,
     capacity: Capacity<'a>,
     replicas: usize,
-    /// A number of replicas that an empty base has room for.
+    /// The number of replicas that an empty base has room for, counted only as far as any base
+    /// needs.
     pub(super) room: usize,
     /// The role, place and state of each name. Empty if no replica is fixed.
     names: Vec<NameState>,
@@ -97,6 +98,7 @@ impl<'a> BrokenBases<'a> {
     pub(super) fn add_decommissioned(&self, survey: &mut Survey<'_>) {
         let is_leaving = |state: &NameState| state.role == Role::Leaving;
         let Tally { mut loads, marked } = self.mapping.tally(self.names.iter().map(is_leaving));
+        // A leaving service keeps only its frozen bases, which the next loop counts.
         for (load, state) in loads.iter_mut().zip(&self.names) {
             *load *= u32::from(!is_leaving(state));
         }
@@ -116,9 +118,10 @@ impl<'a> BrokenBases<'a> {
         }
     }
 
-    /// Adds a base.
+    /// Finds how many replicas a base should place and how many fit, and adds it to the survey.
     pub(super) fn add(&self, survey: &mut Survey<'_>, base: usize) {
         let counts = self.place_fixed(survey, base);
+        // If fixed replicas are down, the quorum may need more replicas than the rules want.
         let lacking_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
         let mut wanted = self.replicas.saturating_sub(counts.fixed).max(lacking_up);
         if self.roles.is_decommission {
@@ -198,11 +201,13 @@ impl<'a> BrokenBases<'a> {
         let unlocated = counts.leaving - leaving_up.len() - leaving_down.len();
         let broken = broken_by(&located(&|_| true), caps);
         let broken_anyway = broken_by(&located(&is_fixed), caps);
+        // Waiving a rule that the base kept gives it no more room.
         let outcomes = RuleSet::ALL.into_iter().filter(|rules| rules.is_within(broken));
         let outcomes = outcomes.filter_map(|rules| {
             let waiver = Waiver { rules, had: located(&|_| true), stays: Vec::new() };
             let mut held = located(&is_fixed);
             let placed = self.capacity.fill(&mut held, wanted, Some(&waiver));
+            // Leaving replicas have to stay for those that found no room.
             let stay_up = least_up.saturating_sub(placed);
             let stay = stay_up.max(least.saturating_sub(placed));
             let mut add = |leaving: &[Place]| {

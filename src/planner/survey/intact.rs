@@ -22,6 +22,7 @@ pub(super) fn keep_intact(
     let names: Vec<_> = place.iter().map(|&place| OwnName::new(place, caps)).collect();
     let widths = [mapping.width(), survey.bases.width];
     let mut keeper = Keeper::new(survey, caps, replicas, least);
+    // The usual table gets a loop whose width is a constant, which the compiler unrolls.
     if widths == [replicas; 2] {
         by_width!(replicas, WIDTH => {
             let rows = mapping.table().as_chunks::<WIDTH>().0;
@@ -73,7 +74,7 @@ impl Intact {
         }
     }
 
-    /// Whether the results can be used with these places of names.
+    /// Whether the stored survey has as many names. `place` is empty if no replica may stay.
     pub(super) const fn is_for(&self, place: &[Place]) -> bool {
         self.names.len() == place.len()
     }
@@ -112,6 +113,7 @@ impl Intact {
             keeper.keep(base, &own);
         }
         let Keeper { survey, mut others, .. } = keeper;
+        // The plan depends on this order, and has to equal the plan of a new survey.
         survey.short.sort_unstable();
         others.sort_unstable();
         others
@@ -286,6 +288,6 @@ fn keep_caps(places: &[Place], tiers: &[Tier]) -> bool {
         let others = places[..at].iter().filter(|&&other| tier.domain(other) == domain);
         if domain.is_some() { others.count() } else { 0 }
     };
-    // These caps are 2 or more.
+    // Wider caps are at least 2, so the first two replicas can't exceed one.
     tiers.iter().all(|tier| (2..places.len()).all(|at| alike(tier, at) < tier.cap(places[at])))
 }

@@ -122,8 +122,9 @@ impl<'a> Survey<'a> {
     }
 
     /// Lets the broken bases keep as many own services as possible. Services that keep the `even`
-    /// caps come first, and among them those furthest below their maximum load `high`. Returns the
-    /// resulting loads, and all bases that lack replicas, each with the number that it lacks.
+    /// caps come first, and among them those furthest below `high`, the upper end of their band.
+    /// Returns the resulting loads, and all bases that lack replicas, each with the number that it
+    /// lacks.
     pub(crate) fn keep(
         &mut self,
         caps: &Caps,
@@ -145,6 +146,8 @@ impl<'a> Survey<'a> {
             order.extend(own.map(|place| (loads[place.index()] - high(place), place)));
             order.sort_unstable();
             order.dedup();
+            // Services that fit the even caps move to the front, so crowding replicas are dropped
+            // first.
             if let Some(even) = even {
                 taken.clear();
                 taken.extend(self.bases.without(index, Place::NONE));
