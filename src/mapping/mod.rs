@@ -102,7 +102,7 @@ impl PrefixMapping {
         mapping
     }
 
-    /// Checks invariants 1 and 2 in one pass over the table, if debug assertions are on.
+    /// Checks the order of the names, and invariant 2, if debug assertions are on.
     fn debug_check(&self) {
         debug_assert!(self.names.is_sorted_by(|a, b| a < b), "names are unsorted or repeated");
         debug_assert_eq!(

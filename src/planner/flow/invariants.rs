@@ -19,6 +19,8 @@ use crate::util::{Node, Place};
 
 /// The number of bases in the sample.
 const SAMPLE: usize = 8;
+/// The maximum number of bases for which moves are counted, which takes two passes.
+const MAX_COUNTED: usize = 4096;
 
 /// Checks invariants 1 to 3 on the load tree. `short` has the bases that lack replicas.
 pub(super) fn debug_check_tree(tree: &LoadTree, short: &[(u32, u16)]) {
@@ -69,6 +71,11 @@ pub(super) fn debug_check_bases(bases: &Bases<'_>, tree: &LoadTree, caps: &Caps)
         let expected = tree.flow[at] + tree.excess[at];
         debug_assert_eq!(load, expected, "flow is not conserved at place {at}");
     }
+}
+
+/// The number of moves, for invariant 5. `None` without debug assertions, and for a large table.
+pub(super) fn debug_count_moves(bases: &Bases<'_>) -> Option<usize> {
+    (cfg!(debug_assertions) && bases.changed.len() <= MAX_COUNTED).then(|| bases.total_moves())
 }
 
 fn are_changes_recorded(bases: &Bases<'_>, base: usize) -> bool {

@@ -9,7 +9,7 @@ use std::cell::OnceCell;
 use std::ops::RangeInclusive;
 
 use super::bases::Bases;
-use super::invariants::{debug_check_bases, debug_check_tree};
+use super::invariants::{debug_check_bases, debug_check_tree, debug_count_moves};
 use super::load_tree::LoadTree;
 use super::random::Random;
 use super::sorted_services::{Layer, SortedServices};
@@ -134,8 +134,7 @@ impl<'a> Solver<'a> {
 
     /// Chooses among the flows of minimum cost. The direct moves took `passes` passes.
     fn break_ties(&mut self, mixing: Mixing, passes: usize) {
-        let is_checked = cfg!(debug_assertions) && self.bases.is_any_changed;
-        let moves = is_checked.then(|| self.bases.total_moves());
+        let moves = debug_count_moves(&self.bases);
         self.uncrowd(mixing);
         if mixing == Mixing::Free && self.bases.is_any_changed {
             self.level_loads();
@@ -146,7 +145,7 @@ impl<'a> Solver<'a> {
         }
         self.separate_pairs();
         debug_assert!(!self.has_source(), "breaking ties left a source");
-        debug_assert!(moves.is_none_or(|it| it == self.bases.total_moves()), "a tie was not free");
+        debug_assert_eq!(moves, debug_count_moves(&self.bases), "a tie was not free");
     }
 
     /// Stops preferring the even caps and the floors. The number of moves doesn't depend on them.
