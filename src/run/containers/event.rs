@@ -38,6 +38,7 @@ pub enum Event {
 /// Serializes as an object with its fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, each with its own JSON key")]
 pub struct Workload {
     /// The number of containers in the index, or the lower bound of the caller's iterator.
     pub total: usize,
