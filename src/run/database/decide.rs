@@ -124,9 +124,12 @@ fn link_pair(view: &View<'_>) -> Check<Option<Step>> {
     pair.map(|pair| Ok(Step::of(vec![Action::Link(Link::check(facts, goal, pair)?)]))).transpose()
 }
 
-/// Makes a slave fetch the file of the master, although their versions are the same.
+/// Gives a slave the peers of the master, although their versions are the same.
 fn outdate(view: &View<'_>, lead: &Lead<'_>, slave: String) -> Decision {
-    let action = if view.facts.memory.is_raised == Fact::Known(false) {
+    // A raise makes the slave fetch, but reaches no other copy. Slaves that lack the new address of the
+    // master could go on without it, and its higher version would later overwrite their writes.
+    let is_readdressed = view.goal.kind == Kind::Readdress;
+    let action = if is_readdressed || view.facts.memory.is_raised == Fact::Known(false) {
         Action::StorePeers(StorePeers::again(
             view.facts,
             view.facts.memory.attempts.is_multiple_of(2),

@@ -49,7 +49,7 @@
 //! | `Mixed` | old services are in the election of a database that started empty | they leave |
 //! | `Leaderless` | there is no master | elect one |
 //! | `Overtaken` | a copy is ahead of the master | elect it |
-//! | `SameVersionOtherPeers` | a slave has the version of the master, and other peers | make the master newer |
+//! | `SameVersionOtherPeers` | a slave has the version of the master, and other peers | make the master newer, or store its peers again |
 //! | `Changing` | the lists differ by one service | store peers, link, elect |
 //! | `Replaced` | one service took the place of another in one step | change to the list with both |
 //! | `FellBack` | the row is older than the peers of the master | link these peers |

@@ -458,3 +458,17 @@ fn a_former_peer_with_an_orphan_node_is_named_on_the_way_back() {
             180155, "state": "Healthy", "wave": 2}"#,
     ]);
 }
+
+#[test]
+fn a_master_with_a_new_address_does_not_overtake_peers_that_lack_this_address() {
+    assert_all_hold(&[
+        r#"{"allows_changed": true, "bases": [{"first": 3, "is_only_resized": true, "more_moves": 2,
+            "past": "Unused"}, {"past": "Unused"}, {"past": "Unused", "surplus": 1}], "batch": 200,
+            "digits": 1, "faults": {"failed_fetches": 10, "late_copies": 50, "slow_copies": 25,
+            "writes_between_peers": 10}, "jobs": 2, "legs": [{"incidents": [[2, {"Down": 6}], [0,
+            "ReplyLost"], [2, {"FreezeMeta0": 0}], [6, "ReplyLost"], [80, "Kill"]], "pause": 25,
+            "replayed_links": 255, "scope": "Whole"}], "patience": 0, "release": "Master",
+            "removes_kept": true, "replicas": 3, "returns_singly": true, "seed": 776202, "state":
+            {"Renumbered": [3, 3, 2]}, "wave": 2, "writes": 5}"#,
+    ]);
+}
