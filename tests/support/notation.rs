@@ -1,7 +1,10 @@
 //! Topologies and mappings as one line of text, so that a test fits on a screen.
 
+use std::collections::BTreeSet;
+
 use itertools::Itertools;
 use meta0::{Base, Digits, Level, MinDist, PrefixMapping, Rules, Service, Topology};
+use serde_json::{Value, json};
 
 /// Reads `a=s1.r1.h1.v1 b#id=s1.r2.h2*4<9!0 @s1=2`: address, service id, location, weight (1 unless
 /// said), maximum load, score (100 unless said), `!down`, or `!locked` for one that is put-locked.
@@ -132,4 +135,15 @@ pub(crate) fn filled(digits: u8, names: &[&str], others: &str) -> PrefixMapping 
         mapping.assign_services(base, names.iter().copied()).expect("services without repeats");
     }
     mapping
+}
+
+/// Like [`PrefixMapping::to_json`], with only the first prefix of each base. Reading all 65,536
+/// prefixes takes longer than the rest of most tests.
+pub(crate) fn short_json(mapping: &PrefixMapping) -> String {
+    let row = |base: Base| {
+        let names: BTreeSet<_> = mapping.services_of(base).collect();
+        (base.first_prefix().to_string(), json!(names))
+    };
+    let bases = mapping.digits().bases().filter(|&base| mapping.services_of(base).len() > 0);
+    Value::Object(bases.map(row).collect()).to_string()
 }

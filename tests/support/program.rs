@@ -10,7 +10,7 @@ use meta0::{Base, Digits, PrefixMapping};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::notation::topology;
+use crate::notation::{short_json, topology};
 
 /// All commands. The empty name stands for the program itself.
 pub(crate) const COMMANDS: [&str; 33] = [
@@ -143,7 +143,7 @@ pub(crate) fn cluster_files(services: &str, mapping: &PrefixMapping) -> (TempDir
     let folder = tempfile::tempdir().unwrap();
     let services = json!(topology(services).services());
     fs::write(folder.path().join("s.json"), services.to_string()).unwrap();
-    fs::write(folder.path().join("m.json"), mapping.to_json()).unwrap();
+    fs::write(folder.path().join("m.json"), short_json(mapping)).unwrap();
     (folder, "--services s.json --mapping m.json --digits 1")
 }
 

@@ -8,6 +8,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::depth;
+use crate::notation::short_json;
 use crate::program::{answer, circle, complaint, folder_with, list, meta0, names_in};
 
 /// A mistake: what its note is about, the services, the mapping, and the options that are given.
@@ -42,7 +43,8 @@ fn mistakes() -> [Mistake; 5] {
 }
 
 fn folder_of(mistake: &Mistake) -> TempDir {
-    let (folder, path) = folder_with("m.json", &mistake.mapping.to_json());
+    let dump = if mistake.about == "digits" { PrefixMapping::to_json } else { short_json };
+    let (folder, path) = folder_with("m.json", &dump(&mistake.mapping));
     let write = |name: &str, text: &str| fs::write(path.with_file_name(name), text).unwrap();
     write("s.json", &list(mistake.services));
     write("r.json", "{}");

@@ -8,6 +8,7 @@ use meta0::{Base, Digits, PrefixMapping, ServicesOf};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::depth;
 use crate::program::{circle, complaint, folder_with, list, meta0, names_in};
 
 /// A folder with a cluster whose services are on a host each, and its dump.
@@ -41,16 +42,18 @@ fn planned(folder: &TempDir, command: &str, digits: u8) -> PrefixMapping {
 
 #[test]
 fn the_dump_broke_off() {
-    let whole = circle(4, "a b c d", 3);
+    let (digits, option, error) =
+        depth::pick((3, "--digits 3", "3,096 of 4,096 bases "), (4, "", "64,536 of 65,536 bases "));
+    let whole = circle(digits, "a b c d", 3);
     let start = whole.iter().take(1_000);
     let folder = cluster("a b c d", &PrefixMapping::from_rows(whole.digits(), start).unwrap());
     for command in ["rebalance", "decommission a:1"] {
-        refused(&folder, command, "64,536 of 65,536 bases ", "--missing place");
+        refused(&folder, &format!("{command} {option}"), error, "--missing place");
     }
-    let after = planned(&folder, "rebalance --missing place", 4);
+    let after = planned(&folder, &format!("rebalance --missing place {option}"), digits);
     assert_eq!(after.missing_bases().count(), 0);
-    let after = planned(&folder, "decommission a:1 --missing place", 4);
-    assert_eq!(after.missing_bases().count(), 64_536);
+    let after = planned(&folder, &format!("decommission a:1 --missing place {option}"), digits);
+    assert_eq!(after.missing_bases().count(), whole.digits().count() - 1_000);
 }
 
 /// Each base was asked for by its first prefix, and the digits are forgotten.

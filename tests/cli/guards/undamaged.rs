@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use crate::depth;
-use crate::notation::{digits, filled, topology};
+use crate::notation::{digits, filled, short_json, topology};
 use crate::program::{answer, complaint, folder_with, meta0};
 
 /// Whether every base keeps its quorum whichever domain of a level is lost, were all services up.
@@ -49,7 +49,7 @@ proptest! {
         let down = down % services.len();
         services[down] = services[down].clone().with_up(false);
 
-        let (folder, path) = folder_with("m.json", &before.to_json());
+        let (folder, path) = folder_with("m.json", &short_json(&before));
         fs::write(path.with_file_name("s.json"), json!(services).to_string()).unwrap();
         let rebalance = "rebalance --services s.json --mapping m.json --digits 1 -o n.json --format json";
         let report: Value = serde_json::from_str(&answer(meta0(rebalance).current_dir(&folder), 0)).unwrap();
@@ -72,7 +72,7 @@ proptest! {
 fn a_disk_that_is_down_switches_no_warning_off() {
     let others = "0: a b d | 1: a b d | 2: a b d | 3: a b d | 4: a b e | 5: a b e";
     let mapping = filled(1, &["a", "b", "c"], others);
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     let services = "a=s1.r1.h1.v b=s2.r1.h1.v c=s3.r1.h1.v d=s3.r1.h2.v e=s3.r1.h3.v!down";
     let services = json!(topology(services).services()).to_string();
     fs::write(path.with_file_name("s.json"), services).unwrap();
@@ -108,7 +108,7 @@ fn what_a_plan_leaves_behind_is_noted() {
     let cluster = topology(&hosts.join(" "));
     let apart = BootstrapOptions::new(Rules::default().min_dist("4".parse().unwrap()));
     let three = PrefixMapping::bootstrap(&cluster, digits(1), &apart).unwrap();
-    let (folder, path) = folder_with("m.json", &three.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&three));
     let report = |services: &Topology, command: &str| {
         fs::write(path.with_file_name("s.json"), json!(services.services()).to_string()).unwrap();
         let files = "--services s.json --mapping m.json --digits 1";
@@ -132,7 +132,7 @@ fn what_a_plan_leaves_behind_is_noted() {
     let sites: Vec<_> = (0..5).map(|at| format!("{at}:1")).collect();
     let rows = digits(1).bases().map(|base| (base, sites.iter().map(String::as_str)));
     let five = PrefixMapping::from_rows(digits(1), rows).unwrap();
-    fs::write(&path, five.to_json()).unwrap();
+    fs::write(&path, short_json(&five)).unwrap();
     let down = sites[1..].iter().fold(cluster, |all, name| all.with_up(name, false).unwrap());
     let stuck = report(&down, "rebalance --replicas 5");
     assert!(stuck.starts_with("PARTLY: "), "{stuck}");
@@ -146,7 +146,7 @@ fn the_last_live_copies_are_not_forgotten() {
     let cluster = topology("a:1=h1.v b:1=h2.v c:1=h3.v d:1=h4.v e:1=h5.v f:1=h6.v");
     let down = ["b:1", "c:1"].iter().fold(cluster, |all, name| all.with_up(name, false).unwrap());
     let last = filled(1, &["a:1", "d:1", "e:1"], "0: a:1 b:1 c:1");
-    let (folder, path) = folder_with("m.json", &last.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&last));
     fs::write(path.with_file_name("s.json"), json!(down.services()).to_string()).unwrap();
     let report = |command: &str, status| {
         let files = "--services s.json --mapping m.json --digits 1 --min-dist 2";
@@ -166,7 +166,7 @@ fn beside_a_held_service_no_report_promises_more() {
     );
     let apart = BootstrapOptions::new(Rules::default().min_dist("4".parse().unwrap()));
     let mapping = PrefixMapping::bootstrap(&cluster, digits(1), &apart).unwrap();
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
     let rebalance = |options: &str| {
         let files = "--services s.json --mapping m.json --digits 1 --min-dist 2 --drain c:1";

@@ -2,11 +2,12 @@
 
 use serde_json::Value;
 
+use crate::notation::short_json;
 use crate::program::{answer, circle, folder_with, list, meta0};
 
 /// Checks a mapping of one digit that two services of four, or of five, hold.
 fn check(services: &str, options: &str, status: i32) -> String {
-    let (folder, _) = folder_with("m.json", &circle(1, "a b c d", 2).to_json());
+    let (folder, _) = folder_with("m.json", &short_json(&circle(1, "a b c d", 2)));
     let arguments = "check --services - --mapping m.json --digits 1 --replicas 2";
     let mut command = meta0(&format!("{arguments} {options}"));
     answer(command.current_dir(&folder).write_stdin(list(services)), status)

@@ -5,7 +5,7 @@ use std::fs;
 use meta0::{BootstrapOptions, Plan, PrefixMapping, Rules, RulesFile, ScenarioFile, Topology};
 use serde_json::{Value, json};
 
-use crate::notation::digits;
+use crate::notation::{digits, short_json};
 use crate::program::{answer, folder_with, meta0};
 
 /// Six hosts in two racks, each with a fast and a slow volume. Hosts from `down` on are down.
@@ -41,13 +41,13 @@ fn a_rules_file_gives_the_same_plan() {
         rules["digits"] = 2.into();
         let (folder, path) = folder_with("r.json", &rules.to_string());
         fs::write(path.with_file_name("s.json"), list(down)).unwrap();
-        fs::write(path.with_file_name("m.json"), mapping().to_json()).unwrap();
+        fs::write(path.with_file_name("m.json"), short_json(&mapping())).unwrap();
         let command = "rebalance --services s.json --mapping m.json --rules r.json --dead leave";
         answer(meta0(&format!("{command} --plan p.json")).current_dir(&folder), 0);
         let expected = Plan::from_json(fs::read(path.with_file_name("p.json")).unwrap()).unwrap();
 
         let file: RulesFile = serde_json::from_value(rules.clone()).unwrap();
-        let setup = file.apply(&list(down), &mapping().to_json()).unwrap();
+        let setup = file.apply(&list(down), &short_json(&mapping())).unwrap();
         let plan = setup.mapping.rebalance(&setup.topology, &setup.options).unwrap();
         assert!(plan.moves() > 0 && plan.changes().eq(expected.changes()), "{rules}");
         if rules["drained"] == json!(["hdd"]) {

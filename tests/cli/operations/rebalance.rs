@@ -6,7 +6,7 @@ use std::path::Path;
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
-use crate::notation::{digits, topology};
+use crate::notation::{digits, short_json, topology};
 use crate::program::{answer, complaint, folder_with, meta0, names_in, services};
 
 const DAMAGED: &str = "--digits 2 --min-dist 2 --services @services-12-one-down.conscience.json";
@@ -63,7 +63,7 @@ fn only_a_rise_beyond_that_of_all_loads_is_noted() {
         topology("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h3.v d=s2.r.h4.v e=s3.r.h5.v f=s3.r.h6.v");
     let apart = BootstrapOptions::new(Rules::new(3).unwrap().min_dist("4".parse().unwrap()));
     let mapping = PrefixMapping::bootstrap(&cluster, digits(1), &apart).unwrap();
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
     let rebalance = |options: &str| {
         let files = "--services s.json --mapping m.json --digits 1 --min-dist 2";

@@ -7,7 +7,7 @@ use meta0::PrefixMapping;
 use serde_json::{Value, json};
 
 use crate::depth;
-use crate::notation::{digits, mapping, topology};
+use crate::notation::{digits, mapping, short_json, topology};
 use crate::program::{
     THREE, answer, circle, complaint, folder_with, list, meta0, names_in, services,
 };
@@ -187,7 +187,7 @@ fn a_limit_that_allows_no_change_names_one_that_does() {
     };
     let rows = digits(1).bases().map(|base| (base, row(base.index())));
     let mapping = PrefixMapping::from_rows(digits(1), rows).unwrap();
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     let list = json!(topology(&hosts).services()).to_string();
     fs::write(path.with_file_name("s.json"), list).unwrap();
     let run = |limit: &str| {
@@ -210,7 +210,7 @@ fn a_limit_that_allows_no_change_names_one_that_does() {
 fn bases_that_stay_missing_are_noted() {
     let rows = circle(1, "a b c d", 2);
     let mapping = PrefixMapping::from_rows(digits(1), rows.iter().skip(1)).unwrap();
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), list("a b c d")).unwrap();
     let files = "--services s.json --mapping m.json --digits 1 --replicas 2 --missing place";
     for (plan, is_left) in [
@@ -229,7 +229,7 @@ fn bases_that_stay_missing_are_noted() {
 #[test]
 fn a_base_that_openio_can_not_change_stays_and_is_named() {
     let mapping = mapping(1, "2: a:1 b:1 c:1 d:1 | 5: a:1 b:1 e:1 f:1");
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), list("a b c!down d!down e f")).unwrap();
     let run = |mapping: &str, replicas: u8| -> Value {
         let files = format!("--services s.json --mapping {mapping} -o after-{mapping}");
@@ -253,7 +253,7 @@ fn a_base_that_openio_can_not_change_stays_and_is_named() {
 /// A dead base can only start empty on all its services at once.
 #[test]
 fn a_dead_base_is_not_partly_recreated() {
-    let (folder, path) = folder_with("m.json", &circle(1, "a b c d x y", 2).to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b c d x y", 2)));
     fs::write(path.with_file_name("s.json"), list("a b c d x!down y!down")).unwrap();
     let files = "--services s.json --digits 1 --replicas 2 --dead recreate --format json";
     let run = |mapping: &str, limit: u8| -> Value {
@@ -419,7 +419,7 @@ fn a_decommission_leaves_what_else_is_wrong() {
 #[test]
 fn no_rebalance_is_recommended_for_dead_bases() {
     let services = "a b c d!down";
-    let (folder, path) = folder_with("m.json", &circle(1, "a b c d", 1).to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b c d", 1)));
     fs::write(path.with_file_name("s.json"), list(services)).unwrap();
     let files = "--services s.json --mapping m.json --digits 1 --replicas 1";
     let mut command = meta0(&format!("decommission a:1 {files} --dead leave"));

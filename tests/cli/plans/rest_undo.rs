@@ -6,7 +6,7 @@ use hmac_sha256::Hash;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::notation::{filled, mapping, topology};
+use crate::notation::{filled, mapping, short_json, topology};
 use crate::program::{answer, complaint, meta0};
 
 const RULES: &str = "--digits 1 --replicas 2 --min-dist 2";
@@ -24,7 +24,7 @@ fn folder_with_drain(services: &str, rows: &[&str], special: &str) -> TempDir {
 
 fn write_mapping(folder: &TempDir, name: &str, rows: &[&str], special: &str) {
     let mapping = if rows.is_empty() { mapping(1, special) } else { filled(1, rows, special) };
-    fs::write(folder.path().join(name), mapping.to_json()).unwrap();
+    fs::write(folder.path().join(name), short_json(&mapping)).unwrap();
 }
 
 fn write_services(folder: &TempDir, name: &str, services: &str) {

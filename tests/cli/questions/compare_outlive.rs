@@ -5,7 +5,7 @@ use std::fs;
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
-use crate::notation::{digits, topology};
+use crate::notation::{digits, short_json, topology};
 use crate::program::{answer, complaint, folder_with, meta0};
 
 const CLUSTER: &str = "--services @services-1000-some-ids.conscience.json \
@@ -36,7 +36,7 @@ fn a_comparison_says_what_the_mapping_survives_only_now() {
     let cluster = topology(&hosts.join(" "));
     let apart = BootstrapOptions::new(Rules::new(3).unwrap().min_dist("4".parse().unwrap()));
     let mapping = PrefixMapping::bootstrap(&cluster, digits(1), &apart).unwrap();
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
     fs::write(path.with_file_name("r.json"), r#"{"digits": 1, "min_dist": 2}"#).unwrap();
     let compare = "compare --from-rules r.json --services s.json --mapping m.json --min-dist 2";

@@ -5,7 +5,7 @@ use std::fs;
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
-use crate::notation::{digits, topology};
+use crate::notation::{digits, short_json, topology};
 use crate::program::{answer, circle, cluster_files, complaint, folder_with, list, meta0};
 
 const CLUSTER: &str = "--services @services-1000-some-ids.conscience.json \
@@ -69,7 +69,7 @@ fn a_repair_that_lowers_the_tolerance_has_the_verdict_of_a_rebalance() {
     let cluster = topology(&hosts.join(" "));
     let apart = BootstrapOptions::new(Rules::new(3).unwrap().min_dist("4".parse().unwrap()));
     let mapping = PrefixMapping::bootstrap(&cluster, digits(1), &apart).unwrap();
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
     let run = |command: &str| {
         let files = "--services s.json --mapping m.json --digits 1 --min-dist 2";
@@ -86,7 +86,7 @@ fn a_repair_that_lowers_the_tolerance_has_the_verdict_of_a_rebalance() {
 
 #[test]
 fn bases_that_a_loss_kills_stay_if_they_are_to_be_left() {
-    let (folder, path) = folder_with("m.json", &circle(1, "a b c d", 1).to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b c d", 1)));
     fs::write(path.with_file_name("s.json"), list("a b c d")).unwrap();
     for (dead, moves) in [("", 4), ("--dead leave", 0), ("--dead recreate", 4)] {
         let files = "--services s.json --mapping m.json --digits 1 --replicas 1 --format json";
@@ -138,7 +138,7 @@ fn hosts_are_lost_unless_an_argument_says_another_level() {
 /// Each base is on three neighbours in a ring of seven hosts.
 #[test]
 fn the_losses_that_stop_or_destroy_a_base_are_counted() {
-    let (folder, path) = folder_with("m.json", &circle(1, "a b c d e f g", 3).to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b c d e f g", 3)));
     fs::write(path.with_file_name("s.json"), list("a b c d e f g")).unwrap();
     for (any, counts, share) in [(2, [21, 14, 0], "14 (66.7%)"), (3, [35, 35, 7], "7 (20%)")] {
         let command = format!("lose --any {any} --services s.json --mapping m.json --digits 1");

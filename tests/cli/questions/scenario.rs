@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::notation::topology;
+use crate::notation::{short_json, topology};
 use crate::program::{answer, changing_kinds, circle, complaint, fixture, folder_with, meta0};
 
 const TWELVE: &str = "--services @services-12.conscience.json --mapping \
@@ -240,7 +240,7 @@ fn new_addresses_take_over_without_a_copy() {
 /// A put-locked service keeps its load, so the growth can't be balanced.
 #[test]
 fn growth_beside_a_held_service_is_partly_done() {
-    let (folder, path) = folder_with("m.json", &circle(1, "a b", 1).to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b", 1)));
     let cluster = topology("a:1=h1.v!locked b:1=h2.v");
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
     let grow = "grow h{3..6}.v --services s.json --mapping m.json --digits 1 --replicas 1";

@@ -7,7 +7,7 @@ use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
 use crate::depth;
-use crate::notation::{digits, topology};
+use crate::notation::{digits, short_json, topology};
 use crate::program::{circle, folder_with, list, meta0};
 
 /// Two sites, on which every rule makes a difference.
@@ -60,7 +60,7 @@ fn take_note_of_no_effect(report: &mut Value) -> bool {
 fn every_option_makes_a_difference_where_it_can() {
     let options = BootstrapOptions::new(Rules::default());
     let mapping = PrefixMapping::bootstrap(&topology(CLUSTER), digits(1), &options).unwrap();
-    let (folder, path) = folder_with("m.json", &mapping.to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&mapping));
     let services = json!(topology(CLUSTER).services()).to_string();
     fs::write(path.with_file_name("s.json"), services).unwrap();
     let outcome = |command: &str, option: &str| {
@@ -149,7 +149,7 @@ const ALL: &str = "--services s.json --location-from-address --rules r.json --di
 
 #[test]
 fn every_command_accepts_a_whole_description() {
-    let (folder, path) = folder_with("m.json", &circle(1, "a b c d", 3).to_json());
+    let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b c d", 3)));
     let write = |name: &str, text: &str| fs::write(path.with_file_name(name), text).unwrap();
     write("s.json", &list("a b c d e z"));
     write("r.json", r#"{"replicas": 3}"#);

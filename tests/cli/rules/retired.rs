@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::notation::{filled, topology};
+use crate::notation::{filled, short_json, topology};
 use crate::program::{answer, complaint, folder_with, meta0};
 
 const INPUT: &str = "--services s.json --mapping m.json --rules r.json";
@@ -19,7 +19,7 @@ fn cluster(mut rules: Value) -> TempDir {
         json!({"services": "s.json", "mapping": "m.json", "rules": "r.json", "rounds": [{}]});
     for (name, text) in [
         ("s.json", json!(services.services()).to_string()),
-        ("m.json", filled(0, &["b", "c", "d"], "").to_json()),
+        ("m.json", short_json(&filled(0, &["b", "c", "d"], ""))),
         ("story.json", story.to_string()),
     ] {
         fs::write(path.with_file_name(name), text).unwrap();

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::hints::{report, rules_file, text};
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::{digits, filled, topology};
+use crate::notation::{digits, filled, short_json, topology};
 
 const CONFIRM: &str = "--missing place --unknown evacuate --coarser split --dead leave";
 
@@ -65,7 +65,7 @@ impl<'a> Files<'a> {
         rules["tolerance"] = json!(instance.tolerance);
         fs::write(folder.join("r.json"), rules.to_string()).unwrap();
         fs::write(folder.join("s.json"), json!(instance.topology.services()).to_string()).unwrap();
-        fs::write(folder.join("m.json"), instance.mapping.to_json()).unwrap();
+        fs::write(folder.join("m.json"), short_json(&instance.mapping)).unwrap();
         Self { folder, rules, instance }
     }
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::agreement::{fatal_levels, grown};
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::filled;
+use crate::notation::{filled, short_json};
 use crate::program::{cluster_files, meta0};
 
 /// The options that can be given several times. Any other replaces its former value.
@@ -78,7 +78,7 @@ fn command(instance: &Instance, seed: u64, folder: &Path) -> String {
     }
     fs::write(folder.join("r.json"), file.to_string()).unwrap();
     fs::write(folder.join("s.json"), json!(topology.services()).to_string()).unwrap();
-    fs::write(folder.join("m.json"), mapping.to_json()).unwrap();
+    fs::write(folder.join("m.json"), short_json(mapping)).unwrap();
     let input = format!("--services s.json --rules r.json --digits {}", mapping.digits());
     let command = match seed % 7 {
         0 => return format!("bootstrap --hold {old} {input}"),

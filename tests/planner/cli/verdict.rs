@@ -8,6 +8,7 @@ use meta0::{Level, Rules};
 use serde_json::{Value, json};
 
 use crate::instance::{Instance, Size, for_all, instances};
+use crate::notation::short_json;
 use crate::program::meta0;
 
 /// The arguments that stand for rules.
@@ -69,7 +70,7 @@ fn text_and_json_and_status_agree() {
         let Instance { topology, mapping, rules, .. } = instance;
         let write = |name: &str, text: String| fs::write(folder.path().join(name), text).unwrap();
         write("s.json", json!(topology.services()).to_string());
-        write("m.json", mapping.to_json());
+        write("m.json", short_json(&mapping));
         let digits = mapping.digits();
         let cluster = format!("--services s.json --digits {digits} {}", flags(rules));
         let meant = "--missing place --dead recreate --unknown evacuate --coarser split";

@@ -6,20 +6,20 @@
 
 mod bound;
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use meta0::{
-    Base, DecommissionOptions, Digits, Freed, Level, Plan, PrefixMapping, RebalanceOptions, Rules,
+    DecommissionOptions, Digits, Freed, Level, Plan, PrefixMapping, RebalanceOptions, Rules,
     Service, Strategy, Topology,
 };
 
 use serde_json::{Value, json};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::notation::short_json;
 use crate::verify::forged::{FORGERIES, Forger, Forgery, other_waves};
 
 /// Runs the verifier on many plans in one process: a line for each.
@@ -41,17 +41,6 @@ fn python() -> Command {
     let mut python = Command::new("python3");
     python.arg("-B").env("PYTHONPATH", verifier().parent().unwrap());
     python
-}
-
-/// A mapping by the first prefix of each base alone, which is soon read, and with each
-/// name once, as [`PrefixMapping::to_json`] has it.
-fn short_json(mapping: &PrefixMapping) -> String {
-    let row = |base: Base| {
-        let names: BTreeSet<_> = mapping.services_of(base).collect();
-        (base.first_prefix().to_string(), json!(names))
-    };
-    let bases = mapping.digits().bases().filter(|&base| mapping.services_of(base).len() > 0);
-    Value::Object(bases.map(row).collect()).to_string()
 }
 
 /// Plans as files, and what the crate finds of each.
