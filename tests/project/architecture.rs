@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use syn::{Item, UseTree, Visibility};
 
@@ -101,6 +102,9 @@ fn is_part_of(file: &str, module: &str) -> bool {
 /// The imports of all files.
 struct Imports(BTreeMap<String, [Vec<Names>; 2]>);
 
+/// Parsing takes seconds, so the tests share the result.
+static IMPORTS: LazyLock<Imports> = LazyLock::new(Imports::new);
+
 impl Imports {
     fn new() -> Self {
         Self(files().into_iter().map(|file| (file.clone(), imports(&file))).collect())
@@ -154,7 +158,7 @@ impl Imports {
 
 #[test]
 fn no_files_import_each_other() {
-    let imports = Imports::new();
+    let imports = &*IMPORTS;
     let mut rest: BTreeSet<_> = imports.0.keys().map(String::as_str).collect();
     loop {
         let is_tied = |file: &&str| imports.used_by(file).any(|used| rest.contains(used));
@@ -171,7 +175,7 @@ fn no_files_import_each_other() {
 
 #[test]
 fn a_module_uses_only_modules_before_it() {
-    let (imports, mut compared) = (Imports::new(), 0);
+    let (imports, mut compared) = (&*IMPORTS, 0);
     for (_, modules) in tables() {
         for file in imports.0.keys().filter(|file| *file != "src/lib.rs") {
             let Some(place) = place_of(file, &modules) else { continue };
@@ -207,7 +211,7 @@ fn a_folder_of_the_program_uses_only_folders_before_it() {
     let place = |file: &str| {
         place_of(file, &folders).unwrap_or_else(|| panic!("{main} lists no folder for {file}"))
     };
-    let (imports, mut compared) = (Imports::new(), 0);
+    let (imports, mut compared) = (&*IMPORTS, 0);
     for file in imports.0.keys().filter(|file| file.starts_with(program) && *file != main) {
         let own = place(file);
         for used in imports.used_by(file) {
