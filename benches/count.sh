@@ -1,57 +1,60 @@
 #!/bin/sh
-# Counts the instructions of every operation under callgrind, and writes the
-# table that is to be compared: sh benches/count.sh > benches/instructions.md
+# Counts instructions with callgrind.
+#
+#   sh benches/count.sh > benches/instructions.md    the tables of that page
+#   sh benches/count.sh WORD                         each case with this word in its name
 set -eu
 cd "$(dirname "$0")/.."
 
-one=$(cargo bench --bench one --no-run 2>&1 | sed -n 's/.*Executable.*(\(.*\))/\1/p')
+one=$(cargo bench --bench one --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))/\1/p')
+: "${one:?cargo bench --bench one does not build}"
 out=$(mktemp)
 trap 'rm -f "$out"' EXIT
 
-# The instructions of one operation, its input not counted, in thousands.
-count() {
-    valgrind --tool=callgrind --toggle-collect='*counted*' --callgrind-out-file="$out" \
-        "$one" "$1" 2>/dev/null
-    awk '/^(summary|totals):/ { printf "%.0f\n", $2 / 1000; exit }' "$out"
-}
-
-# A table: the sizes across, the operations down.
-table() {
-    echo "| operation | $(echo "$1" | sed 's/ / | /g') |"
-    echo "|---|$(echo "$1" | sed 's/[^ ]*/--:|/g; s/ //g')"
-    for operation in $2; do
-        row="| $operation |"
-        for size in $1; do
-            row="$row $(count "$operation-$size") |"
-        done
-        echo "$row"
+# Prints a title, and the millions of instructions of each further argument.
+row() {
+    printf '| %s |' "$1"
+    shift
+    for name; do
+        valgrind --quiet --tool=callgrind --toggle-collect='one::counted*' --callgrind-out-file="$out" \
+            "$one" "$name"
+        awk '/^(summary|totals):/ { printf " %.1f |", $2 / 1e6; exit }' "$out"
     done
+    echo
 }
 
-growing='bootstrap check-sound rebalance-join rebalance-drain-service
-    rebalance-hold-site decommission-service decommission-in-capped-sites
-    decommission-fewest-bases read-json write-json'
+if [ $# -gt 0 ]; then
+    for found in $("$one" | grep -e "$1"); do
+        row "$found" "$found"
+    done
+    exit
+fi
 
 cat <<END
 # Instructions
 
-Thousands of instructions that each operation takes, at 65,536 bases; sizes are
-services x replicas. Callgrind counts them, so they can be compared on a noisy
-machine. Made by
+Millions of instructions for 65,536 bases, without building the input. Unlike times, they can be compared on a busy machine.
+\`sh benches/count.sh\` counts them with callgrind ($(rustc --version | cut -d ' ' -f 1,2), $(uname -m)). Sizes are services x replicas.
 
-    sh benches/count.sh > benches/instructions.md
-
-with $(rustc --version | cut -d ' ' -f 1,2) on $(uname -m).
-
-| operation | thousands |
-|---|--:|
+| case | 100x3 | 1000x3 | 10000x3 | 1000x8 |
+|---|--:|--:|--:|--:|
 END
-"$one" | while read -r name; do
-    echo "| $name | $(count "$name") |"
+for it in bootstrap check-sound rebalance-join rebalance-drain-service rebalance-hold-site \
+    decommission-service read-json write-json; do
+    row "$it" "$it-100x3" "$it-1000x3" "$it-10000x3" "$it-1000x8"
 done
-printf '\n## Growth with services\n\n'
-table '10x3 100x3 1000x3 10000x3 20000x3' "$growing"
-printf '\n## Growth with replicas\n\n'
-table '1000x1 1000x2 1000x4 1000x8 1000x20' "$growing"
-printf '\n## Growth with the length of a chain\n\n'
-table '7x3 15x7 23x11' rebalance-line
+
+cat <<END
+
+## Limited plans
+
+A limited plan can take longer than the complete plan. It also solves the complete flow, to say how many moves are left.
+
+| change and limit | complete | limited |
+|---|--:|--:|
+END
+limited=rebalance-limited
+row '1000x3, stricter rules; 49,000 moves' rebalance-tighten-1000x3 $limited-tighten-1000x3
+row '1000x3, a site is drained; 30,000 moves' rebalance-drain-site-1000x3 $limited-drain-site-1000x3
+row '50x3, weights, caps and a held rack; 30,000 moves' $limited-held-complete-50x3 $limited-held-50x3
+row '500x9, weights and tight caps; 1 move for each base' $limited-thirds-complete-500x9 $limited-thirds-500x9

@@ -1,6 +1,8 @@
 //! Growth: the cost of each operation as services or replicas multiply. What is
 //! linear in the table keeps its replicas a second.
 
+use std::cell::LazyCell;
+
 use criterion::{BenchmarkId, Criterion, SamplingMode, Throughput};
 use meta0::Digits;
 
@@ -27,11 +29,11 @@ pub(super) fn growth(criterion: &mut Criterion) {
         let mut group = criterion.benchmark_group(format!("growth/{}", case.name));
         group.sampling_mode(SamplingMode::Flat);
         for size in services.iter().chain(&replicas) {
-            let run = (case.make)(*size);
+            let run = LazyCell::new(|| (case.make)(*size));
             let table = Digits::MAX.count() as u64 * u64::from(size.replicas);
             let id = BenchmarkId::new(format!("{} services", size.services), size.replicas);
             group.throughput(Throughput::Elements(table));
-            group.bench_function(id, |bencher| bencher.iter(&run));
+            group.bench_function(id, |bencher| bencher.iter(&*run));
         }
         group.finish();
     }

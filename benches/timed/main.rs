@@ -1,5 +1,5 @@
-//! Times every operation on 65,536 bases, each beside its floor: `cargo bench`, or
-//! `cargo bench -- rebalance` for those that have the word in their name.
+//! Times all cases on 65,536 bases. `cargo bench --bench timed -- rebalance` selects those with this
+//! word in their name. Inputs are lazy, so only the selected cases build theirs.
 #![expect(clippy::unwrap_used, reason = "a bench that can't go on fails")]
 
 #[path = "../case/mod.rs"]
@@ -15,6 +15,9 @@ mod write_json;
 use std::time::Duration;
 
 use criterion::Criterion;
+
+/// The numbers of services for reading and writing JSON.
+const SIZES: [usize; 3] = [12, 96, 1000];
 
 /// Samples few and short enough for all benches to end within minutes.
 fn short_samples() -> Criterion {

@@ -1,5 +1,6 @@
 //! Every operation, beside a copy of the table that it works on.
 
+use std::cell::LazyCell;
 use std::hint::black_box;
 
 use criterion::{Criterion, SamplingMode, Throughput};
@@ -8,11 +9,13 @@ use meta0::Digits;
 use crate::case;
 
 /// What the names of cases begin with. Those of the wire format have benches of their own.
-const OPERATIONS: [&str; 9] = [
+const OPERATIONS: [&str; 11] = [
     "bootstrap",
     "check",
     "rebalance",
     "decommission",
+    "compare",
+    "outlive",
     "explain",
     "lose",
     "scenario",
@@ -33,8 +36,8 @@ fn group(criterion: &mut Criterion, operation: &str) {
     group.throughput(Throughput::Elements(Digits::MAX.count() as u64));
     for case in case::all().into_iter().filter(|case| case.name.starts_with(operation)) {
         for (name, size) in case.inputs() {
-            let run = (case.make)(size);
-            group.bench_function(name, |bencher| bencher.iter(&run));
+            let run = LazyCell::new(|| (case.make)(size));
+            group.bench_function(name, |bencher| bencher.iter(&*run));
         }
     }
     let table = vec![1_u16; 3 * Digits::MAX.count()];
