@@ -30,8 +30,7 @@ fn readme_commands() -> [String; 2] {
 
 #[test]
 fn ci_runs_the_commands_of_the_readme() {
-    // CI builds the tests once, with the options in `all`.
-    let script = commands(&read(".ci/run").replace(r#" "${all[@]}""#, ""));
+    let script = commands(&read(".ci/run"));
     for command in readme_commands() {
         assert!(script.contains(&command), "{command}");
     }
