@@ -123,12 +123,16 @@ fn a_container_that_is_created_on_other_services_during_an_election_is_left_alon
 }
 
 #[test]
-fn a_container_whose_deletion_has_begun_is_not_copied() {
-    for requests in requests_before("admin/has")..=requests_before("admin/debug") {
-        let takes = Duration::from_millis(900);
-        let deletion = Deletion::Planned { requests, takes, sequel: Sequel::Deleted };
-        let (player, _) = disturbed(deletion, Release::Master, &[]);
-        assert!(!player.routes.iter().any(|route| route == "admin/copy"), "{requests}");
+fn a_frozen_container_is_copied_only_if_no_deletion_follows() {
+    let requests = requests_before("admin/copy");
+    let deletion = Deletion::Planned { requests, takes: Duration::ZERO, sequel: Sequel::Deleted };
+    for (deletion, outcome) in [(Some(deletion), Outcome::Deleted), (None, moved("d:1"))] {
+        let (mut player, mut runs) = (player(1), Runs::of([moving("a:1", Some("d:1"))]));
+        player.stage.namespace.freeze_files(base(0).index());
+        player.stage.namespace.reference(base(0)).deletion = deletion;
+        player.drive(&mut runs, &[]).unwrap();
+        assert_eq!(runs.handled[0].outcome, outcome);
+        assert_eq!(player.routes.iter().any(|route| route == "admin/copy"), deletion.is_none());
     }
 }
 

@@ -58,7 +58,7 @@ impl Namespace {
     }
 
     /// The freeze is a write, so it reaches only the peers of the master.
-    fn freeze_files(&mut self, base: usize) {
+    pub(crate) fn freeze_files(&mut self, base: usize) {
         let database = &mut self.databases[base];
         for service in database.master.map_or(database.row, |it| database.cached_peers(it)).iter() {
             if let Some(file) = &mut database.replica(service).file {
