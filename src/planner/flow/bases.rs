@@ -359,7 +359,7 @@ pub(crate) struct Before<'a> {
 
 impl Before<'_> {
     #[inline]
-    pub(super) fn names(&self, base: usize) -> &[MappingIndex] {
+    pub(crate) fn names(&self, base: usize) -> &[MappingIndex] {
         &self.table[base * self.width..][..self.width]
     }
 

@@ -1,4 +1,4 @@
-//! Spends the moves that are left after the repairs on the loads: tactics 8 to 10.
+//! Spends the moves that are left after the repairs on the loads.
 //!
 //! Each path moves one misplaced replica, and its cost is its number of moves. So the cheapest paths
 //! come first, as in the [`curve`](super::curve).
@@ -14,10 +14,21 @@ use std::ops::Range;
 
 use super::draft::Draft;
 use super::loads::Loads;
-use super::{HARMLESS_YIELD, NEARBY_TRIES, NEARBY_YIELD};
 use crate::planner::caps::{CappedDomain, Floors};
 use crate::planner::flow::{CapKind, Swap, most_overloaded};
 use crate::util::Place;
+
+/// The maximum number of services that a nearby move tries in each domain around a replica. The limit
+/// keeps a pass linear in the number of bases. A search finds the moves that it misses.
+const NEARBY_TRIES: usize = 4;
+
+/// Nearby moves end after a pass that makes fewer than one in this many of the remaining moves. Few bases
+/// can then move, and a search finds them faster than another pass.
+const NEARBY_YIELD: usize = 8;
+
+/// The plan stops looking for paths that make no load worse after a search that finds at most one in
+/// this many of the remaining paths.
+const HARMLESS_YIELD: usize = 1024;
 
 /// Moves misplaced replicas as long as there are moves. Returns the potentials of the last paths.
 pub(super) fn balance(draft: &mut Draft<'_>) -> Vec<i64> {

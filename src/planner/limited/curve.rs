@@ -48,7 +48,6 @@
 //! As for the solver, and one search for each number of lacking replicas, up to [`MAX_GROUPS`].
 
 use super::draft::Draft;
-use super::repair::Repairer;
 use super::{LoadBound, MoveLimits, Problem, widened};
 use crate::planner::flow::{CapKind, Mixing};
 use crate::planner::task::Task;
@@ -95,7 +94,7 @@ impl Task<'_> {
         };
         let mut draft = Draft::new(self, start.solver(&reachable), loads, MoveLimits::NONE);
         draft.solver.ignore_spread();
-        let mut now = repair_all(&mut Repairer::new(&mut draft), &mut show);
+        let mut now = repair_all(&mut draft, &mut show);
 
         let (mut solver, mut price) = (draft.solver, 0);
         while solver.has_source() {
@@ -124,16 +123,12 @@ impl Task<'_> {
 
 /// Repairs all bases, those that lack the fewest replicas first. Passes the milestone before each
 /// group to `show`, and returns the one after the last.
-fn repair_all(
-    repairer: &mut Repairer<'_, '_>,
-    show: &mut impl FnMut(Milestone, &[i64]),
-) -> Milestone {
-    let mut needed: Vec<_> = repairer.draft.invalid.iter().map(|it| it.needed).collect();
+fn repair_all(draft: &mut Draft<'_>, show: &mut impl FnMut(Milestone, &[i64])) -> Milestone {
+    let mut needed: Vec<_> = draft.invalid.iter().map(|it| it.needed).collect();
     let mut last = 0;
     loop {
-        repairer.repair_group(repairer.group(0..=last, |it| Some(it.needed)), false);
+        draft.repair_many(&draft.pending(|it| (it.needed <= last).then_some(it.needed)));
         needed.drain(..needed.partition_point(|&it| it <= last));
-        let draft = &mut *repairer.draft;
         draft.aim_at_bands();
         while draft.solver.has_source()
             && draft.solver.find_layers()

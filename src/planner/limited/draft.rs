@@ -35,7 +35,9 @@ pub(super) struct Draft<'a> {
     /// The services that each base keeps within the rules, as a table of all bases.
     kept: Vec<Place>,
     /// The rules that bases waive even in the complete plan.
-    waivers: BTreeMap<usize, Waiver>,
+    pub(super) waivers: BTreeMap<usize, Waiver>,
+    /// Whether bases have moved only to make room.
+    pub(super) has_moved_others: bool,
     candidates: Candidates,
 }
 
@@ -68,6 +70,7 @@ pub(super) struct Snapshot {
     loads: Loads,
     moves: Vec<Option<u16>>,
     moves_left: usize,
+    has_moved_others: bool,
 }
 
 /// The state of one invalid base. The default is its state before the plan.
@@ -106,7 +109,18 @@ impl<'a> Draft<'a> {
         }
         let (waivers, candidates) = (bases.waivers.clone(), Candidates::default());
         let moves_left = max_moves;
-        Self { task, solver, loads, max_moves, moves_left, invalid, kept, waivers, candidates }
+        Self {
+            task,
+            solver,
+            loads,
+            max_moves,
+            moves_left,
+            invalid,
+            kept,
+            waivers,
+            has_moved_others: false,
+            candidates,
+        }
     }
 
     /// The bases of the plan. Those whose repair has not started count as unchanged.
@@ -148,18 +162,20 @@ impl<'a> Draft<'a> {
             loads: self.loads.clone(),
             moves: self.invalid.iter().map(|it| it.moves).collect(),
             moves_left: self.moves_left,
+            has_moved_others: self.has_moved_others,
         }
     }
 
     pub(super) fn restore(&mut self, snapshot: Snapshot) {
-        let Snapshot { rows, waivers, loads, moves, moves_left } = snapshot;
+        let Snapshot { rows, waivers, loads, moves, moves_left, has_moved_others } = snapshot;
         (self.solver.bases.rows, self.solver.bases.waivers) = (rows, waivers);
-        (self.loads, self.moves_left) = (loads, moves_left);
+        (self.loads, self.moves_left, self.has_moved_others) =
+            (loads, moves_left, has_moved_others);
         self.invalid.iter_mut().zip(moves).for_each(|(it, moves)| it.moves = moves);
     }
 
     #[inline]
-    fn base_of(&self, repair: Repair) -> InvalidBase {
+    pub(super) fn base_of(&self, repair: Repair) -> InvalidBase {
         self.invalid[usize::from(repair.index)]
     }
 
@@ -170,6 +186,49 @@ impl<'a> Draft<'a> {
 
     pub(super) fn can_afford(&self, repair: Repair) -> bool {
         self.price(repair) <= self.moves_left
+    }
+
+    /// The number of repairs at the start of a list for which there are moves.
+    pub(super) fn count_affordable(&self, repairs: &[Repair]) -> usize {
+        let spend = |left: &mut usize, &it| left.checked_sub(self.price(it)).map(|it| *left = it);
+        repairs.iter().scan(self.moves_left, spend).count()
+    }
+
+    /// The services that a base keeps within the rules.
+    pub(super) fn kept(&self, base: usize) -> &[Place] {
+        &self.kept[base * self.solver.bases.width..][..self.solver.bases.width]
+    }
+
+    /// The pending repairs that the limits allow, the cheapest first. `moves` returns the number of
+    /// moves that a base should have.
+    pub(super) fn pending(&self, moves: impl Fn(&InvalidBase) -> Option<u16>) -> Vec<Repair> {
+        let all = (0..=u16::MAX).zip(&self.invalid);
+        let all = all.filter_map(|(index, it)| Some(Repair { index, moves: moves(it)? }));
+        let all = all.filter(|it| usize::from(it.moves) <= self.solver.max_moves_per_base);
+        let mut all: Vec<_> =
+            all.filter(|&it| self.is_pending(it) && self.can_afford(it)).collect();
+        all.sort_by_key(|&it| self.price(it));
+        all
+    }
+
+    /// The caps that repairs and their paths try in turn.
+    pub(super) fn cap_kinds(&self) -> impl Iterator<Item = CapKind> + use<> {
+        self.solver.even.map(|_| CapKind::Even).into_iter().chain([CapKind::Rules])
+    }
+
+    /// Makes pending repairs as far as there are moves, even if loads get worse. Returns these repairs.
+    pub(super) fn repair_many(&mut self, repairs: &[Repair]) -> Vec<Repair> {
+        self.repair_directly(&repairs[..self.count_affordable(repairs)]);
+        self.find_candidates();
+        for kind in self.cap_kinds() {
+            self.solver.cap_kind = kind;
+            for &repair in repairs {
+                if self.is_pending(repair) {
+                    self.repair(repair);
+                }
+            }
+        }
+        repairs.iter().copied().filter(|&it| !self.is_pending(it)).collect()
     }
 
     /// Whether the base of a repair has too few replicas on services where they may stay.
@@ -183,15 +242,12 @@ impl<'a> Draft<'a> {
         self.base_of(repair).moves < Some(repair.moves)
     }
 
-    /// Makes the first repairs by [direct moves](Solver::fill_directly), as far as there are moves,
-    /// and whatever this does to the loads. Skips partial repairs, bases that are already partly
-    /// repaired, and bases for which direct moves find no services.
-    pub(super) fn repair_directly(&mut self, repairs: &[Repair]) {
+    /// Makes affordable repairs by [direct moves](Solver::fill_directly). Skips partial repairs, bases
+    /// that are already partly repaired, and bases for which direct moves find no services.
+    fn repair_directly(&mut self, repairs: &[Repair]) {
         let mut loads = self.loads.services().to_vec();
-        let (width, mut unreserved) = (self.solver.bases.width, self.moves_left);
+        let width = self.solver.bases.width;
         for &repair in repairs {
-            let Some(fewer) = unreserved.checked_sub(self.price(repair)) else { break };
-            unreserved = fewer;
             let it = &mut self.invalid[usize::from(repair.index)];
             if it.moves.is_none() && it.needed == repair.moves {
                 let (base, bases) = (usize::from(it.base), &mut self.solver.bases);
@@ -223,6 +279,7 @@ impl<'a> Draft<'a> {
 
     /// Lists the services that can get replicas. Call this before a series of [`Draft::repair`].
     pub(super) fn find_candidates(&mut self) {
+        self.aim_at_bands();
         let sorted = |all: bool| {
             let fits = |place: Place| all || self.solver.tree.excess[place.index()] < 0;
             let mut services = SortedServices::default();
@@ -258,14 +315,15 @@ impl<'a> Draft<'a> {
         None
     }
 
-    /// Makes a repair if all loads are within their bounds afterwards. Returns whether it did.
-    pub(super) fn repair_within_bounds(&mut self, repair: Repair) -> bool {
-        let Some(before) = self.repair(repair) else { return false };
-        let is_done = self.loads.are_within_bounds();
-        if !is_done {
-            self.swap_state(repair, before);
-        }
-        is_done
+    /// Returns a base to its state in a snapshot, if there are moves for that state. Returns the state
+    /// that the base had.
+    pub(super) fn undo(&mut self, repair: Repair, to: &Snapshot) -> Option<BaseState> {
+        let (base, bases) = (usize::from(self.base_of(repair).base), &self.solver.bases);
+        let row = to.rows[base * bases.width..][..bases.width].to_vec();
+        let new = row.iter().filter(|&&it| it.is_some() && bases.cost(base, it) == 1).count();
+        let (moves, waiver) = (to.moves[usize::from(repair.index)], to.waivers.get(&base).cloned());
+        (new <= self.moves_left + bases.moves(base))
+            .then(|| self.swap_state(repair, BaseState { moves, row, waiver }))
     }
 
     /// Gives a base the new services of a repair, as far as it has room. Returns its former state.

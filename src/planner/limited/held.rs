@@ -1,6 +1,6 @@
 //! Held bases that need no move. They must not change the result of a limited plan.
 //!
-//! The heuristics break ties differently if a base is held, and tactic 11 lets loads get worse. So
+//! The heuristics break ties differently if a base is held, and a hold lets loads get worse. So
 //! the planner first plans without the hold, and uses that plan if it leaves the held bases alone.
 
 use crate::cluster::Base;

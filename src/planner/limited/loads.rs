@@ -48,6 +48,11 @@ impl Loads {
         &self.load[..self.services]
     }
 
+    /// The load and the bounds of each node.
+    pub(super) fn with_bounds(&self) -> impl Iterator<Item = (i64, &NodeSpec)> {
+        self.load.iter().copied().zip(&self.bounds)
+    }
+
     /// Sets the loads of all services, by place.
     pub(super) fn set(&mut self, loads: &[i64]) {
         self.load = sums(&self.bounds, loads);

@@ -1,35 +1,22 @@
 //! Limited plans: rebalances with a maximum number of moves, in total or for each base.
 //!
 //! A limited plan is not a part of the complete plan. It starts from the same bases, and then chooses
-//! its own moves with the heuristics below. It restores quorums first, then makes bases valid, then
+//! its own moves. It restores quorums first, then makes bases valid, then
 //! balances the loads. The cluster may stay in the resulting state, so each load has to stay between
 //! its band and its value before the plan ([`loads`]).
 //!
 //! The result is not always the best one, and a larger limit can give a worse one.
 //! [`Budget`](crate::Budget) tells how far it can be from the best.
 //!
-//! # The tactics, in order
+//! # The method
 //!
 //! 1. Use the complete plan if it keeps the limits and makes no load worse ([`Task::solve_within`]).
-//! 2. If the limits allow all of many repairs, make them at once and restore the loads by a flow
-//!    ([`Problem::repair_all`]). Otherwise repair bases in groups, the most urgent and cheapest group
-//!    first ([`repair::repair`]). Each group passes tactics 3 to 6.
-//! 3. Repair a large group at once. Undo this if a load gets worse (`repair_in_bulk`).
-//! 4. Repair each base alone, or paired with a postponed one, if no load gets worse
-//!    (`repair_alone`, `repair_in_pair`).
-//! 5. Repair the rest together, and restore the loads by other moves. If this fails, try each half
-//!    (`repair_and_make_room`).
-//! 6. While valid bases may not move, first undo only the repairs that make a load worse
-//!    (`undo_until_within_bounds`). Among many invalid bases, this usually replaces the halves.
-//! 7. Partly repair the bases that need more moves than they can get ([`repair::repair`]).
-//! 8. Move replicas to nearby services that lack some (`move_nearby`).
-//! 9. Take shortest paths, the cheapest first. Those that make a load worse come last (`take_paths`).
-//! 10. If a load is still worse, undo the last paths, and spend their moves as in tactic 8
-//!     ([`balance::balance`]).
-//! 11. If something is held and bases stay invalid, start again at tactic 2 with wider bounds for the
-//!     loads ([`Problem::search`]). [`held`] bases that need no move don't count as a hold.
+//! 2. Choose a set of repairs, and let a flow make room for it ([`repair`]). The set has all repairs or
+//!    the cheapest ones, if they fit. Otherwise, [`prices`] for loads and moves [`select`] it.
+//! 3. Spend the remaining moves on the loads, the cheapest paths first ([`balance`]).
+//! 4. If something is held and bases stay invalid, repeat steps 2 and 3 with wider bounds for the
+//!    loads ([`Problem::search`]). [`held`] bases that need no move don't count as a hold.
 //!
-//! Tactics 2 to 7 are in [`repair`], and 8 to 10 in [`balance`]. Their tuning constants are below.
 //! [`draft`] has the plan under construction. [`curve`] uses the same repairs to find the best
 //! result for each number of moves.
 
@@ -39,7 +26,9 @@ mod draft;
 mod held;
 mod invalid;
 mod loads;
+mod prices;
 mod repair;
+mod select;
 
 pub(crate) use curve::Milestone;
 
@@ -51,40 +40,6 @@ use super::load_nodes::LoadNodes;
 use super::solve::{CompletePlan, InitialFlow, Solution};
 use super::survey::Survey;
 use super::task::Task;
-
-/// Tactic 3 applies to groups of more bases than this. It takes much less time than tactic 4. Small
-/// groups take little time anyway, and tactic 4 leaves slightly better loads.
-const BULK_SIZE: usize = 256;
-
-/// The maximum number of postponed repairs that tactic 4 tries with each base. The limit keeps the
-/// time linear in the number of bases. The queue rotates, so the next base tries others.
-const POSTPONED_TRIES: usize = 16;
-
-/// With more invalid bases than this, the tactics give up some repairs for speed. So mappings of up
-/// to three digits always get the thorough search.
-const MANY_INVALID: usize = 4096;
-
-/// Among many invalid bases, each has only one such try after this many in a row have failed.
-const FRUITLESS_TRIES: usize = BULK_SIZE * POSTPONED_TRIES;
-
-/// The maximum number of attempts of tactic 5 for one group. Each attempt copies the table and runs a
-/// search. This number is enough to halve the largest group down to one base twice.
-const ROOM_ATTEMPTS: usize = 32;
-
-/// Among many invalid bases, an attempt that repairs none divides the remaining attempts by this.
-const FAILURE_COST: usize = 4;
-
-/// The maximum number of services that tactic 8 tries in each domain around a replica. The limit
-/// keeps a pass linear in the number of bases. Tactic 9 finds the moves that it misses.
-const NEARBY_TRIES: usize = 4;
-
-/// Tactic 8 ends after a pass that makes fewer than one in this many of the remaining moves. Few bases
-/// can then move, and a search finds them faster than another pass.
-const NEARBY_YIELD: usize = 8;
-
-/// Tactic 9 stops looking for paths that make no load worse after a search that finds at most one in
-/// this many of the remaining paths.
-const HARMLESS_YIELD: usize = 1024;
 
 /// The maximum number of moves, in total and for each base.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -144,7 +99,7 @@ impl Task<'_> {
         let may_widen = complete.is_none() && self.is_hindered(&loads);
         let within = |all: usize| {
             let limits = MoveLimits { all: all.min(limits.all), ..limits };
-            let is_affordable = problem.affords_many_repairs(limits);
+            let is_affordable = problem.affords_all_repairs(limits);
             let found = is_affordable.then(|| problem.repair_all(limits, may_widen)).flatten();
             // If not all repairs have room, the complete plan is better than any other attempt.
             let is_futile = is_affordable && complete.is_some();
@@ -190,6 +145,8 @@ struct Attempt<'a> {
     potentials: Option<Vec<i64>>,
     /// Whether all bases are repaired and all loads are in their reachable bands.
     is_complete: bool,
+    /// Whether wider bounds for the loads could allow more repairs.
+    lacks_room: bool,
     unrepaired: Unrepaired,
 }
 
@@ -217,12 +174,10 @@ impl<'a> Problem<'a> {
         Some((task.solution(&bases, &potentials, load_nodes), is_harmful))
     }
 
-    /// Whether many bases lack replicas, and the limits allow all these moves.
-    fn affords_many_repairs(&self, limits: MoveLimits) -> bool {
+    /// Whether the limits allow a move for each replica that bases lack.
+    fn affords_all_repairs(&self, limits: MoveLimits) -> bool {
         let mut lacking = self.start.lacking();
-        lacking.len() > BULK_SIZE
-            && lacking.clone().sum::<usize>() <= limits.all
-            && lacking.all(|it| it <= limits.per_base)
+        lacking.clone().sum::<usize>() <= limits.all && lacking.all(|it| it <= limits.per_base)
     }
 
     /// A plan that repairs all bases at once, within the narrowest bounds that allow this.
@@ -235,8 +190,7 @@ impl<'a> Problem<'a> {
             if bound == LoadBound::UpToMaximum && !draft.invalid.iter().all(|it| it.can_be_valid) {
                 return None;
             }
-            let has_moved_others = repair::repair_all(&mut draft)?;
-            Some(Self::finish(draft, has_moved_others))
+            repair::repair_all(&mut draft).then(|| Self::finish(draft))
         })
     }
 
@@ -245,7 +199,7 @@ impl<'a> Problem<'a> {
     fn search(&self, limits: MoveLimits, may_widen: bool) -> Attempt<'a> {
         let mut best = self.attempt(limits, LoadBound::AsBefore, true);
         for bound in [LoadBound::AsComplete, LoadBound::UpToMaximum] {
-            if !may_widen || best.unrepaired.incomplete == 0 {
+            if !may_widen || best.unrepaired.incomplete == 0 || best.moves > 0 && !best.lacks_room {
                 break;
             }
             // Any progress is better than an empty plan, which the next run would only repeat. Otherwise,
@@ -268,11 +222,11 @@ impl<'a> Problem<'a> {
         best
     }
 
-    /// Applies tactics 2 to 10.
+    /// Repairs bases and balances the loads, within one kind of bounds.
     fn attempt(&self, limits: MoveLimits, bound: LoadBound, allows_partial: bool) -> Attempt<'a> {
         let mut draft = self.draft(limits, self.loads(bound));
-        let has_moved_others = repair::repair(&mut draft, allows_partial);
-        Self::finish(draft, has_moved_others)
+        let lacks_room = repair::repair(&mut draft, allows_partial);
+        Attempt { lacks_room, ..Self::finish(draft) }
     }
 
     fn draft(&self, limits: MoveLimits, loads: Loads) -> Draft<'a> {
@@ -280,7 +234,7 @@ impl<'a> Problem<'a> {
     }
 
     /// Spends the moves that are left after the repairs.
-    fn finish(mut draft: Draft<'a>, has_moved_others: bool) -> Attempt<'a> {
+    fn finish(mut draft: Draft<'a>) -> Attempt<'a> {
         let potentials = balance::balance(&mut draft);
         let unrepaired = draft.unrepaired();
         let is_repaired = unrepaired.incomplete == 0;
@@ -293,11 +247,12 @@ impl<'a> Problem<'a> {
         // room, since undoing such a move has a negative cost.
         let is_proven = is_repaired
             && draft.solver.max_moves_per_base >= draft.solver.bases.width
-            && !has_moved_others;
+            && !draft.has_moved_others;
         Attempt {
             moves: draft.max_moves - draft.moves_left,
             potentials: is_proven.then_some(potentials),
             is_complete: is_repaired && !draft.solver.has_source(),
+            lacks_room: false,
             unrepaired,
             bases: draft.into_bases(),
         }

@@ -127,7 +127,7 @@ fn what_is_left_is_written_and_told() {
     let folder = tempfile::tempdir().unwrap();
     let arguments = format!("{DAMAGED} --max-moves 50 -o new.json");
     let report = answer(meta0(&arguments).current_dir(&folder), 0);
-    assert!(report.starts_with("PARTLY: ") && report.contains("; after 50 moves of "), "{report}");
+    assert!(report.starts_with("PARTLY: after 50 moves of "), "{report}");
     for number in [
         " at least 269 moves\n",
         " 2 of 2 bases, ",
