@@ -6,6 +6,7 @@ use itertools::Itertools;
 use meta0::{Budget, Goal, Level, Plan, RebalanceOptions, Rules};
 
 use crate::bands::Bands;
+use crate::depth;
 use crate::exhaustive::{self, Left};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, assert_valid_and_balanced};
@@ -115,8 +116,8 @@ fn a_budget_buys_what_the_curve_says() {
             }
         }
     });
-    // A deep run has 46 of 2,657.
-    assert!(by_loads <= 55, "{by_loads} of {all}");
+    // A deep run has 46 of 2,657. A quick run may have the seven limits of one cluster.
+    assert!(by_loads <= depth::pick(7, 55), "{by_loads} of {all}");
     assert_if_deep!(all > 2_000 && best * 100 >= all * 85, "{best} of {all}");
     assert_if_deep!(to_revive > 200 && revived * 100 >= to_revive * 99, "{revived} of {to_revive}");
 }

@@ -4,6 +4,7 @@ use itertools::Itertools;
 use meta0::{
     BootstrapOptions, MinDist, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology,
 };
+use proptest::prelude::*;
 
 use crate::bands::Bands;
 use crate::depth;
@@ -185,7 +186,78 @@ fn many_repairs_keep_the_limits_and_make_no_load_worse() {
             assert!(!makes_a_load_worse(&plan, &before, &cluster, rules), "seed {seed}");
             let least = plan.shortfall().unwrap().budget().unwrap().least_to_mend();
             let left = count_invalid(&after, &cluster, rules);
-            assert!(left <= least + least / 4 + 1, "seed {seed}: {left}, not {least}");
+            assert_eq!(left, least, "seed {seed}");
         }
+    }
+}
+
+/// Hosts with these weights, and a mapping that ignores their sites. Each letter is the site of a host.
+fn with_new_sites(
+    sites: &str,
+    weights: &[u16],
+    rules: Rules,
+    length: u8,
+) -> (PrefixMapping, Topology) {
+    let cluster = |sites: &str| {
+        let hosts = sites.chars().zip(weights).enumerate();
+        topology(
+            &hosts.map(|(at, (site, weight))| format!("{at}={site}.r.h{at}.v*{weight}")).join(" "),
+        )
+    };
+    let (one_site, options) = (cluster(&"a".repeat(sites.len())), BootstrapOptions::new(rules));
+    let caps = [("a", rules.replicas() - 1), ("b", 1), ("c", rules.replicas() / 2)];
+    let caps = caps.map(|(site, cap)| (site, cap.try_into().unwrap()));
+    let before = PrefixMapping::bootstrap(&one_site, digits(length), &options).unwrap();
+    (before, cluster(sites).with_at_most(caps).unwrap())
+}
+
+/// Asserts that a plan keeps its limit, and repairs at least 98 % of the proven maximum.
+#[track_caller]
+fn assert_near_the_bound(plan: &Plan, before: &PrefixMapping, cluster: &Topology, rules: Rules) {
+    let Some(budget) = plan.shortfall().and_then(|it| it.budget()) else {
+        return assert!(plan.is_empty());
+    };
+    let after = before.apply(plan).unwrap();
+    assert!(judge::moves_between(before, &after) <= budget.moves());
+    let left = [count_invalid(&after, cluster, rules), budget.least_to_mend()];
+    let [repaired, best] = left.map(|left| budget.to_mend_before() - left);
+    assert!(100 * repaired >= 98 * best, "{repaired} of {best}");
+}
+
+/// Some repairs make room for each other. All others take a second move.
+#[test]
+fn repairs_without_room_are_near_the_bound_at_every_size() {
+    let rules = Rules::default().cluster_level();
+    for length in 2..=depth::pick(2, 4) {
+        let (before, cluster) = with_new_sites("aabbcc", &[1; 6], rules, length);
+        let options = RebalanceOptions::new(rules).max_moves(before.num_bases() * 3 / 8);
+        let plan = before.rebalance(&cluster, &options).unwrap();
+        assert_near_the_bound(&plan, &before, &cluster, rules);
+        assert!(!makes_a_load_worse(&plan, &before, &cluster, rules));
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: depth::pick(1, 10),
+        max_shrink_iters: 16,
+        ..depth::config(10)
+    })]
+
+    #[test]
+    fn random_plans_at_full_size_are_near_the_bound(
+        sites in prop_oneof![3 => "aaabbcc[abc]{0,5}", 1 => "aaabbcc[abc]{20,93}"],
+        weights in prop::collection::vec(1..5_u16, 100),
+        replicas in 3..5_u16,
+        held in prop::option::weighted(0.3, "[0-6]"),
+        per_cent in 10..90_usize,
+    ) {
+        let rules = Rules::new(replicas).unwrap().cluster_level();
+        let (before, cluster) = with_new_sites(&sites, &weights, rules, depth::pick(3, 4));
+        let options = RebalanceOptions::new(rules).hold(&held);
+        let most = before.rebalance(&cluster, &options).unwrap().moves() * per_cent / 100;
+        let plan = before.rebalance(&cluster, &options.max_moves(most)).unwrap();
+        assert_near_the_bound(&plan, &before, &cluster, rules);
+        prop_assert!(held.is_some() || !makes_a_load_worse(&plan, &before, &cluster, rules));
     }
 }

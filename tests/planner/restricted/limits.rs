@@ -51,14 +51,10 @@ fn most_moves_of_a_base_are_kept_to() {
     });
 }
 
-/// Of more than 256 bases, most are repaired at once, and not one by one. A plan misses the bound by
-/// at most 1 % of the invalid bases.
-///
-/// One plan is a known exception. For seed 54 and a third of the moves, it leaves 2,625 of 4,096 bases
-/// invalid. The linear program leaves 2,578, and the bound without the loads is 2,533.
+/// A plan misses the bound by at most 1 % of the invalid bases.
 #[test]
 fn limits_make_nothing_worse_if_many_bases_are_invalid() {
-    let (mut large, mut exceptions) = (0, 0);
+    let (mut large, mut compared) = (0, 0);
     for_all(80, satisfiable(Size::LARGE), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         if count_invalid(mapping, topology, *rules) <= 600 {
@@ -78,16 +74,15 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules));
             let missed = budget.to_mend().saturating_sub(budget.least_to_mend());
             if (seed, most) == (54, 6_330) {
-                exceptions += 1;
-                assert!(budget.to_mend() <= 2_625, "{budget:?}");
+                compared += 1;
+                // The linear program leaves 2,578 bases invalid; without the loads, 2,533.
                 assert!((2_570..=2_578).contains(&budget.least_to_mend()), "{budget:?}");
-            } else {
-                assert!(per_base == 1 || missed * 100 <= budget.to_mend_before(), "{budget:?}");
             }
+            assert!(per_base == 1 || missed * 100 <= budget.to_mend_before(), "{budget:?}");
         }
     });
     assert_if_deep!(large > 24, "{large}");
-    assert_if_deep!(exceptions == 1 || std::env::var_os("META0_SEED").is_some());
+    assert_if_deep!(compared == 1 || std::env::var_os("META0_SEED").is_some());
 }
 
 /// In these clusters, an early path takes a domain out of its band, and no later one corrects this.
