@@ -7,6 +7,7 @@ mod case;
 #[path = "../fixture/mod.rs"]
 mod fixture;
 mod growth;
+mod limited;
 mod operation;
 mod read_json;
 mod what_ifs;
@@ -30,9 +31,14 @@ fn short_samples() -> Criterion {
 
 fn main() {
     let mut criterion = short_samples().configure_from_args();
-    for benches in
-        [operation::all, what_ifs::what_ifs, read_json::read, write_json::write, growth::growth]
-    {
+    for benches in [
+        operation::all,
+        what_ifs::what_ifs,
+        read_json::read,
+        write_json::write,
+        growth::growth,
+        limited::limited,
+    ] {
         benches(&mut criterion);
     }
     criterion.final_summary();
