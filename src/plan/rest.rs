@@ -66,8 +66,8 @@ impl Plan {
     /// moves. If the goal is a decommission of some bases, it keeps only those that still change.
     /// After each wave, no base breaks a rule that it kept before the whole plan.
     ///
-    /// A limited plan can take replicas from a service above its maximum load, and give it others. If
-    /// mostly the latter are left, [`Plan::verify`] rejects the rest, although the whole plan is sound.
+    /// A limited plan can take replicas from a service above its maximum load, and give it others. If the
+    /// rest raises that load above the maximum, [`Plan::verify`] rejects it, although the whole plan is sound.
     ///
     /// This method doesn't know the current state of the services. [`Plan::rest_on`] leaves out
     /// changes that they don't allow.
