@@ -155,9 +155,11 @@ impl Directory for InMeta1 {
             None | Some(Damage::Checking(_)) => return Ok(()),
             Some(damage) => serde_json::to_string(&damage).unwrap_or_default(),
         };
-        // The files of a deleted container vanish too.
-        let deletion = Deletion { handle, id }.conclude(&self.row()).await?;
-        if let Some(deleted) = deletion.or(self.row().is_empty().then_some(Hindrance::Foreign)) {
+        // The files of a deleted container vanish too. If that was before the claim, only the row shows it.
+        let row = self.row();
+        let deletion = Deletion { handle, id }.conclude(&row).await?;
+        let is_gone = row.is_empty() || self.row() != row;
+        if let Some(deleted) = deletion.or(is_gone.then_some(Hindrance::Foreign)) {
             return Err(deleted);
         }
         persist(handle, || reference::store(handle, id, &key, &text)).await

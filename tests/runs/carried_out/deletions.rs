@@ -122,6 +122,17 @@ fn a_container_that_is_created_on_other_services_during_an_election_is_left_alon
     }
 }
 
+/// The move then stores its claim in the new container, so the claim doesn't show the deletion.
+#[test]
+fn a_container_that_is_created_again_before_its_claim_does_not_count_as_damaged() {
+    let claim = requests_before("reference/set_properties");
+    let moments = depth::pick(claim - 1, 0)..=claim;
+    for (requests, services) in iproduct!(moments, [[0, 4, 5], [1, 2, 4], [3, 4, 5], [4, 5, 6]]) {
+        let sequel = Sequel::Recreated(services.into_iter().collect());
+        assert_stays_in_use(requests, Duration::ZERO, sequel);
+    }
+}
+
 #[test]
 fn a_frozen_container_is_copied_only_if_no_deletion_follows() {
     let requests = requests_before("admin/copy");
