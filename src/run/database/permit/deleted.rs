@@ -35,11 +35,11 @@ impl Unlink {
     /// `replaced` is the row that the link was meant to replace.
     ///
     /// OpenIO links a container again if its deletion fails, and a client can create it anew. In both
-    /// cases, a majority of these services takes writes. The file of a receiver proves nothing, since
-    /// the deletion doesn't reach it.
+    /// cases, some files take writes, on these services or on others. The file of a receiver proves
+    /// nothing, since the deletion doesn't reach it. So `remains` doesn't have it as live.
     pub(in crate::run) fn check(replaced: &Peers, remains: &Remains) -> Option<Self> {
         let is_dead = has_quorum(replaced, |service| remains.dead.contains(service));
-        (is_dead && !replaced.iter().any(|it| remains.live.contains_key(it))).then_some(Self(()))
+        (is_dead && remains.live.is_empty()).then_some(Self(()))
     }
 
     #[expect(clippy::unused_self, reason = "the request needs the permit")]
