@@ -64,15 +64,18 @@ impl Deletion<'_> {
         Ok(Some(Hindrance::Undeleted))
     }
 
-    /// Stores the claim of a move whose last request has failed. Another run may have begun meanwhile.
+    /// Stores the claim of a move whose last request has failed. Meanwhile, another run may have begun,
+    /// or a client may have created the container anew.
     async fn claim_again(&self, key: &str, claim: &str) -> Result<Option<Hindrance>, Hindrance> {
         let Self { handle, id } = *self;
+        let row = self.known(|it| it.row());
         reference::store(handle, id, key, claim).await?;
         reference::read_again(handle, id).await?;
         let marks = reference::marks(handle, id).await?;
         self.known(|it| it.is_released = false);
         let is_foreign = |other: &String| ![Some(KEPT), mark_in(key)].contains(&mark_in(other));
-        Ok(marks.keys().any(is_foreign).then_some(Hindrance::Foreign))
+        let has_changed = marks.keys().any(is_foreign) || self.known(|it| it.row()) != row;
+        Ok(has_changed.then_some(Hindrance::Foreign))
     }
 
     /// If the row comes from a link that may have followed the deletion: the row before that link.
