@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use itertools::{Itertools, iproduct};
+use meta0::Hindrance;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, Operation};
 
 use super::containers::{base, maintenance, moved, moving, of, outcomes, player, requests_before};
@@ -134,6 +135,34 @@ fn a_container_that_is_created_again_before_its_claim_does_not_count_as_damaged(
 }
 
 #[test]
+fn a_container_that_is_created_again_after_its_claim_does_not_count_as_damaged() {
+    let sequel = Sequel::Recreated((0..3).collect());
+    assert_stays_in_use(requests_before("admin/remove") + 1, Duration::ZERO, sequel);
+}
+
+#[test]
+fn a_new_container_that_inherits_the_copy_is_named_and_keeps_its_writes() {
+    let (copy, link) = (requests_before("admin/copy"), requests_before("reference/force"));
+    let others = depth::pick(
+        vec![[1, 2], [4, 5]],
+        [0, 1, 2, 4, 5].into_iter().array_combinations().collect(),
+    );
+    for (requests, others) in iproduct!(copy + 1..=link, others) {
+        let sequel = Sequel::Recreated(others.into_iter().chain([3]).collect());
+        let deletion = Deletion::Planned { requests, takes: Duration::ZERO, sequel };
+        let (mut player, handled) = disturbed(deletion, Release::Master, &[]);
+        let namespace = &mut player.stage.namespace;
+        let story = format!("{}{handled:?}", namespace.trace.take().unwrap());
+        assert!(
+            matches!(handled.outcome, Outcome::Stuck { reason: Hindrance::Undeleted, .. }),
+            "{story}"
+        );
+        let kept = namespace.on_disks(base(0), namespace.row(base(0)));
+        assert!((namespace.acknowledged(base(0)) - &kept).is_empty(), "{story}");
+    }
+}
+
+#[test]
 fn a_frozen_container_is_copied_only_if_no_deletion_follows() {
     let requests = requests_before("admin/copy");
     let deletion = Deletion::Planned { requests, takes: Duration::ZERO, sequel: Sequel::Deleted };
@@ -151,6 +180,13 @@ fn a_frozen_container_is_copied_only_if_no_deletion_follows() {
 #[ignore = "no request is conditional, and the deletion doesn't reach the file of a dropped source"]
 fn known_gap_a_container_that_is_created_again_gets_the_old_peers_or_the_old_file() {
     assert_recreated(true);
+}
+
+#[test]
+#[ignore = "a deletion reaches only the services of the row, and the copy has to precede the link"]
+fn known_gap_a_container_that_is_created_again_on_the_receiver_inherits_the_copy() {
+    let sequel = Sequel::Recreated((3..6).collect());
+    assert_stays_in_use(requests_before("admin/copy") + 1, Duration::ZERO, sequel);
 }
 
 /// A move that was killed after its first link, with its claim under a key.

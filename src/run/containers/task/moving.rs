@@ -174,6 +174,8 @@ impl Move<'_, '_> {
         {
             return Ok(Some(Outcome::Elsewhere));
         }
+        // A new container can have the planned row by chance, and the old data from the receiver.
+        let is_moved = is_moved && result.hindrance != Some(Hindrance::Undeleted);
         let stuck = result.hindrance.map(|reason| Outcome::Stuck { reason, half_changed });
         Ok(is_moved.then_some(moved).or(stuck))
     }
