@@ -150,7 +150,9 @@ async fn add_copies(
         .cloned()
         .collect();
     add_services(replicas, facts, named).await?;
-    let mut slaves = facts.row.known().map_or_else(Peers::new, |row| row | &cached);
+    // The election can still name a dropped service whose copy is kept.
+    let voters = &cached - &(&first.kept - first.peers.as_ref().unwrap_or(&cached));
+    let mut slaves = facts.row.known().map_or_else(Peers::new, |row| row | &voters);
     slaves.retain(|service| *service != master && facts.has_file(service));
     let mut read = Vec::new();
     for slave in slaves {
