@@ -187,7 +187,12 @@ fn by_distant_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>
         let is_between =
             [row, stored, cached].iter().all(|it| it.len() > 1 && is_adjacent(it, &all));
         let extra = &all - row;
+        // The master of a pair can store nothing if its dropped peer refuses the database. It needs
+        // only an election, since the peer that stays is in each majority of both lists.
+        let is_refused = stored == row
+            && !has_quorum(cached, |it| row.contains(it) || facts.content(it).is_some());
         if is_between
+            && !is_refused
             && goal.passes(&all)
             && extra.is_disjoint(&facts.kept(content))
             && are_up(&extra)
