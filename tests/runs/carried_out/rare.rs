@@ -472,3 +472,50 @@ fn a_master_with_a_new_address_does_not_overtake_peers_that_lack_this_address() 
             {"Renumbered": [3, 3, 2]}, "wave": 2, "writes": 5}"#,
     ]);
 }
+
+#[test]
+fn a_kept_copy_is_spared_while_the_election_still_names_its_service() {
+    assert_all_hold(&[
+        r#"{"allows_changed": true, "bases": [{"first": 3, "is_only_resized": true, "more_moves": 2,
+            "past": "Stale"}], "batch": 1, "digits": 1, "faults": {"split_slaves": 10}, "jobs": 8,
+            "legs": [{"incidents": [[36, {"FreezeProxy": 38}], [0, "RequestLost"], [1, "ReplyLost"],
+            [97, "Kill"]], "pause": 117, "scope": "Whole"}, {"incidents": [[3, {"Freeze": [1, 80]}],
+            [0, {"PushLost": 1}], [35, "Kill"]], "scope": "Whole"}], "release": "Master",
+            "removes_kept": true, "replicas": 3, "returns_singly": true, "seed": 924013, "state":
+            {"Dead": {"legs": 1, "services": [4, 3, 1]}}, "wave": 1}"#,
+    ]);
+}
+
+#[test]
+fn the_master_of_a_pair_resigns_if_its_dropped_peer_refuses_the_base() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 3, "past": "FileLost"}, {"more_moves": 1, "past": "Written"},
+            {"first": 1, "past": "Written"}], "batch": 1, "digits": 1, "faults": {"late_links": 25,
+            "writes_between_peers": 40}, "jobs": 8, "legs": [{"incidents": [[5, {"Freeze": [4,
+            60]}], [1, "Up"], [18, {"Freeze": [0, 13]}], [4, "ReplyLost"], [8, "Kill"]], "is_back":
+            true, "pause": 102, "removes_kept": true, "scope": "Audit"}, {"incidents": [[3,
+            {"FreezeProxy": 21}], [30, {"FreezeMeta0": 0}], [10, {"Stall": 71}], [5,
+            {"LateCopyAndRestarts": 3}], [55, "Stop"]], "pause": 12, "scope": "Whole"},
+            {"incidents": [[2, {"Down": 7}], [2, {"Down": 7}], [8, "ReplyLost"], [97, "Kill"]],
+            "scope": "Whole"}], "patience": 20, "release": "V5_2_3", "removes_kept": true,
+            "replicas": 2, "seed": 274916, "state": "Healthy", "writes": 20}"#,
+    ]);
+}
+
+#[test]
+#[ignore = "a limit of the manual, for which the judge has no excuse; no run is active at that time"]
+fn known_gap_dead_peers_that_return_after_a_killed_empty_start_take_over() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}, {"first": 1, "past":
+            "Stale", "surplus": 1}], "batch": 2, "digits": 1, "faults": {"failed_fetches": 40,
+            "lag": 5, "late_copies": 50, "races": 10, "slow_copies": 25, "writes_between_peers":
+            10}, "jobs": 8, "legs": [{"incidents": [[8, {"FreezeProxy": 2}], [3, {"PageAfter":
+            504}], [34, {"FreezeProxy": 92}], [0, {"PushLost": 1}], [39, {"PageAfter": 504}], [40,
+            "Kill"]], "is_back": true, "pause": 8, "scope": "Whole"}, {"incidents": [[3, {"Down":
+            1}], [2, {"Down": 5}], [4, {"FreezeProxy": 31}], [19, {"Freeze": [6, 69]}]], "is_back":
+            true, "pause": 81, "scope": "Whole"}, {"incidents": [[0, {"Down": 4}], [1, {"Freeze":
+            [7, 105]}], [75, "Kill"]], "pause": 79, "scope": "Whole"}], "release": "V7",
+            "removes_kept": true, "replicas": 2, "seed": 509965, "state": {"Dead": {"legs": 3,
+            "services": [1, 1, 2]}}, "wave": 1, "writes": 60}"#,
+    ]);
+}
