@@ -503,8 +503,8 @@ fn the_master_of_a_pair_resigns_if_its_dropped_peer_refuses_the_base() {
 }
 
 #[test]
-#[ignore = "a limit of the manual, for which the judge has no excuse; no run is active at that time"]
-fn known_gap_dead_peers_that_return_after_a_killed_empty_start_take_over() {
+#[ignore = "a proxy that was never flushed sends clients there; the manual has this limit, the judge no excuse"]
+fn known_gap_dead_peers_that_return_after_a_killed_empty_start_take_writes() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}, {"first": 1, "past":
             "Stale", "surplus": 1}], "batch": 2, "digits": 1, "faults": {"failed_fetches": 40,
@@ -517,5 +517,13 @@ fn known_gap_dead_peers_that_return_after_a_killed_empty_start_take_over() {
             [7, 105]}], [75, "Kill"]], "pause": 79, "scope": "Whole"}], "release": "V7",
             "removes_kept": true, "replicas": 2, "seed": 509965, "state": {"Dead": {"legs": 3,
             "services": [1, 1, 2]}}, "wave": 1, "writes": 60}"#,
+        r#"{"bases": [{"first": 3, "more_moves": 2, "past": "Written"}, {"is_only_resized": true,
+            "past": "Unused", "surplus": -1}], "batch": 2, "digits": 1, "faults": {"late_links": 25,
+            "orphans": 10}, "jobs": 1, "legs": [{"incidents": [[22, {"FreezeMeta0": 0}], [33,
+            "Kill"]], "scope": "Whole"}, {"incidents": [[3, {"PageAfter": 503}], [2, "RequestLost"],
+            [2, "RequestLost"], [3, {"FreezeProxy": 41}], [32, "Kill"]], "scope": {"Wave": 0}},
+            {"incidents": [[89, "Stop"]], "replayed_links": 255, "scope": "Whole"}], "release":
+            "V7", "removes_kept": true, "replicas": 1, "seed": 381661, "state": {"Dead": {"legs": 1,
+            "services": [1, 0, 4]}}, "wave": 1, "writes": 60}"#,
     ]);
 }
