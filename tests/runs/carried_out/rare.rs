@@ -527,3 +527,23 @@ fn known_gap_dead_peers_that_return_after_a_killed_empty_start_take_writes() {
             "services": [1, 0, 4]}}, "wave": 1, "writes": 60}"#,
     ]);
 }
+
+#[test]
+#[ignore = "the copy of a restoration doesn't compare the survivor with the old file of its receiver"]
+fn known_gap_a_restoration_overwrites_the_newer_file_of_a_dropped_service() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 2, "is_only_resized": true, "past": "FileLost", "surplus": 1},
+            {"first": 3, "past": "Written", "surplus": -1}, {"first": 2, "past": "Unused"}],
+            "batch": 200, "digits": 1, "faults": {"failed_fetches": 10, "orphans": 40,
+            "split_slaves": 10}, "jobs": 8, "legs": [{"incidents": [[5, {"Freeze": [6, 64]}], [3,
+            {"Down": 0}], [2, "RequestLost"], [33, "LateCopy"], [19, "RequestLost"], [4,
+            "ReplyLost"], [4, {"Down": 4}], [97, "Stop"]], "removes_kept": true, "replayed_links":
+            255, "scope": "Whole"}, {"incidents": [[23, {"Freeze": [8, 38]}], [34, {"Down": 2}],
+            [25, {"Freeze": [5, 27]}], [0, "Up"], [5, {"Down": 2}], [54, "Stop"]], "pause": 103,
+            "scope": "Whole"}, {"incidents": [[4, {"Freeze": [3, 58]}], [2, {"Down": 0}], [16,
+            "ReplyLost"], [31, "ReplyLost"], [28, "LateCopy"], [19, {"PageInstead": 504}], [86,
+            "Kill"]], "is_back": true, "pause": 47, "scope": "Whole"}], "release": "Master",
+            "replicas": 2, "returns_singly": true, "seed": 810148, "state": "Healthy", "writes":
+            60}"#,
+    ]);
+}
