@@ -547,3 +547,20 @@ fn known_gap_a_restoration_overwrites_the_newer_file_of_a_dropped_service() {
             60}"#,
     ]);
 }
+
+#[test]
+#[ignore = "a late link restores the dead row; the way back then leaves the new writes only in kept copies"]
+fn known_gap_the_late_link_of_a_killed_run_undoes_an_empty_start() {
+    assert_all_hold(&[
+        r#"{"bases": [{"more_moves": 2, "past": "Unused", "surplus": -1}, {"first": 3,
+            "is_only_resized": true, "more_moves": 2, "past": "Unused"}], "batch": 2, "digits": 1,
+            "ends_back": true, "faults": {"lag": 5, "races": 40}, "jobs": 8, "legs": [{"incidents":
+            [[9, "LateLink"], [60, "Kill"]], "scope": "Whole"}, {"incidents": [[38, "Up"], [15,
+            {"Down": 4}], [2, "RequestLost"], [27, "Up"], [2, {"PageInstead": 504}], [22, "Up"],
+            [91, "Kill"]], "scope": "Whole"}, {"incidents": [[1, {"FreezeProxy": 1}], [22, "Up"],
+            [1, {"Down": 6}], [3, {"PageAfter": 503}], [14, "LateCopy"], [30, "ReplyLost"], [18,
+            {"Down": 4}]], "is_back": true, "pause": 33, "scope": "Whole"}], "release": "V7",
+            "removes_kept": true, "replicas": 3, "seed": 207554, "state": {"Dead": {"legs": 2,
+            "services": [1, 0, 2]}}, "wave": 1, "writes": 20}"#,
+    ]);
+}
