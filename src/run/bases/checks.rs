@@ -47,7 +47,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         // Only a proxy that reads the name of the service rejects a request with two names.
         let load = Request::Load { base, service: format!("{service},{service}") };
         let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
-        handle.with(|state| state.own.has_direct_loads = is_direct);
+        handle.with(|state| state.services.lack_direct_requests = !is_direct);
     }
     Ok(Preview { hanging, ..checked })
 }

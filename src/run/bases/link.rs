@@ -156,7 +156,7 @@ pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
         let new = link.new.difference(&link.old).filter(|service| !silent.contains(*service));
         receivers.extend(new.map(|service| (&**service, (link.base, link.new.len()))));
     }
-    let is_direct = handle.with(|state| state.own.has_direct_loads);
+    let is_direct = handle.with(|state| !state.services.lack_direct_requests);
     let loads = receivers.into_iter().map(|(service, (base, peers))| {
         let load = Request::Load { base, service: service.to_owned() };
         (load, if is_direct { 1 } else { BLIND_LOADS * peers })

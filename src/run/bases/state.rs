@@ -25,8 +25,6 @@ pub(super) struct Bases {
     pub(super) jobs: Jobs,
     /// Whether the run carries out a plan.
     pub(super) may_link: bool,
-    /// Whether a proxy can make one particular service load its bases.
-    pub(super) has_direct_loads: bool,
     /// The preview, until the caller takes it.
     pub(super) preview: Option<Preview>,
     pub(super) is_confirmed: bool,
@@ -94,7 +92,6 @@ impl Bases {
             masterless: Masterless::default(),
             jobs: Jobs::default(),
             may_link: false,
-            has_direct_loads: true,
             preview: None,
             is_confirmed: false,
             abandoned: None,

@@ -2,7 +2,7 @@
 //! addresses. Here the link comes first. The job then finds a master, and stores the peers.
 
 use super::facts::Depth;
-use super::permit::{Link, StorePeers, check_dead, check_old_data};
+use super::permit::{Link, StorePeers, check_dead, check_old_data, has_later_file};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
@@ -14,13 +14,18 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
     let mut receivers = next - row;
     receivers.retain(|receiver| !survivors.is_empty() && !facts.is_copied(receiver));
     if facts.depth < Depth::Elections && !receivers.is_empty() {
-        // Up to OpenIO 7, reading a copy without a master fails after a long wait.
-        let is_needed = receivers.iter().any(|receiver| facts.has_file(receiver));
-        let read = if is_needed { survivors } else { Peers::new() };
+        // Up to OpenIO 7, a read makes the service join the election, which can replace a kept copy.
+        // Without a master, the read then fails after a long wait.
+        let read = match &receivers & &facts.holders() {
+            with_file if with_file.is_empty() => Peers::new(),
+            with_file if goal.has_local_reads => &survivors | &with_file,
+            _ => survivors,
+        };
         return Ok(Step::inspect(Inspection::Elections(read)));
     }
-    // A receiver that is a peer already can have writes that the survivors lack.
-    if let Some(receiver) = receivers.iter().find(|it| !facts.is_peer_of(it, &survivors)) {
+    // A receiver that is or was a peer can have writes that the survivors lack.
+    receivers.retain(|it| !facts.is_peer_of(it, &survivors) && !has_later_file(facts, row, it));
+    if let Some(receiver) = receivers.first() {
         // A service that an earlier plan dropped can be in the election, and name the receiver.
         let naming = facts.members(|peers| peers.contains(receiver));
         if !naming.is_empty() {

@@ -17,6 +17,8 @@ pub(in crate::run) struct Goal<'a> {
     pub(in crate::run) former: Peers,
     /// Whether a fetch can ask for the full check of a file, as from OpenIO 5.9 and 7.2 on.
     pub(in crate::run) has_check_types: bool,
+    /// Whether a copy can be read without an election, as after OpenIO 7.
+    pub(in crate::run) has_local_reads: bool,
     /// Whether the job still follows the course, and so waits for services. If not, it only ends
     /// what has begun.
     pub(in crate::run) is_advancing: bool,

@@ -59,6 +59,9 @@ pub(in crate::run) struct Services {
     pub(in crate::run) lack_vacuum: bool,
     /// Whether any service has only the quick check of a file.
     pub(in crate::run) lack_check_types: bool,
+    /// Whether a load reaches any peer, and a read starts an election, as up to OpenIO 7. Only the
+    /// checks of a plan find this out.
+    pub(in crate::run) lack_direct_requests: bool,
     /// The hanging services that report errors of their disks, each with its message.
     pub(in crate::run) failing: BTreeMap<String, String>,
 }

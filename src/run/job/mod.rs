@@ -476,6 +476,7 @@ impl<D: Directory> Job<D> {
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former: former.chain(&self.strays).cloned().collect(),
                 has_check_types: !state.services.lack_check_types,
+                has_local_reads: !state.services.lack_direct_requests,
                 is_advancing: matches!(self.aim, Aim::Forward(_)),
                 may_abandon: may_abandon && may_begin,
                 is_lazy: D::IS_LAZY,

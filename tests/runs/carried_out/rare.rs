@@ -529,8 +529,7 @@ fn known_gap_dead_peers_that_return_after_a_killed_empty_start_take_writes() {
 }
 
 #[test]
-#[ignore = "the copy of a restoration doesn't compare the survivor with the old file of its receiver"]
-fn known_gap_a_restoration_overwrites_the_newer_file_of_a_dropped_service() {
+fn a_restoration_uses_the_newer_file_of_a_dropped_service() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 2, "is_only_resized": true, "past": "FileLost", "surplus": 1},
             {"first": 3, "past": "Written", "surplus": -1}, {"first": 2, "past": "Unused"}],
