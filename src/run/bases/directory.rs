@@ -50,7 +50,6 @@ impl Directory for InMeta0 {
     /// Waits for the next link, which the main task sends for all bases that wait.
     async fn link(&self, permit: Link) -> Result<(), Hindrance> {
         let handle = &self.replicas.handle;
-
         handle.lock(|exchange, state| {
             let jobs = &mut state.own.jobs;
             if jobs.links.is_empty() {

@@ -78,5 +78,5 @@ pub(super) use facts::{
     Content, Copied, Depth, Effect, Fact, Facts, Late, Memory, Presence, Replica, Version, only,
 };
 pub(super) use goal::{Goal, Kind};
-pub(super) use situation::earlier_effects;
+pub(super) use situation::{earlier_effects, is_starting_empty};
 pub(super) use step::{Action, Inspection, Step, Then};

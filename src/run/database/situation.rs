@@ -224,6 +224,12 @@ fn one_nearer(peers: &Peers, target: &Peers) -> Option<Peers> {
     Some(peers ^ &only(service))
 }
 
+/// Whether the next step is the link of an empty start.
+pub(in crate::run) fn is_starting_empty(facts: &Facts, goal: &Goal<'_>) -> bool {
+    goal.kind == Kind::StartEmpty
+        && facts.row.known().is_some_and(|row| situation(facts, goal, row) == Situation::Dead)
+}
+
 /// What the requests of an earlier run may still do, if it was stopped in a change of the database.
 /// Each request that needs a permit is sent while one of these signs shows. `announced` are the
 /// receivers that the directory names, since some databases can't.

@@ -46,6 +46,10 @@ impl Wait {
     }
 }
 
+const fn link_of(row: Peers) -> Late {
+    Late { request: "admin/meta0_force", effect: Effect::Peers(row) }
+}
+
 impl LateRequests {
     pub(super) fn add(&mut self, id: DatabaseId, late: Late, wait: Wait) {
         let entry = (late, wait);
@@ -71,8 +75,16 @@ impl LateRequests {
 
     /// Records that a late link may have read the old row of a base by now, and will write it back.
     pub(in crate::run) fn add_overlap(&mut self, id: DatabaseId, row: Peers, now: Duration) {
-        let late = Late { request: "admin/meta0_force", effect: Effect::Peers(row) };
-        self.add(id, late, Wait { proxy: None, since: now, lasts: RESEND_TIME });
+        self.add(id, link_of(row), Wait { proxy: None, since: now, lasts: RESEND_TIME });
+    }
+
+    /// Makes a base wait for the late links of all bases, also those of an earlier run. Each can write
+    /// this row back.
+    pub(in crate::run) fn await_links(&mut self, id: DatabaseId, row: &Peers) {
+        self.add_earlier_link();
+        for wait in self.links.clone() {
+            self.add(id, link_of(row.clone()), wait);
+        }
     }
 
     pub(in crate::run) fn add_earlier_link(&mut self) {

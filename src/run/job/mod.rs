@@ -20,7 +20,7 @@ pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
 use super::database::{
     Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Replica, Step, Then, decide,
-    earlier_effects, only,
+    earlier_effects, is_starting_empty, only,
 };
 use super::engine::{Handle, Retry, WaitFor, diagnose};
 use super::report::{Damage, Hindrance, Retention};
@@ -422,6 +422,14 @@ impl<D: Directory> Job<D> {
                 for effect in earlier_effects(facts, &goal, &announced) {
                     state.late.add_earlier(*id, effect);
                 }
+                state.late.of(*id)
+            });
+        }
+        if is_starting_empty(facts, &goal) {
+            // If a late link brought the dead row back, no row would name the new writes.
+            let row = self.row();
+            facts.late = handle.with(|state| {
+                state.late.await_links(*id, &row);
                 state.late.of(*id)
             });
         }

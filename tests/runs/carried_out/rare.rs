@@ -548,8 +548,7 @@ fn a_restoration_uses_the_newer_file_of_a_dropped_service() {
 }
 
 #[test]
-#[ignore = "a late link restores the dead row; the way back then leaves the new writes only in kept copies"]
-fn known_gap_the_late_link_of_a_killed_run_undoes_an_empty_start() {
+fn the_late_link_of_a_killed_run_is_awaited_before_an_empty_start() {
     assert_all_hold(&[
         r#"{"bases": [{"more_moves": 2, "past": "Unused", "surplus": -1}, {"first": 3,
             "is_only_resized": true, "more_moves": 2, "past": "Unused"}], "batch": 2, "digits": 1,

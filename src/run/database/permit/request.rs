@@ -126,6 +126,11 @@ impl Link {
         &self.kept
     }
 
+    /// Whether it gives up all files of a dead database.
+    pub(in crate::run) fn starts_empty(&self) -> bool {
+        !self.old.is_empty() && self.kept == self.old && self.old_master.is_none()
+    }
+
     /// One request for several links. It can be sent again while their rows are the old ones.
     pub(in crate::run) fn request(
         digits: Digits,
