@@ -44,7 +44,10 @@ impl Directory for InMeta0 {
         let handle = &self.replicas.handle;
         let row = handle.with(|state| state.known_row(self.base));
         confirm(&self.replicas, &row, memory).await?;
-        Ok(Entry { row, silent: handle.with(|state| state.own.meta0.silent.clone()) })
+        Ok(handle.with(|state| {
+            let meta0 = &state.own.meta0;
+            Entry { row, silent: meta0.silent.clone(), hanging_meta0: meta0.hanging.clone() }
+        }))
     }
 
     /// Waits for the next link, which the main task sends for all bases that wait.

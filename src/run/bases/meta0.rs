@@ -11,7 +11,7 @@ use super::state::Handle;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
-use crate::proxy::status::is_silence;
+use crate::proxy::status::{is_hanging, is_silence};
 use crate::proxy::{
     AdminRequest, Answer, Cause, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
@@ -48,13 +48,15 @@ fn database(services: impl IntoIterator<Item: Into<String>>) -> Database {
     Database::new("meta0", Reference::Cid("0".repeat(64))).on(services)
 }
 
-/// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
-async fn services(handle: &Handle) -> Result<Peers, Hindrance> {
+/// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves. Returns
+/// all services, and those that the conscience lists.
+async fn services(handle: &Handle) -> Result<(Peers, Peers), Hindrance> {
     match handle.send(Request::Meta0Services).await {
         // After a restart, the conscience can lack some meta0 services. The listed services name
         // them as peers.
-        Answer::Addresses(services) => {
-            Ok(handle.with(|state| &state.own.meta0.peers | &Peers::from_iter(services)))
+        Answer::Addresses(listed) => {
+            let listed = Peers::from_iter(listed);
+            Ok((handle.with(|state| &state.own.meta0.peers | &listed), listed))
         }
         answer => Err(Hindrance::failed(&Request::Meta0Services, answer)),
     }
@@ -81,7 +83,7 @@ pub(super) async fn store(
     handle: &Handle,
     system: BTreeMap<String, String>,
 ) -> Result<(), Hindrance> {
-    let mut services = services(handle).await?;
+    let (mut services, _) = services(handle).await?;
     handle
         .with(|state| services.retain(|service| state.own.meta0.silent.as_ref() != Some(service)));
     let request = AdminRequest::ElectionStatus(database(&services)).into();
@@ -108,12 +110,18 @@ pub(super) async fn store(
 
 /// Compares the versions of all meta0 services. Fails unless a majority reports a version.
 pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
-    let services = services(handle).await?;
+    let (services, listed) = services(handle).await?;
     // A service that hangs holds this request for 5 s, and the request for its version for 30 s.
     let info = |service: &String| (None, Request::Info { service: service.clone() });
     let answers = handle.send_all(services.iter().map(info).collect()).await;
     let is_down =
         |it: &Answer| it.error().is_some_and(is_silence) || it.cause() == Some(Cause::DiskFails);
+    // A host that is off gives the same time-out as a service that hangs. The operator tells them
+    // apart by deregistering the service.
+    let hangs = |(service, answer): &(&String, &Answer)| {
+        listed.contains(*service) && answer.error().is_some_and(is_hanging)
+    };
+    let hanging = services.iter().zip(&answers).find(hangs).map(|(service, _)| service.clone());
     let silent = services.iter().zip(answers).filter(|(_, it)| is_down(it));
     let silent: Peers = silent.map(|(service, _)| service.clone()).collect();
     handle.with(|state| state.own.meta0.down.clone_from(&silent));
@@ -155,6 +163,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
         state.own.meta0.is_renewed &=
             state.own.meta0.silent.as_ref().is_none_or(|it| silent.contains(it));
         state.own.meta0.silent = silent.first().cloned();
+        state.own.meta0.hanging = hanging;
     });
     Ok(Comparison { stale, silent })
 }

@@ -46,6 +46,8 @@ pub(super) struct Meta0 {
     pub(super) peers: Peers,
     /// A meta0 service that did not answer the latest comparison.
     pub(super) silent: Option<String>,
+    /// Such a service that may still run.
+    pub(super) hanging: Option<String>,
     /// The meta0 services that did not answer the latest attempt to compare them, even if it failed.
     pub(super) down: Peers,
     /// Whether a proxy has contradicted the mapping.

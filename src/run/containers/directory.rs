@@ -86,7 +86,7 @@ impl Directory for InMeta1 {
             self.refuse_deleted().await?;
         }
         let silent = handle.with(|state| state.own.reference(id).silent_meta1.clone());
-        Ok(Entry { row: Fact::Known(self.row()), silent })
+        Ok(Entry { row: Fact::Known(self.row()), silent, hanging_meta0: None })
     }
 
     async fn confirm(&self, facts: &Facts) -> Result<(), Hindrance> {

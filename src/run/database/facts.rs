@@ -29,6 +29,8 @@ pub(in crate::run) struct Facts {
     pub(in crate::run) row: Fact<Peers>,
     /// A service of the directory that doesn't answer. It may return with an old row.
     pub(in crate::run) silent_directory: Option<String>,
+    /// A silent meta0 that may still run. Unlike one that starts anew, it keeps its old row.
+    pub(in crate::run) hanging_meta0: Option<String>,
     /// Whether each proxy has confirmed its latest flush.
     pub(in crate::run) is_flushed: bool,
     /// The silent services that may still run, and so may still be in the election.

@@ -11,6 +11,7 @@ use crate::run::report::{Damage, Hindrance};
 pub(in crate::run) struct Entry {
     pub(in crate::run) row: Fact<Peers>,
     pub(in crate::run) silent: Option<String>,
+    pub(in crate::run) hanging_meta0: Option<String>,
 }
 
 /// A base or a container, as its directory has it.

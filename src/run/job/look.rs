@@ -24,10 +24,11 @@ pub(super) async fn look(
         None => directory.first_files(memory).await?,
     };
     let present = presences(replicas, services, seen).await?;
-    let Entry { row, silent } = directory.look(memory).await?;
+    let Entry { row, silent, hanging_meta0 } = directory.look(memory).await?;
     Ok(handle.with(|state| Facts {
         row,
         silent_directory: silent,
+        hanging_meta0,
         is_flushed: state.report.unflushed.is_empty(),
         hanging: &state.services.hanging & services,
         replicas: present,

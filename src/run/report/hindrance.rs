@@ -110,6 +110,12 @@ pub enum Hindrance {
         /// Its message.
         message: String,
     },
+    /// The base was to start empty, but a meta0 service hangs. It could later send clients to the old
+    /// services. A service that the conscience doesn't list counts as gone for good.
+    Meta0Hangs {
+        /// The meta0 service.
+        service: String,
+    },
 }
 
 impl Hindrance {
@@ -189,6 +195,11 @@ impl fmt::Display for Hindrance {
             Self::DiskHangs { service } => {
                 write!(f, "{} is up, but answers no request that needs its disk", Shown(service))
             }
+            Self::Meta0Hangs { service } => write!(
+                f,
+                "the meta0 {} doesn't answer, and could later send clients to the old services",
+                Shown(service)
+            ),
             Self::Unflushed => {
                 f.write_str("a single replica can't move while a proxy misses its flush")
             }

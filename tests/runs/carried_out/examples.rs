@@ -297,12 +297,32 @@ fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
     assert_eq!(sent.collect_vec(), steps.dedup().collect_vec());
 }
 
-#[test]
-fn a_way_back_that_is_stuck_keeps_the_old_data_even_with_remove_kept() {
+fn with_a_dead_base() -> Player {
     let state = State::Dead { services: vec![0, 1, 2], legs: 1 };
     let bases = vec![Shape::default()];
     let schedule = Schedule { digits: 1, replicas: 3, bases, state, ..Schedule::default() };
-    let mut player = Player::new(Stage::new(&schedule, false), 0);
+    Player::new(Stage::new(&schedule, false), 0)
+}
+
+#[test]
+fn a_base_starts_empty_only_when_a_meta0_that_hangs_is_restarted_or_deregistered() {
+    let cures: [fn(&mut Namespace); 2] = [Namespace::restart_meta0, |it| it.deregister_meta0(1)];
+    for cure in cures {
+        let mut player = with_a_dead_base();
+        let subject = player.stage.subjects[0];
+        player.stage.namespace.freeze_meta0(1);
+        let report = run(&mut player, &options()).unwrap();
+        assert_eq!(report.stuck[0].reason, Hindrance::Meta0Hangs { service: "m1:1".to_owned() });
+        assert_eq!(player.stage.namespace.row(subject.base), subject.old);
+
+        cure(&mut player.stage.namespace);
+        complete(&mut player, options(), false);
+    }
+}
+
+#[test]
+fn a_way_back_that_is_stuck_keeps_the_old_data_even_with_remove_kept() {
+    let mut player = with_a_dead_base();
     assert!(run(&mut player, &options()).unwrap().is_complete());
     ADDRESSES[..3].iter().for_each(|address| player.stage.namespace.start(address));
     player.watch.may_remove_kept = true;

@@ -503,8 +503,7 @@ fn the_master_of_a_pair_resigns_if_its_dropped_peer_refuses_the_base() {
 }
 
 #[test]
-#[ignore = "a proxy that was never flushed sends clients there; the manual has this limit, the judge no excuse"]
-fn known_gap_dead_peers_that_return_after_a_killed_empty_start_take_writes() {
+fn dead_peers_that_return_with_a_meta0_that_hung_take_no_writes() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 1, "is_only_resized": true, "past": "Written"}, {"first": 1, "past":
             "Stale", "surplus": 1}], "batch": 2, "digits": 1, "faults": {"failed_fetches": 40,

@@ -24,6 +24,8 @@ pub(super) struct Meta0s {
     /// The number of links in the mapping of the last meta0 that was stale when it thawed.
     thawed_with: Option<usize>,
     master: usize,
+    /// The service that the conscience doesn't list.
+    deregistered: Option<usize>,
     services: [Meta0; META0S.len()],
     /// For each link that has committed, the rows that it replaced.
     links: Vec<Vec<(usize, Set)>>,
@@ -98,6 +100,10 @@ impl Namespace {
         }
     }
 
+    pub(crate) fn deregister_meta0(&mut self, service: usize) {
+        self.meta0s.deregistered = Some(service);
+    }
+
     /// A meta0 doesn't get the next link.
     pub(crate) fn drop_a_push(&mut self, service: usize) {
         self.meta0s.victim(service).misses_a_push = true;
@@ -159,7 +165,9 @@ impl Namespace {
 
     /// The answer of the conscience.
     pub(super) fn list_meta0s(&self) -> Reply {
-        let entries = META0S.iter().zip(&self.meta0s.services).map(|(address, service)| {
+        let listed = (0..META0S.len()).filter(|it| Some(*it) != self.meta0s.deregistered);
+        let entries = listed.map(|it| {
+            let (address, service) = (META0S[it], self.meta0s.services[it]);
             let tags =
                 format!(r#"{{"tag.loc":"{}.v0","tag.up":{}}}"#, &address[..2], !service.hangs);
             format!(r#"{{"addr":"{address}","score":100,"tags":{tags}}}"#)

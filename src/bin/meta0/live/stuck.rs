@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use meta0::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 
 use crate::text::note::Note;
-use crate::text::words::{agree, first_bases, first_names, plural, quoted_option};
+use crate::text::words::{agree, first_bases, first_names, plural, quoted, quoted_option};
 
 const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
                          most 60), or lower --jobs";
@@ -77,6 +77,11 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
             "repair the disk, restart {service}, and repeat the command. If the disk is lost, kill the \
              service and {}",
             replace(service)
+        ),
+        Hindrance::Meta0Hangs { service } => format!(
+            "kill {service}, start it anew, and repeat the command. If its host is gone for good, first \
+             run `openio cluster deregister meta0 {}`",
+            quoted(service)
         ),
         Hindrance::NoQuorum | Hindrance::NoFile => {
             format!("start {restart}, and repeat the command")

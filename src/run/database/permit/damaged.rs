@@ -64,6 +64,10 @@ impl Link {
         require(!row(facts)?.iter().any(|it| facts.is_up(it)), Hindrance::Returned)?;
         check_dead(facts, goal)?;
         require(goal.kind == Kind::StartEmpty, Hindrance::Dead)?;
+        // If the old services returned with it, as after a split of the network, they would get clients.
+        if let Some(service) = facts.hanging_meta0.clone() {
+            return Err(Hindrance::Meta0Hangs { service });
+        }
         let next = goal.course.last();
         // A file on a new service would become the database. That file is the database already if
         // this link was made before, and a late link has undone it.

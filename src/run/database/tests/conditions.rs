@@ -171,6 +171,7 @@ impl World<'_> {
             let is_repeated = row & !self.also.kept[1] == 0;
             return is_lost
                 && self.kind == Kind::StartEmpty
+                && !self.also.is_directory_silent
                 && (self.holders() & new == 0 || is_repeated);
         }
         let only_survivors = (0..SERVICES)

@@ -176,6 +176,7 @@ impl World<'_> {
         Facts {
             row: if also.is_row_unknown { Fact::Unknown } else { Fact::Known(peers(self.row)) },
             silent_directory: also.is_directory_silent.then(|| "meta0".to_owned()),
+            hanging_meta0: also.is_directory_silent.then(|| "meta0".to_owned()),
             replicas: (0..SERVICES).map(|service| (name(service), self.replica(service))).collect(),
             is_flushed: !also.is_unflushed,
             hanging: Peers::new(),
