@@ -2,7 +2,7 @@
 //! addresses. Here the link comes first. The job then finds a master, and stores the peers.
 
 use super::facts::Depth;
-use super::permit::{Link, StorePeers, check_dead, check_old_data, has_later_file};
+use super::permit::{Link, StorePeers, check_dead, check_old_data};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
@@ -23,9 +23,8 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
         };
         return Ok(Step::inspect(Inspection::Elections(read)));
     }
-    // A receiver that is or was a peer can have writes that the survivors lack.
-    receivers.retain(|it| !facts.is_peer_of(it, &survivors) && !has_later_file(facts, row, it));
-    if let Some(receiver) = receivers.first() {
+    // A receiver that is a peer already can have writes that the survivors lack.
+    if let Some(receiver) = receivers.iter().find(|it| !facts.is_peer_of(it, &survivors)) {
         // A service that an earlier plan dropped can be in the election, and name the receiver.
         let naming = facts.members(|peers| peers.contains(receiver));
         if !naming.is_empty() {

@@ -37,6 +37,8 @@ pub(in crate::run) struct Facts {
     pub(in crate::run) hanging: Peers,
     /// The services that were asked. Nothing is known of the others.
     pub(in crate::run) replicas: BTreeMap<String, Replica>,
+    /// The services outside the row whose files were seen with no write that the row lacks.
+    pub(in crate::run) superseded: Peers,
     pub(in crate::run) depth: Depth,
     /// The master on which the services agree.
     pub(in crate::run) master: Fact<String>,

@@ -53,7 +53,8 @@ pub(in crate::run) enum Then {
 
 #[derive(Debug)]
 pub(in crate::run) enum Inspection {
-    /// Asks who is in the election, and reads the copies of these services.
+    /// Asks who is in the election, and reads the copies of these services. A copy outside the row is
+    /// only compared with the others: its peers are not in use.
     Elections(Peers),
     /// Makes these services join the election, and reads the copies.
     Master(Peers),

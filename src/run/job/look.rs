@@ -32,6 +32,7 @@ pub(super) async fn look(
         is_flushed: state.report.unflushed.is_empty(),
         hanging: &state.services.hanging & services,
         replicas: present,
+        superseded: Peers::new(),
         depth: Depth::Files,
         master: Fact::Unknown,
         late: state.late.of(*id),
@@ -71,10 +72,7 @@ pub(super) async fn inspect(
     match inspection {
         Inspection::Elections(read) => {
             facts.depth = Depth::Elections;
-            for service in read {
-                let content = replicas.properties(&service).await.ok();
-                set_content(facts, &service, content, Fact::Unknown);
-            }
+            add_masterless_copies(replicas, facts, read).await;
             add_elections(replicas, facts, &facts.services(|_| true)).await
         }
         Inspection::Master(services) => {
@@ -100,6 +98,24 @@ pub(super) async fn inspect(
                 .await
                 .or_else(|it| if is_readable { Err(it) } else { Ok(()) })
         }
+    }
+}
+
+async fn add_masterless_copies(
+    replicas: &Replicas<impl Send + 'static>,
+    facts: &mut Facts,
+    services: Peers,
+) {
+    let mut copies = Vec::new();
+    for service in services {
+        copies.extend(replicas.properties(&service).await.ok().map(|own| (service, own)));
+    }
+    let is_peer = |service: &String| facts.row.known().is_some_and(|row| row.contains(service));
+    let (peers, mut others): (Vec<_>, Vec<_>) = copies.into_iter().partition(|(it, _)| is_peer(it));
+    others.retain(|(_, other)| peers.iter().any(|(_, own)| own.has_all_of(other)));
+    facts.superseded = others.into_iter().map(|(service, _)| service).collect();
+    for (service, own) in peers {
+        set_content(facts, &service, own, Fact::Unknown);
     }
 }
 
@@ -168,15 +184,15 @@ async fn add_copies(
             (true, false) if own.has_all_of(&last) => Version::Ahead,
             _ => Version::Behind,
         };
-        set_content(facts, &slave, Some(own), Fact::Known(version));
+        set_content(facts, &slave, own, Fact::Known(version));
     }
-    set_content(facts, &master, Some(first), Fact::Known(Version::Same));
+    set_content(facts, &master, first, Fact::Known(Version::Same));
     facts.master = Fact::Known(master);
     Ok(())
 }
 
-fn set_content(facts: &mut Facts, service: &str, read: Option<Properties>, version: Fact<Version>) {
-    if let Some((replica, read)) = facts.replicas.get_mut(service).zip(read) {
+fn set_content(facts: &mut Facts, service: &str, read: Properties, version: Fact<Version>) {
+    if let Some(replica) = facts.replicas.get_mut(service) {
         let writes = read.writes();
         let Properties { peers, kept, receiver, is_frozen, .. } = read;
         replica.content =

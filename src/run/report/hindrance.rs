@@ -32,7 +32,8 @@ pub enum Hindrance {
         /// The receiver.
         service: String,
     },
-    /// A copy would overwrite one that is [kept](crate::RunOptions::remove_kept).
+    /// A copy would overwrite one that is [kept](crate::RunOptions::remove_kept), or that may be newer
+    /// than the survivors of a base without a quorum.
     Kept {
         /// The receiver.
         service: String,

@@ -528,7 +528,7 @@ fn dead_peers_that_return_with_a_meta0_that_hung_take_no_writes() {
 }
 
 #[test]
-fn a_restoration_uses_the_newer_file_of_a_dropped_service() {
+fn a_restoration_spares_the_newer_file_of_a_dropped_service() {
     assert_all_hold(&[
         r#"{"bases": [{"first": 2, "is_only_resized": true, "past": "FileLost", "surplus": 1},
             {"first": 3, "past": "Written", "surplus": -1}, {"first": 2, "past": "Unused"}],
@@ -559,5 +559,17 @@ fn the_late_link_of_a_killed_run_is_awaited_before_an_empty_start() {
             {"Down": 4}]], "is_back": true, "pause": 33, "scope": "Whole"}], "release": "V7",
             "removes_kept": true, "replicas": 3, "seed": 207554, "state": {"Dead": {"legs": 2,
             "services": [1, 0, 2]}}, "wave": 1, "writes": 20}"#,
+    ]);
+}
+
+#[test]
+fn the_peers_in_the_old_file_of_a_receiver_do_not_block_a_restoration() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 1, "past": "Written"}], "batch": 2, "digits": 1, "ends_back": true,
+            "faults": {"failed_fetches": 40, "lag": 5, "orphans": 40, "races": 40,
+            "writes_between_peers": 40}, "jobs": 1, "release": "Master", "replicas": 2,
+            "returns_singly": true, "seed": 719425, "sequel": {"dying": [0, 2, 0], "legs":
+            [{"incidents": [[1, {"Down": 4}], [62, "Kill"]], "scope": "Audit"}]}, "state": {"Dead":
+            {"legs": 2, "services": [2, 2]}}, "wave": 2}"#,
     ]);
 }

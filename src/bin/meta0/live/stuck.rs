@@ -104,8 +104,9 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
             replace(service)
         ),
         Hindrance::Kept { .. } => format!(
-            "{other_receiver}. Or save the old files, which may have the only copy of some writes: \
-             --remove-kept then destroys them"
+            "save the old files, which may have the only copy of some writes. If peers are down, first \
+             try to start them and repeat the command. Otherwise {other_receiver}, or add \
+             --remove-kept, which destroys the old files"
         ),
         reason => plain_hint(reason).to_owned(),
     }

@@ -3,7 +3,7 @@
 use super::ordinary::{Check, check_late, check_silent_directory, lead, refuse_late, require, row};
 use super::request::{Link, StorePeers};
 use crate::plan::{Peers, has_quorum};
-use crate::run::database::facts::{Content, Effect, Fact, Facts, is_adjacent};
+use crate::run::database::facts::{Effect, Fact, Facts, is_adjacent};
 use crate::run::database::goal::{Goal, Kind};
 use crate::run::report::Hindrance;
 
@@ -51,7 +51,6 @@ impl Link {
             // Any other file of a receiver could win the election.
             let is_ready = facts.is_copied(&receiver)
                 || facts.is_peer_of(&receiver, &survivors)
-                || has_later_file(facts, row, &receiver)
                 || is_unused && facts.lacks_file(&receiver);
             require(is_ready, Hindrance::Stranded)?;
         }
@@ -126,19 +125,6 @@ impl StorePeers {
         check_old_data(facts, goal)?;
         Ok(Self::new(&lead, goal.course.last(), lead.content.kept.clone()))
     }
-}
-
-/// Whether a service outside the row has a later state of the database than all survivors. A master
-/// writes to a dropped peer until the next election. A kept copy has another history.
-pub(in crate::run::database) fn has_later_file(facts: &Facts, row: &Peers, service: &str) -> bool {
-    let (Some(own), survivors) = (facts.content(service), row & &facts.holders()) else {
-        return false;
-    };
-    let is_earlier = |it: &Content| it.writes < own.writes && !facts.kept(it).contains(service);
-    own.peers.as_ref() == Some(row)
-        && facts.is_idle(service)
-        && !survivors.is_empty()
-        && survivors.iter().all(|it| facts.content(it).is_some_and(is_earlier))
 }
 
 /// Fails unless the silent services of the row may be given up. The operator knows only of the

@@ -16,7 +16,7 @@ mod deleted;
 mod ordinary;
 mod request;
 
-pub(super) use self::damaged::{check_dead, check_old_data, has_later_file};
+pub(super) use self::damaged::{check_dead, check_old_data};
 pub(in crate::run) use self::deleted::{Leftovers, Remains, Unlink};
 pub(super) use self::ordinary::{Check, check_lists, is_kept, refuse_late, row};
 pub(in crate::run) use self::request::{

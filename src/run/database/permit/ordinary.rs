@@ -218,11 +218,8 @@ impl CopyFile {
             // On the way back, the old copy may be all that is left of a single replica.
             let is_last = goal.original.contains(receiver)
                 && lead.as_ref().is_some_and(|lead| is_kept(facts, goal, lead, receiver));
-            // Only a master is known to have every write.
-            let writes = |service: &str| facts.content(service).map(|it| it.writes);
-            let is_superseded = lead.is_some()
-                || writes(receiver).is_some()
-                    && senders.iter().any(|it| writes(it) >= writes(receiver));
+            // A master writes to a dropped peer until the next election, and a survivor can be behind.
+            let is_superseded = lead.is_some() || facts.superseded.contains(receiver);
             require(
                 is_superseded && !is_last && senders.iter().all(is_free),
                 Hindrance::Kept { service: receiver.clone() },

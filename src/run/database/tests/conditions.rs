@@ -179,16 +179,8 @@ impl World<'_> {
         let seen = only_survivors.collect::<Vec<_>>().try_into().unwrap();
         let known = World { seen, ..*self }.lists().into_iter().fold(0, |all, list| all | list);
         let unused = if survivors & !self.empty() == 0 { self.empty() } else { 0 };
-        let later = self.newer_than(survivors) & !self.all(&[Seen::Unread]) & !self.kept();
-        let ready = row | self.also.copied & self.holders() | known | unused | later;
+        let ready = row | self.also.copied & self.holders() | known | unused;
         is_lost && survivors & new != 0 && new & !ready == 0
-    }
-
-    /// The services whose files may have writes that all these services lack.
-    fn newer_than(&self, services: Set) -> Set {
-        let newest_first = [Seen::Ahead, Seen::Current, Seen::Outdated].map(|it| self.all(&[it]));
-        let newer = newest_first.into_iter().take_while(|holders| holders & services == 0);
-        newer.fold(self.all(&[Seen::Unread]), |all, holders| all | holders)
     }
 
     pub(super) fn may_copy(&self, from: Set, to: Set) -> bool {
@@ -196,7 +188,7 @@ impl World<'_> {
         let senders = self.row & if has_master { self.current() } else { self.holders() };
         let is_kept = self.kept() & to != 0
             || senders & self.all(&[Seen::Unread]) != 0
-            || !has_master && self.newer_than(senders) & to != 0;
+            || !has_master && self.all(&[Seen::Ahead, Seen::Unread]) & to != 0;
         self.is_quiet(to, |late| late & to == 0)
             && self.up() & to != 0
             && self.lists().iter().all(|list| list & to == 0)
