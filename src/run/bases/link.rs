@@ -34,8 +34,10 @@ pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Resul
     if let Some(message) = handle.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
     }
-    if handle.lock(|exchange, state| state.late.has_link(exchange.now)) {
-        // The previous link has become late since these permits were made. Their jobs look again.
+    if handle.lock(|exchange, state| {
+        state.late.has_link(exchange.now) || state.own.meta0.hanging.is_some()
+    }) {
+        // Either can have begun since these permits were made. Their jobs look again.
         links.retain(|(_, link)| !link.starts_empty());
     }
     let leaps = links.iter().filter(|(_, link)| !link.kept().is_empty());

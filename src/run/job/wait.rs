@@ -40,10 +40,16 @@ pub(super) async fn outwait<D: Directory>(
 
 /// Whether another attempt can end a hindrance.
 pub(super) const fn may_pass(hindrance: &Hindrance) -> bool {
-    use Hindrance::{Behind, Failed, NoMaster, OtherPeers, Unanswered, Unflushed};
+    use Hindrance::{Behind, Failed, Meta0Hangs, NoMaster, OtherPeers, Unanswered, Unflushed};
     matches!(
         hindrance,
-        NoMaster | OtherPeers | Unflushed | Behind { .. } | Failed { .. } | Unanswered { .. }
+        NoMaster
+            | OtherPeers
+            | Unflushed
+            | Behind { .. }
+            | Failed { .. }
+            | Unanswered { .. }
+            | Meta0Hangs { .. }
     )
 }
 

@@ -79,8 +79,8 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
             replace(service)
         ),
         Hindrance::Meta0Hangs { service } => format!(
-            "kill {service}, start it anew, and repeat the command. If its host is gone for good, first \
-             run `openio cluster deregister meta0 {}`",
+            "kill {service}, start it anew, and repeat the command. If its host is gone for good, run \
+             `openio cluster deregister meta0 {}` instead of the restart",
             quoted(service)
         ),
         Hindrance::NoQuorum | Hindrance::NoFile => {
