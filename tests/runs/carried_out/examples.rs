@@ -13,7 +13,7 @@ use super::player::{Outcome, Player};
 use super::schedule::{Incident, Schedule, Shape, State};
 use super::stage::{ADDRESSES, Stage, topology};
 use crate::depth;
-use crate::namespace::{Faults, Namespace, PROXIES, Release, Set, Settings};
+use crate::namespace::{Faults, Namespace, PROXIES, Release, Request, Set, Settings};
 use crate::notation::filled;
 
 const SERVICES: usize = 6;
@@ -295,6 +295,37 @@ fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
         outline(&path, step.body().unwrap_or_default())
     });
     assert_eq!(sent.collect_vec(), steps.dedup().collect_vec());
+}
+
+#[test]
+fn a_restoration_overwrites_the_file_of_its_receiver_unless_that_is_newer() {
+    for is_newer in [false, true] {
+        let mut player = moving("12: c d e", Settings::default());
+        let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
+        if is_newer {
+            namespace.stop("c:1");
+        }
+        namespace.write(0, base).unwrap();
+        let path = format!("/v3.0/NS/admin/copy?type=meta1&cid={}", base.cid());
+        let body = r#"{"from":"a:1","to":"d:1"}"#;
+        namespace.request(Request { proxy: 0, method: "POST", path: &path, body });
+        namespace.write(0, base).unwrap();
+        namespace.stop("a:1");
+        namespace.stop("b:1");
+        namespace.start("c:1");
+        let file = |player: &Player| player.stage.namespace.file(base, 3).cloned().unwrap();
+        let before = file(&player);
+
+        let report = run(&mut player, &options()).unwrap();
+        assert_eq!((report.is_complete(), file(&player) == before), (!is_newer, is_newer));
+        if is_newer {
+            assert_eq!(report.stuck[0].reason, Hindrance::Kept { service: "d:1".to_owned() });
+            player.stage.namespace.start("a:1");
+            player.stage.namespace.start("b:1");
+            complete(&mut player, options(), false);
+        }
+        assert_eq!(player.stage.namespace.lost(base), 0);
+    }
 }
 
 fn with_a_dead_base() -> Player {
