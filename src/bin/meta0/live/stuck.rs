@@ -104,8 +104,8 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
             replace(service)
         ),
         Hindrance::Kept { .. } => format!(
-            "save the old files, which may have the only copy of some writes. If peers are down, first \
-             try to start them and repeat the command. Otherwise {other_receiver}, or add \
+            "save the old files, which may have the only copy of some writes. If the quorum is lost, \
+             try to start the peers and repeat the command. Otherwise {other_receiver}, or add \
              --remove-kept, which destroys the old files"
         ),
         reason => plain_hint(reason).to_owned(),
