@@ -573,3 +573,23 @@ fn the_peers_in_the_old_file_of_a_receiver_do_not_block_a_restoration() {
             {"legs": 2, "services": [2, 2]}}, "wave": 2}"#,
     ]);
 }
+
+/// A meta0 misses the link, and the run is killed before it can update that meta0. The manual has this
+/// limit. The judge excuses it only if the dead peer had a file.
+#[test]
+#[ignore = "no request can stop a dead service from returning; its writes stay in a kept copy"]
+fn known_gap_a_dead_peer_of_an_unused_base_takes_writes_after_a_killed_empty_start() {
+    assert_all_hold(&[
+        r#"{"bases": [{"more_moves": 2, "past": "Unused"}, {"is_only_resized": true, "past":
+            "Written"}, {"first": 1, "is_only_resized": true, "past": "FileLost", "surplus": 1}],
+            "batch": 1, "digits": 1, "faults": {"failed_fetches": 40, "lag": 5, "late_copies": 50,
+            "orphans": 10, "slow_copies": 25, "split_slaves": 40, "writes_between_peers": 10},
+            "jobs": 1, "legs": [{"incidents": [[0, {"PageAfter": 504}]], "scope": "Settle"},
+            {"incidents": [[1, "ReplyLost"], [0, {"Down": 1}], [2, "ReplyLost"], [3, {"PushLost":
+            0}], [0, {"PageInstead": 502}], [18, "Up"], [97, "Kill"]], "pause": 29, "removes_kept":
+            true, "scope": "Whole"}, {"incidents": [[5, "ReplyLost"], [1, {"FreezeProxy": 19}], [40,
+            "Kill"]], "pause": 99, "scope": "Audit"}], "release": "V6", "replicas": 1,
+            "returns_singly": true, "seed": 743609, "state": {"Dead": {"legs": 2, "services": [1, 3,
+            1, 0]}}, "wave": 2, "writes": 5}"#,
+    ]);
+}
