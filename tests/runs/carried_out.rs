@@ -64,11 +64,11 @@ fn number_in(variable: &str) -> Option<u32> {
 /// How many of a million schedules need each excuse, as `a_million_schedules_lose_nothing` measures it.
 fn measured(excuse: Excuse) -> u32 {
     match excuse {
-        Excuse::Fork(ForkKind::Restored) => 2_875,
-        Excuse::Fork(ForkKind::StartedEmpty) => 28_691,
-        Excuse::Fork(ForkKind::WayBack) => 7_214,
-        Excuse::Flaw(Flaw::RolledBack) => 710,
-        Excuse::Flaw(Flaw::ReturnedPeer) => 35,
+        Excuse::Fork(ForkKind::Restored) => 2_842,
+        Excuse::Fork(ForkKind::StartedEmpty) => 27_996,
+        Excuse::Fork(ForkKind::WayBack) => 6_998,
+        Excuse::Flaw(Flaw::RolledBack) => 679,
+        Excuse::Flaw(Flaw::ReturnedPeer) => 33,
         // The million has none, but `rare.rs` has such a schedule.
         Excuse::Flaw(Flaw::StaleRow) => 1,
     }
