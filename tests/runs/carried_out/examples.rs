@@ -351,6 +351,36 @@ fn a_base_starts_empty_only_when_a_meta0_that_hangs_is_restarted_or_deregistered
     }
 }
 
+/// The routes of an empty start without faults, up to and including its link.
+fn routes_until_the_empty_start() -> Vec<String> {
+    let mut player = with_a_dead_base();
+    complete(&mut player, options(), false);
+    let link = player.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+    player.routes[..=link].to_vec()
+}
+
+#[test]
+fn a_base_starts_empty_only_when_no_link_of_an_earlier_run_can_arrive() {
+    let kill = (routes_until_the_empty_start().len(), Incident::Kill);
+    let mut player = with_a_dead_base();
+    let (subject, start) = (player.stage.subjects[0], player.stage.namespace.now());
+    player.play(&options(), &[kill]).unwrap();
+    assert_ne!(player.stage.namespace.row(subject.base), subject.old);
+    assert!(player.stage.namespace.now() >= start + Duration::from_secs(65));
+}
+
+#[test]
+fn a_meta0_that_begins_to_hang_during_the_run_stops_an_empty_start() {
+    let routes = routes_until_the_empty_start();
+    let last_probe = routes.iter().rposition(|route| route.ends_with("forward/info")).unwrap();
+    let comparison = routes[..last_probe].iter().rposition(|it| it == "conscience/list").unwrap();
+    let mut player = with_a_dead_base();
+    let subject = player.stage.subjects[0];
+    let outcome = player.play(&options(), &[(comparison, Incident::FreezeMeta0(1))]).unwrap();
+    assert_eq!(player.stage.namespace.row(subject.base), subject.old, "{routes:?}");
+    assert!(matches!(outcome.unwrap().unwrap().stuck[0].reason, Hindrance::Meta0Hangs { .. }));
+}
+
 #[test]
 fn a_way_back_that_is_stuck_keeps_the_old_data_even_with_remove_kept() {
     let mut player = with_a_dead_base();
