@@ -20,6 +20,11 @@
 //! 3. otherwise none, if the base lacks replicas;
 //! 4. otherwise the first removed service by task index.
 //!
+//! While a peer is down, a run can't drop a service that is up: the peer could return, and elect a
+//! second master with this service. So if the next step would do so, and a new service can replace a
+//! removed one that is down, this exchange comes first. A matroid has such an exchange for each
+//! removed service, if `T` keeps the caps.
+//!
 //! Traffic between sites is slow or paid. A new service *depends* on the removed ones in its site
 //! if only these can send it a local copy. Among the new services in no full domain, dependent
 //! services come first. No service of another site replaces their senders.
@@ -29,9 +34,9 @@
 //! - `T` keeps its cap. Suppose that the base has reached the cap when a new service joins the
 //!   domain. Then it must lose a replica there, so the domain is full. Full domains around the new
 //!   service are nested, so removing a replica from the finest one makes room in all.
-//! - `T` exceeds its cap. Then the base had at least as many replicas there before. Steps 0 and 1
-//!   remove none of them. In step 2, the new services of this domain come before those of coarser
-//!   ones. So each finds a replica to replace there.
+//! - `T` exceeds its cap. Then the base had at least as many replicas there before. A service that is
+//!   down leaves this domain only for a new one in it. Otherwise, the new services of this domain
+//!   come before those of coarser ones. So each finds a replica to replace there.
 //!
 //! **After step 0, the number of replicas that are up doesn't rise and fall again.** New services
 //! are up. So the number can only fall in step 3, and only if the base started with more replicas
@@ -126,8 +131,14 @@ impl<'a> Sequencer<'a> {
             .map(|at| (at, self.finest_full(self.to_add[at]).unwrap_or(last)))
             .min_by_key(|&(at, finest)| (finest, !self.depends_on_removed(self.to_add[at])))
         {
+            let chosen = self.choose(self.to_add[at], finest, &may_stay);
+            let drops_running = chosen.is_some_and(|old| self.caps.is_up(self.to_remove[old]));
+            if drops_running && let Some((from, to)) = self.replace_down_service() {
+                add(from, to);
+                continue;
+            }
             let new = self.to_add.remove(at);
-            let old = self.choose(new, finest, &may_stay).map(|at| self.to_remove.remove(at));
+            let old = chosen.map(|at| self.to_remove.remove(at));
             match self.held.iter_mut().find(|held| Some(**held) == old) {
                 Some(held) => *held = new,
                 None => self.held.push(new),
@@ -230,17 +241,36 @@ impl<'a> Sequencer<'a> {
         if !can_restore_quorum(self.held.len(), up) {
             return None;
         }
-        let (new, old) = (0..self.to_add.len()).find_map(|new| {
-            let id = self.to_add[new];
-            let full = self.finest_full(id).map(|finest| &self.caps.by_rule[finest].1);
-            let makes_room = |old| full.is_none_or(|tier| domain(tier, old) == domain(tier, id));
-            let fits = |&old: &TaskIndex| self.can_drop(old) && makes_room(old);
-            Some((new, self.to_remove.iter().position(fits)?))
-        })?;
-        let (new, old) = (self.to_add.remove(new), self.to_remove.remove(old));
-        self.held.retain(|&held| held != old);
+        self.replace_down_service()
+    }
+
+    /// Replaces a removed service that is down, and returns it with the new service. `None` if there
+    /// is no such service, or if the rules forbid each exchange.
+    fn replace_down_service(&mut self) -> Option<(TaskIndex, TaskIndex)> {
+        let down = self.to_remove.iter().copied().filter(|&old| !self.caps.is_up(old));
+        let exchanges = down.flat_map(|old| self.to_add.iter().map(move |&new| (old, new)));
+        // A new service that can take over a running one in its site is needed for this exchange.
+        let (old, new) = exchanges
+            .filter(|&(old, new)| self.can_exchange(old, new))
+            .min_by_key(|&(_, new)| self.has_local_predecessor(new))?;
+        self.to_add.retain(|&id| id != new);
+        self.to_remove.retain(|&id| id != old);
+        self.held.retain(|&id| id != old);
         self.held.push(new);
         Some((old, new))
+    }
+
+    /// Whether `new` can replace `old` now, and all later steps can still keep the rules.
+    fn can_exchange(&self, old: TaskIndex, new: TaskIndex) -> bool {
+        let is_near = |tier: &Tier| domain(tier, old) == domain(tier, new);
+        let full = self.finest_full(new).map(|finest| &self.caps.by_rule[finest].1);
+        full.is_none_or(is_near) && self.tiers_over_cap(old).all(is_near)
+    }
+
+    /// Whether a removed service is up, and in the site of `new`.
+    fn has_local_predecessor(&self, new: TaskIndex) -> bool {
+        let site = |id| domain(&self.caps.sites, id);
+        self.to_remove.iter().any(|&old| self.caps.is_up(old) && site(old) == site(new))
     }
 
     /// Chooses the service that `new` replaces, as an index into `to_remove`. `finest` is the
@@ -297,13 +327,13 @@ impl<'a> Sequencer<'a> {
 
     /// Whether a removed service is down, and no new one has to replace it in its domain.
     fn can_drop(&self, old: TaskIndex) -> bool {
-        !self.caps.is_up(old) && !self.stays_over_cap(old)
+        !self.caps.is_up(old) && self.tiers_over_cap(old).next().is_none()
     }
 
-    /// Whether a service is in a domain that stays over its cap and ends with as many replicas as
+    /// The tiers whose domain around a service stays over its cap, and ends with as many replicas as
     /// it has now.
-    fn stays_over_cap(&self, old: TaskIndex) -> bool {
-        self.caps.by_rule.iter().any(|(_, tier)| {
+    fn tiers_over_cap(&self, old: TaskIndex) -> impl Iterator<Item = &Tier> {
+        self.caps.by_rule.iter().map(|(_, tier)| tier).filter(move |tier| {
             let stay = count(tier, &self.wanted, old);
             stay > cap(tier, old) && stay >= count(tier, &self.held, old)
         })

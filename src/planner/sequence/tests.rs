@@ -154,6 +154,18 @@ proptest! {
         if lacks_quorum && exchanges().any(restores) {
             prop_assert!(ups[1] > ups[0], "{:?}: {:?}", changes, ups);
         }
+        // No running service leaves while a removed one is down, if an exchange could replace that.
+        let mut row = had.clone();
+        for change in &changes {
+            let can_replace = |old: &TaskIndex| wants.difference(&row).any(|new| {
+                let mut after = row.clone();
+                after.remove(old) && after.insert(*new) && !is_worse(&caps, &BTreeSet::new(), &after)
+            });
+            let waits = row.difference(&wants).any(|old| !is_up(*old) && can_replace(old));
+            prop_assert!(!(waits && is_up(change.from)), "{:?}", changes);
+            row.remove(&change.from);
+            row.extend(change.to.is_some().then_some(change.to));
+        }
         prop_assert_eq!(&held, &wants);
         let moves = changes.iter().filter(|change| change.to.is_some()).count();
         prop_assert_eq!(moves, wants.difference(&had).count());
