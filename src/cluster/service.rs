@@ -1,7 +1,6 @@
 //! Services: the meta1 servers that hold the bases.
 
 use std::fmt;
-use std::hash::{Hash, Hasher};
 use std::num::{NonZeroU16, NonZeroU32};
 use std::sync::Arc;
 
@@ -9,7 +8,7 @@ use serde::de::{Deserializer, Error, Unexpected, Visitor};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::location::Location;
-use crate::util::{Shown, padded};
+use crate::util::{Shown, Uncompared, padded};
 
 /// A meta1 server: its address, location, score and state.
 ///
@@ -68,29 +67,25 @@ pub struct Service {
     weight: NonZeroU16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     max_load: Option<NonZeroU32>,
-    /// The score before the service was drained.
+    /// The score before the service was drained. A drained service equals one with score 0.
     #[serde(skip)]
     listed_score: Uncompared<Option<NonZeroU32>>,
     /// The slots in the list of services, separated by commas.
     #[serde(skip)]
     slots: Uncompared<Option<Arc<str>>>,
+    #[serde(skip)]
+    weight_source: Uncompared<WeightSource>,
 }
 
-/// A field that comparisons ignore, since no plan depends on it. So a drained service equals one
-/// with score 0.
+/// Where the weight of a service comes from.
 #[derive(Debug, Clone, Copy, Default)]
-struct Uncompared<T>(T);
-
-impl<T> PartialEq for Uncompared<T> {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
-}
-
-impl<T> Eq for Uncompared<T> {}
-
-impl<T> Hash for Uncompared<T> {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
+enum WeightSource {
+    /// The list of services, in which 1 means that the service has no weight.
+    #[default]
+    List,
+    Rules,
+    /// Nobody has named a weight for the service.
+    Default,
 }
 
 const fn default_score() -> i64 {
@@ -165,6 +160,7 @@ impl Service {
             max_load: None,
             listed_score,
             slots: Uncompared(None),
+            weight_source: Uncompared::default(),
         }
     }
 
@@ -225,7 +221,27 @@ impl Service {
     #[must_use]
     pub const fn with_weight(mut self, weight: NonZeroU16) -> Self {
         self.weight = weight;
+        self.weight_source = Uncompared(WeightSource::List);
         self
+    }
+
+    /// Sets a weight that the rules name, even if it is 1.
+    pub(crate) fn with_stated_weight(self, weight: NonZeroU16) -> Self {
+        Self { weight, weight_source: Uncompared(WeightSource::Rules), ..self }
+    }
+
+    /// Sets the weight of a service for which nobody has named one.
+    pub(crate) fn with_default_weight(self, weight: NonZeroU16) -> Self {
+        Self { weight, weight_source: Uncompared(WeightSource::Default), ..self }
+    }
+
+    /// Whether somebody has named the weight. Otherwise, a replacement inherits its weight.
+    pub(crate) const fn has_own_weight(&self) -> bool {
+        match self.weight_source.0 {
+            WeightSource::List => self.weight.get() > 1,
+            WeightSource::Rules => true,
+            WeightSource::Default => false,
+        }
     }
 
     /// Sets the maximum number of bases on the service. Defaults to `None`, for no maximum.

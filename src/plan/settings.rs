@@ -78,8 +78,9 @@ impl Plan {
     ///
     /// A topology has no weights if every service has weight 1, as in the lists of `OpenIO`. Any
     /// other topology keeps its weights, and [`Plan::verify`] rejects it if they differ from those
-    /// of the plan. Maximum loads and caps of single domains are rules, so those of a plan with a
-    /// goal always replace those of the topology.
+    /// of the plan. Exception: a service without a weight of its own can have that of a service
+    /// that the plan empties, as after a replacement. Maximum loads and caps of single domains are
+    /// rules, so those of a plan with a goal always replace those of the topology.
     ///
     /// [`Plan::verify`] and [`Plan::target`] call this method themselves.
     ///
@@ -112,7 +113,9 @@ impl Plan {
         let Settings { weights, max_loads, caps } = &self.settings;
         let mut topology = Cow::Borrowed(topology);
         let has_none = |service: &Service| service.weight() == NonZeroU16::MIN;
-        if !weights.is_empty() && topology.services().iter().all(has_none) {
+        if topology.has_weights() {
+            topology = Cow::Owned(self.with_inherited_weights(&topology));
+        } else if !weights.is_empty() && topology.services().iter().all(has_none) {
             let weigh = |service: Service| {
                 let weight = self.settings.weight(&service);
                 service.with_weight(weight)
@@ -133,5 +136,32 @@ impl Plan {
             topology = Cow::Owned(topology.into_owned().with_named_caps(caps.clone()));
         }
         topology
+    }
+
+    /// The topology with the weights that new services have inherited in this plan. The topology is
+    /// unchanged unless each of them comes from a service that the plan empties.
+    fn with_inherited_weights(&self, topology: &Topology) -> Topology {
+        let emptied = self.drained().filter_map(|name| topology.find(name));
+        let mut left: Vec<_> = emptied.map(|service| topology.at(service).weight()).collect();
+        left.sort_unstable();
+        let planned_weight = |service: &Service| match left.first() {
+            // A plan stores no weights if all are equal.
+            Some(&common) if self.settings.weights.is_empty() => common,
+            _ => self.settings.weight(service),
+        };
+        let is_heir = |service: &Service| {
+            let weight = planned_weight(service);
+            let differs = !service.has_own_weight() && weight != service.weight();
+            differs && left.binary_search(&weight).is_ok()
+        };
+        let mut heirs = topology.by_location().to_vec();
+        heirs.retain(|&service| is_heir(topology.at(service)));
+        if heirs.len() > left.len() {
+            return topology.clone();
+        }
+        topology.with_each(&heirs, |heir| {
+            let weight = planned_weight(&heir);
+            heir.with_default_weight(weight)
+        })
     }
 }

@@ -17,7 +17,6 @@ mod curve;
 mod explain;
 mod loss;
 mod outlive;
-mod planned_services;
 pub(crate) mod prepared;
 mod scenario;
 

@@ -7,6 +7,7 @@ mod index;
 mod json;
 mod lists;
 mod text;
+mod uncompared;
 
 pub use text::WordError;
 
@@ -14,3 +15,4 @@ pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, U
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
 pub(crate) use text::{Listed, Shown, first_few, grouped, padded, plural, read_whole, read_word};
+pub(crate) use uncompared::Uncompared;

@@ -268,4 +268,30 @@ impl Topology {
     pub fn with_weight(&self, name: &str, weight: NonZeroU16) -> Result<Self, TopologyError> {
         self.edited(name, |service| service.with_weight(weight))
     }
+
+    /// Gives the weights of old services to their replacements, unless these have their own. If the
+    /// old weights differ, the services are paired in the order of their locations.
+    pub(crate) fn with_inherited_weights(
+        mut self,
+        old: &[ServiceIndex],
+        new: &[ServiceIndex],
+    ) -> Self {
+        let in_order = |services: &[ServiceIndex]| {
+            let mut services = services.to_vec();
+            services.sort_by_key(|&service| self.place(service));
+            services
+        };
+        let weights: Vec<_> = in_order(old).into_iter().map(|old| self.at(old).weight()).collect();
+        let are_equal = weights.windows(2).all(|pair| pair[0] == pair[1]);
+        if !are_equal && old.len() != new.len() {
+            return self;
+        }
+        for (heir, weight) in in_order(new).into_iter().zip(weights.into_iter().cycle()) {
+            let service = &mut self.services[heir.index()];
+            if !service.has_own_weight() {
+                *service = service.clone().with_default_weight(weight);
+            }
+        }
+        self
+    }
 }

@@ -3,6 +3,7 @@
 mod edit;
 mod error;
 mod limits;
+mod planned;
 
 use std::cmp::Ordering;
 use std::collections::HashMap;

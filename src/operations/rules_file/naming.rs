@@ -88,41 +88,12 @@ impl Naming<'_> {
             })?,
             None => check_range(&numbers)?,
         }
-        let mut weights = scale(topology.services(), &numbers);
-        self.set_defaults(replaced, &numbers, &mut weights);
-        Ok(with_weights(topology, &weights))
-    }
-
-    /// Sets the weights of new services without a number. A planned service gets the most common
-    /// weight. A replacement gets the weight of the old service; if there are several, they are
-    /// paired in the order of their locations.
-    fn set_defaults(
-        self,
-        replaced: &[[String; 2]],
-        numbers: &[Option<DecimalWeight>],
-        weights: &mut [NonZeroU16],
-    ) {
-        let services = self.cluster.by_location().iter().copied();
-        let is_planned = |it: &ServiceIndex| self.cluster.services()[it.index()].is_imagined();
-        let planned: Vec<_> = services.filter(is_planned).collect();
-        let usual = with_weights(self.cluster, weights).without(&planned).usual_weight();
-        let has_no_number = |it: &&ServiceIndex| numbers[it.index()].is_none();
-        planned.iter().filter(has_no_number).for_each(|it| weights[it.index()] = usual);
-        for pair in replaced {
-            let [old, new] = pair.each_ref().map(|name| {
-                let mut named = self.services("", slice::from_ref(name)).unwrap_or_default();
-                named.sort_by_key(|it| self.cluster.services()[it.index()].location());
-                named
-            });
-            let old_weights: Vec<_> = old.iter().map(|it| weights[it.index()]).collect();
-            let are_equal = old_weights.iter().all(|weight| *weight == old_weights[0]);
-            if are_equal || old.len() == new.len() {
-                let pairs = new.iter().zip(old_weights.into_iter().cycle());
-                for (service, weight) in pairs.filter(|(service, _)| has_no_number(service)) {
-                    weights[service.index()] = weight;
-                }
-            }
-        }
+        let weighted = with_usual_weight_for_planned(with_numbers(topology, &numbers));
+        let inherit = |topology: Topology, [old, new]: &'_ [String; 2]| {
+            let [old, new] = [old, new].map(slice::from_ref).map(|name| self.services("", name));
+            topology.with_inherited_weights(&old.unwrap_or_default(), &new.unwrap_or_default())
+        };
+        Ok(replaced.iter().fold(weighted, inherit))
     }
 }
 
@@ -152,11 +123,13 @@ impl RulesFile {
                 None => Ok(services),
             }
         };
-        let listed =
-            topology.services().iter().map(|it| Some(NonZeroU64::from(it.weight()).into()));
-        let mut numbers: Vec<_> = listed.collect();
+        let listed = |service: &Service| {
+            let has_number = service.has_own_weight() || service.weight() > NonZeroU16::MIN;
+            (has_number || service.is_imagined()).then(|| NonZeroU64::from(service.weight()).into())
+        };
+        let mut numbers: Vec<_> = topology.services().iter().map(listed).collect();
         set_by_name(topology, self.weights(), &mut numbers, select)?;
-        let weighted = with_weights(topology, &scale(topology.services(), &numbers));
+        let weighted = with_numbers(topology, &numbers);
         self.limit(&weighted).map_err(RulesFileError::Limit)
     }
 }
@@ -208,9 +181,25 @@ fn scale(services: &[Service], numbers: &[Option<DecimalWeight>]) -> Vec<NonZero
     DecimalWeight::scale(&numbers.collect::<Vec<_>>())
 }
 
-/// The same services with other weights, in their order.
-fn with_weights(topology: &Topology, weights: &[NonZeroU16]) -> Topology {
-    topology.clone().with_values(weights, |service, &weight| service.with_weight(weight))
+/// The same services with the weights that follow from their numbers.
+fn with_numbers(topology: &Topology, numbers: &[Option<DecimalWeight>]) -> Topology {
+    let weights: Vec<_> = scale(topology.services(), numbers).into_iter().zip(numbers).collect();
+    topology.clone().with_values(&weights, |service, &(weight, number)| match number {
+        Some(_) => service.with_stated_weight(weight),
+        None => service.with_default_weight(weight),
+    })
+}
+
+/// Gives the most common weight to the planned services that have none of their own.
+fn with_usual_weight_for_planned(topology: Topology) -> Topology {
+    let mut planned = topology.by_location().to_vec();
+    planned.retain(|&service| topology.at(service).is_imagined());
+    if planned.is_empty() {
+        return topology;
+    }
+    let usual = topology.without(&planned).usual_weight();
+    planned.retain(|&service| !topology.at(service).has_own_weight());
+    topology.with_each(&planned, |service| service.with_default_weight(usual))
 }
 
 /// Fails if the list has no valid number for a service.

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::cluster::{Location, Service, Topology, TopologyError};
+use super::{Topology, TopologyError};
+use crate::cluster::location::Location;
+use crate::cluster::service::Service;
 
 /// The prefix of the address of a planned service.
 const PLANNED_PREFIX: &str = "imagined:";
@@ -52,7 +54,7 @@ impl Topology {
             *count += 1;
             let number = if *count == 1 { String::new() } else { format!("/{count}") };
             Service::new(format!("{PLANNED_PREFIX}{location}{number}"), location)
-                .with_weight(weight)
+                .with_default_weight(weight)
                 .with_max_load(max_load)
         });
         self.with_services(self.services().iter().cloned().chain(imagined))
