@@ -17,7 +17,7 @@ use crate::proof::CertificateError;
 use crate::proxy::AnswerError;
 use crate::questions::ScenarioError;
 use crate::replacement::{ReaddressError, ReplaceError};
-use crate::review::Refusal;
+use crate::review::{Objection, Refusal};
 use crate::run::RunError;
 use crate::run::containers::ContainerError;
 use crate::util::WordError;
@@ -71,6 +71,8 @@ pub enum AnyError {
     Json(#[from] JsonError),
     /// A [`LocationError`].
     Location(#[from] LocationError),
+    /// An [`Objection`].
+    Objection(#[from] Objection),
     /// A [`PlanFileError`].
     PlanFile(#[from] PlanFileError),
     /// A [`PrefixError`].

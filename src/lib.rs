@@ -187,7 +187,7 @@ pub mod reports {
     pub use crate::check::{
         Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, OverCap, ServiceLoad, Spread,
     };
-    pub use crate::guards::{Confined, ToleranceDrop};
+    pub use crate::guards::{Confined, ToleranceDrop, WorstLoss};
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 }
 

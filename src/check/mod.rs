@@ -51,6 +51,8 @@ pub use load::{DomainLoad, ServiceLoad};
 pub use report::{CheckReport, CheckSummary};
 pub use spread::Spread;
 
+pub(crate) use tolerated::withstands;
+
 /// The options of a check: the rules, the tolerance, and the number of examples.
 ///
 /// Each rule is checked with its own cap: the minimum distance, the

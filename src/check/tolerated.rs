@@ -64,7 +64,7 @@ impl Tolerated {
 
 /// The number of domains that a base can lose and keep its quorum, if the fullest fail first.
 /// `None` if it has no quorum already.
-fn withstands(sizes: &mut [usize], quorum: usize) -> Option<u32> {
+pub(crate) fn withstands(sizes: &mut [usize], quorum: usize) -> Option<u32> {
     let mut spare = sizes.iter().sum::<usize>().checked_sub(quorum)?;
     sizes.sort_unstable_by(|a, b| b.cmp(a));
     let mut lost = 0;

@@ -69,6 +69,12 @@ pub enum Mistake {
         /// The first such base.
         base: Base,
     },
+    /// The operation ignores a setting, as a decommission does `max_moves`. Only a review finds this.
+    #[non_exhaustive]
+    IgnoredSetting {
+        /// The name of the method that has set it.
+        setting: &'static str,
+    },
 }
 
 /// # Guards and what-ifs
@@ -176,6 +182,9 @@ impl fmt::Display for Mistake {
             ),
             Self::HeldBase { base } => {
                 write!(f, "base {} is held, but has to move", base.first_prefix())
+            }
+            Self::IgnoredSetting { setting } => {
+                write!(f, "{setting} is set, but this operation ignores it")
             }
             Self::DeadBases { bases } => {
                 let (some, are) =

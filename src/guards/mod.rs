@@ -1,11 +1,15 @@
 //! Guards for the operations, which compute whatever they are asked: input that looks like a
 //! mistake, and plans that make a cluster less safe.
 
+mod decline;
+mod exposure;
+mod keep_tolerance;
 mod mistakes;
 mod safety;
-mod undamaged;
 
+pub use decline::{Confined, ToleranceDrop, WorstLoss};
 pub use mistakes::Mistake;
-pub use safety::{Confined, Safety, ToleranceDrop};
+pub use safety::Safety;
 
-pub(crate) use safety::SEARCH_STEPS;
+pub(crate) use decline::{Baseline, Decline, SEARCH_STEPS, State};
+pub(crate) use exposure::Exposure;

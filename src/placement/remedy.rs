@@ -99,14 +99,25 @@ impl Addition {
         Self { count, level, services, domain }
     }
 
-    /// The locations of the new services. One new domain is filled after another, and each service
-    /// gets its own host. New tokens begin with `new`.
-    pub(crate) fn locations(&self, rules: Rules, new: &str) -> impl Iterator<Item = Location> {
+    /// New hosts in a rack, with one service each.
+    pub(crate) fn hosts(count: usize, rack: &str) -> Self {
+        let domain = (rack != "-").then(|| rack.to_owned());
+        Self { count, level: Level::Host, services: count, domain }
+    }
+
+    /// The total number of new services.
+    pub(crate) fn total(additions: &[Self]) -> usize {
+        additions.iter().map(|addition| addition.services).sum()
+    }
+
+    /// The locations of the new services. They are dealt to the new domains in turn, and each gets
+    /// its own host. New tokens begin with `new`.
+    fn locations(&self, new: &str) -> impl Iterator<Item = Location> {
         let domain = self.domain.iter().flat_map(|name| name.split('.'));
-        let (domain, cap) = (domain.map(str::to_owned).collect::<Vec<_>>(), rules.cap(self.level));
+        let domain: Vec<_> = domain.map(str::to_owned).collect();
         let finer = Level::ALL.len() - 1 - self.level.index();
         (0..self.services).map(move |at| {
-            let first = format!("{new}{}", at / usize::from(cap));
+            let first = format!("{new}{}", at % self.count.max(1));
             let others = std::iter::repeat_n(format!("{new}{at}"), finer);
             let tokens = domain.iter().cloned().chain([first]).chain(others);
             Location::new(tokens).expect("a domain and the levels within have four tokens at most")
@@ -164,9 +175,20 @@ impl Topology {
         if self.can_keep(rules) {
             return Vec::new();
         }
-        let looser = self.looser(rules).into_iter().map(|(_, remedy)| remedy);
+        let mut remedies = self.higher_caps(rules);
+        let mut fewer = (1..rules.replicas()).rev();
+        let fits = |&replicas: &u16| {
+            rules.with_replicas(replicas).is_ok_and(|smaller| self.can_keep(smaller))
+        };
+        remedies.extend(fewer.find(fits).map(Remedy::Replicas));
+        remedies.push(Remedy::Services(self.additions(rules)));
+        remedies
+    }
+
+    /// The remedies that keep the replicas and the services, for rules that can't be satisfied.
+    pub(crate) fn higher_caps(&self, rules: Rules) -> Vec<Remedy> {
         let named = self.at_most().filter_map(|(domain, cap)| self.higher_cap(rules, domain, cap));
-        named.chain(looser).chain([Remedy::Services(self.additions(rules))]).collect()
+        named.chain(self.looser(rules).into_iter().map(|(_, remedy)| remedy)).collect()
     }
 
     /// The remedy that raises the cap of one domain, if that is enough. Each step gives a base at
@@ -180,28 +202,51 @@ impl Topology {
         is_enough.then(|| Remedy::AtMostIn { domain: domain.to_owned(), cap: cap.get() })
     }
 
-    /// The remedies that loosen a rule, each with the rules that it leads to.
+    /// The remedies that loosen one cap of the rules, each with the rules that it leads to.
     pub(crate) fn looser(&self, rules: Rules) -> Vec<(Rules, Remedy)> {
-        type Steps = Box<dyn Iterator<Item = (Rules, Remedy)>>;
-        let caps = Level::ALL.into_iter().filter_map(|level| {
-            let caps = rules.get_at_most(level)? + 1..=rules.replicas();
-            let with =
-                move |cap| Some((rules.at_most(level, cap).ok()?, Remedy::AtMost { level, cap }));
-            Some(Box::new(caps.filter_map(with)) as Steps)
-        });
-        let min_dist = (1..rules.get_min_dist().get()).rev().filter_map(MinDist::new);
-        let min_dist = min_dist.map(move |it| (rules.min_dist(it), Remedy::MinDist(it)));
-        let degradation = (0..rules.get_degradation()).rev();
-        let degradation = degradation.filter_map(move |lost| {
-            Some((rules.degradation(lost).ok()?, Remedy::Degradation(lost)))
-        });
-        let replicas = (1..rules.replicas()).rev();
-        let replicas = replicas.filter_map(move |replicas| {
-            Some((rules.with_replicas(replicas).ok()?, Remedy::Replicas(replicas)))
-        });
-        let others: [Steps; 3] = [Box::new(min_dist), Box::new(degradation), Box::new(replicas)];
-        let steps = caps.chain(others);
-        steps.filter_map(|mut steps| steps.find(|(rules, _)| self.can_keep(*rules))).collect()
+        let mut ladders: Vec<Vec<(Rules, Remedy)>> = Vec::new();
+        for level in Level::ALL {
+            let Some(cap) = rules.get_at_most(level) else { continue };
+            let step = |cap| Some((rules.at_most(level, cap).ok()?, Remedy::AtMost { level, cap }));
+            ladders.push((cap + 1..=rules.replicas()).filter_map(step).collect());
+        }
+        let distances = (1..rules.get_min_dist().get()).rev().filter_map(MinDist::new);
+        let step = |distance| (rules.min_dist(distance), Remedy::MinDist(distance));
+        ladders.push(distances.map(step).collect());
+        let step = |lost| Some((rules.degradation(lost).ok()?, Remedy::Degradation(lost)));
+        ladders.push((0..rules.get_degradation()).rev().filter_map(step).collect());
+        // Each step of a ladder allows all that the step before it does.
+        let first_that_works = |ladder: Vec<(Rules, Remedy)>| {
+            let too_strict = ladder.partition_point(|(looser, _)| !self.can_keep(*looser));
+            ladder.into_iter().nth(too_strict)
+        };
+        ladders.into_iter().filter_map(first_that_works).collect()
+    }
+
+    /// The topology with planned services. `None` if they are too many.
+    pub(crate) fn with_additions(&self, additions: &[Addition]) -> Option<Self> {
+        u16::try_from(Addition::total(additions)).ok()?;
+        let new = self.unused_token();
+        additions.iter().try_fold(self.clone(), |smaller, addition| {
+            let larger = smaller.imagine(addition.locations(&new)).ok()?;
+            let mut added = larger.by_location().to_vec();
+            added.retain(|&service| smaller.find(larger.at(service).address()).is_none());
+            let most = self.new_max_load(addition.domain.as_deref());
+            Some(larger.with_each(&added, |service| service.with_max_load(most)))
+        })
+    }
+
+    /// A prefix for the locations of new services that no existing location uses.
+    fn unused_token(&self) -> String {
+        let mut token = "new".to_owned();
+        let is_used = |token: &str| {
+            let mut locations = self.services().iter().map(Service::location);
+            locations.any(|location| location.tokens().any(|other| other.starts_with(token)))
+        };
+        while is_used(&token) {
+            token.push('-');
+        }
+        token
     }
 
     /// Whether a base can have all its replicas under the rules.
@@ -222,7 +267,7 @@ impl Topology {
     /// The maximum load to expect for a new service: that of most services. If all services of its
     /// domain have a maximum, a rule may apply to the whole domain. The result is then at most
     /// their lowest maximum.
-    pub(crate) fn new_max_load(&self, domain: Option<&str>) -> Option<NonZeroU32> {
+    fn new_max_load(&self, domain: Option<&str>) -> Option<NonZeroU32> {
         let members = domain.map_or_else(|| self.by_location().to_vec(), |it| self.in_location(it));
         // `None` is the minimum, so one service without a maximum load makes this `None`.
         let lowest = members.iter().map(|&it| self.at(it).max_load()).min().flatten();

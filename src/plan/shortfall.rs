@@ -72,7 +72,7 @@ impl Shortfall {
     ///
     /// let shortfall = plan.shortfall().ok_or("all is done")?;
     /// assert_eq!((shortfall.moves(), shortfall.report().breaches()), (78, 78));
-    /// assert!(shortfall.to_string().ends_with(" (at least 78 more moves are needed)"));
+    /// assert!(shortfall.to_string().ends_with("; at least 78 more moves are needed"));
     /// let budget = shortfall.budget().ok_or("moves are limited")?;
     /// assert_eq!((budget.to_mend_before(), budget.to_mend()), (128, 78));
     /// assert!(budget.is_best());
@@ -108,6 +108,6 @@ impl fmt::Display for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "left: {}", self.report.faults())?;
         let reasons = self.reasons();
-        if reasons.is_empty() { Ok(()) } else { write!(f, " ({})", reasons.join(", ")) }
+        if reasons.is_empty() { Ok(()) } else { write!(f, "; {}", reasons.join("; ")) }
     }
 }

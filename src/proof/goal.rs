@@ -8,7 +8,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Base, Rules, Tolerance, short_names};
-use crate::util::{WordError, read_word};
+use crate::util::{Uncompared, WordError, read_word};
 
 /// The goal of a plan: the operation that made it, with its options.
 ///
@@ -159,6 +159,10 @@ pub struct RebalanceOptions {
     pub(crate) max_moves: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) max_moves_per_base: Option<usize>,
+    /// The held bases that nobody has asked to hold, ascending: OpenIO couldn't move them when a
+    /// setup was made. A review finds such bases again, since the services can have changed.
+    #[serde(skip)]
+    pub(crate) immovable: Uncompared<Vec<Base>>,
 }
 
 impl RebalanceOptions {

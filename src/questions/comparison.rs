@@ -27,8 +27,8 @@ use crate::operations::BootstrapOptions;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
-use crate::review::Review;
 use crate::review::setup::Setup;
+use crate::review::{Drawback, Review};
 use crate::util::serialize_object;
 
 /// A comparison of two sets of rules for one cluster, with a plan for each.
@@ -48,12 +48,13 @@ pub struct Comparison {
 /// A cluster under some rules: the plan that leads there, and a check of the mapping after it.
 ///
 /// Prints as the plan and the rules. Serializes as an object with the keys `rules`, `moves`,
-/// `removals`, `lower_bound` and `report`.
+/// `removals`, `lower_bound`, `report` and `warnings`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outlook {
     rules: Rules,
     plan: Plan,
     report: CheckReport,
+    warnings: Vec<Drawback>,
 }
 
 impl PrefixMapping {
@@ -194,8 +195,10 @@ impl Outlook {
         Ok(Self::of(plan, &after, topology, options))
     }
 
-    pub(super) fn reviewed(Review { plan, after, topology, options, .. }: &Review) -> Self {
-        Self::of(plan.clone(), after, topology, options)
+    pub(super) fn reviewed(review: &Review) -> Self {
+        let Review { plan, after, topology, options, .. } = review;
+        let warnings = review.warnings().cloned().map(Drawback::without_proposals).collect();
+        Self { warnings, ..Self::of(plan.clone(), after, topology, options) }
     }
 
     fn of(
@@ -206,7 +209,7 @@ impl Outlook {
     ) -> Self {
         let check_options = CheckOptions::new(options.rules).tolerance(options.tolerance);
         let report = after.check(&plan.target(cluster), &check_options);
-        Self { rules: options.rules, plan, report }
+        Self { rules: options.rules, plan, report, warnings: Vec::new() }
     }
 
     /// The outlook of a new mapping.
@@ -215,7 +218,7 @@ impl Outlook {
         let made = PrefixMapping::bootstrap(topology, mapping.digits(), &options).ok()?;
         let plan = mapping.resolved(topology).diff(&made).ok()?;
         let report = made.check(topology, &CheckOptions::new(rules));
-        Some(Self { rules, plan, report })
+        Some(Self { rules, plan, report, warnings: Vec::new() })
     }
 
     /// The rules.
@@ -235,6 +238,13 @@ impl Outlook {
     pub const fn report(&self) -> &CheckReport {
         &self.report
     }
+
+    /// The ways in which the plan is less safe than the current mapping, the worst first. Only the
+    /// questions of a [`Setup`] look for them.
+    #[must_use]
+    pub fn warnings(&self) -> &[Drawback] {
+        &self.warnings
+    }
 }
 
 impl fmt::Display for Outlook {
@@ -251,6 +261,7 @@ impl Serialize for Outlook {
             removals: self.plan.removals(),
             lower_bound: self.plan.lower_bound(),
             report: self.report,
+            warnings: self.warnings,
         })
     }
 }

@@ -28,9 +28,9 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::cluster::{Digits, Level, Rules, Service, Topology};
+use crate::cluster::{Digits, Level, Rules, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::{Addition, Remedy, Shares};
+use crate::placement::{Addition, Shares};
 use crate::planner::RebalanceError;
 use crate::proof::{Goal, RebalanceOptions};
 use crate::questions::comparison::Outlook;
@@ -61,11 +61,6 @@ impl Way {
     }
 }
 
-/// The number of new services.
-fn count(additions: &[Addition]) -> usize {
-    additions.iter().map(|addition| addition.services).sum()
-}
-
 impl fmt::Display for Way {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.outlook)?;
@@ -80,9 +75,11 @@ impl Setup {
     ///
     /// The errors of a rebalance, except unsatisfiable rules.
     pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, RebalanceError> {
-        self.mapping.ways(&self.topology, (level, losses), &self.options, |topology, options| {
+        let options = self.current_options();
+        self.mapping.ways(&self.topology, (level, losses), &options, |topology, options| {
             let mut other = self.clone();
-            (other.topology, other.options) = (topology.clone(), options.clone());
+            other.topology = topology.clone();
+            other.options = options.clone();
             Ok(Outlook::reviewed(&other.rebalanced()?))
         })
     }
@@ -130,14 +127,15 @@ impl PrefixMapping {
             let Candidate { rules, additions, must_save_moves } =
                 candidate.with_room(&target, self.digits());
             let saves = |moves| {
-                let mut rivals =
-                    ways.iter().filter(|way: &&Way| count(&way.additions) <= count(&additions));
+                let mut rivals = ways.iter().filter(|way: &&Way| {
+                    Addition::total(&way.additions) <= Addition::total(&additions)
+                });
                 rivals.all(|way| moves < way.outlook.plan().moves())
             };
             if must_save_moves && !saves(self.moves_at_least(topology, rules, options)) {
                 continue;
             }
-            let Some(larger) = with_additions(topology, &additions, rules) else { continue };
+            let Some(larger) = topology.with_additions(&additions) else { continue };
             let options = options.clone().rules(rules);
             match plan(&larger, &options) {
                 // With held services or bases, the plan may not make every base survive.
@@ -150,7 +148,7 @@ impl PrefixMapping {
                 Err(error) => return Err(error),
             }
         }
-        ways.sort_by_key(|way| (count(&way.additions), way.outlook.plan().moves()));
+        ways.sort_by_key(|way| (Addition::total(&way.additions), way.outlook.plan().moves()));
         Ok(ways)
     }
 
@@ -200,9 +198,7 @@ impl Candidate {
     /// The same rules with enough new services for the maximum loads.
     fn with_room(self, topology: &Topology, digits: Digits) -> Self {
         let fits = |larger| Shares::new(&larger, digits, self.rules).is_ok();
-        if !topology.has_max_loads()
-            || with_additions(topology, &self.additions, self.rules).is_some_and(fits)
-        {
+        if !topology.has_max_loads() || topology.with_additions(&self.additions).is_some_and(fits) {
             return self;
         }
         Self { additions: topology.additions_for_loads(self.rules, digits.count()), ..self }
@@ -242,41 +238,13 @@ fn candidates(topology: &Topology, rules: Rules, level: Level, losses: u16) -> V
         let additions = (!topology.can_keep(rules)).then(|| topology.additions(rules));
         additions.map(|additions| Candidate { additions, ..rules.into() })
     };
-    let needed = count(&topology.additions(requested));
-    let fewer = fewer.filter_map(enlarged).min_by_key(|way| count(&way.additions));
+    let needed = Addition::total(&topology.additions(requested));
+    let fewer = fewer.filter_map(enlarged).min_by_key(|way| Addition::total(&way.additions));
     let others = fewer.into_iter().chain(more.and_then(enlarged));
-    ways.extend(others.filter(|way| count(&way.additions) < needed));
+    ways.extend(others.filter(|way| Addition::total(&way.additions) < needed));
     let looser = topology.looser(requested).into_iter();
-    let looser = looser.filter(|(rules, remedy)| {
-        !matches!(remedy, Remedy::Replicas(_)) && rules.tolerated(level) >= losses
-    });
+    let looser = looser.filter(|(rules, _)| rules.tolerated(level) >= losses);
     ways.extend(looser.map(|(rules, _)| rules.into()));
     ways.push(Candidate { additions: topology.additions(requested), ..requested.into() });
     ways
-}
-
-/// The topology with new services. `None` if they are too many.
-fn with_additions(topology: &Topology, additions: &[Addition], rules: Rules) -> Option<Topology> {
-    u16::try_from(count(additions)).ok()?;
-    let new = unused_token(topology);
-    additions.iter().try_fold(topology.clone(), |smaller, addition| {
-        let larger = smaller.imagine(addition.locations(rules, &new)).ok()?;
-        let mut added = larger.by_location().to_vec();
-        added.retain(|&it| smaller.find(larger.at(it).address()).is_none());
-        let most = topology.new_max_load(addition.domain.as_deref());
-        Some(larger.with_each(&added, |service| service.with_max_load(most)))
-    })
-}
-
-/// A prefix for the locations of new services that no existing location uses.
-fn unused_token(topology: &Topology) -> String {
-    let mut token = "new".to_owned();
-    let is_used = |token: &str| {
-        let mut locations = topology.services().iter().map(Service::location);
-        locations.any(|location| location.tokens().any(|other| other.starts_with(token)))
-    };
-    while is_used(&token) {
-        token.push('-');
-    }
-    token
 }

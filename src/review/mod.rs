@@ -2,58 +2,167 @@
 //!
 //! [`Setup::review`](crate::files::Setup::review) is what every command of the program plans with.
 //! Unlike the plain operations, it leaves out the bases that OpenIO can't change, and takes a safer
-//! plan if that costs nothing. The [guide](crate::guide::guards) has a planning service.
+//! plan if that costs nothing. [`Review::approved_plan`] then answers whether a program may carry
+//! the plan out without asking a person.
+//!
+//! # Examples
+//!
+//! ```
+//! use meta0::files::RulesFile;
+//! use meta0::review::{Concern, Verdict, Wish};
+//!
+//! let services = r#"[
+//!     {"address": "a", "location": "r1.h1.d"}, {"address": "b", "location": "r1.h2.d"},
+//!     {"address": "c", "location": "r2.h1.d"}, {"address": "d", "location": "r2.h2.d"},
+//!     {"address": "e", "location": "r3.h1.d"}, {"address": "f", "location": "r3.h2.d"}]"#;
+//! let mut rules: RulesFile = serde_json::from_str(r#"{"digits": 1, "min_dist": 2}"#)?;
+//! let mapping = rules.bootstrap(services)?.after.to_json();
+//!
+//! // Without one host, the other racks get two replicas of some bases.
+//! rules.drained.push("r1.h1".into());
+//! let review = rules.apply(services, &mapping)?.review(&Wish::rebalance())?;
+//! assert_eq!((review.verdict, review.drawbacks[0].concern), (Verdict::OkBut, Concern::QuorumLoss));
+//! assert!(review.approved_plan().is_err());
+//!
+//! // The advice is a cap of one replica in a rack.
+//! let others = rules.follow(&review.advice[0]);
+//! assert!(others.is_empty());
+//! let review = rules.apply(services, &mapping)?.review(&Wish::rebalance())?;
+//! assert_eq!(review.approved_plan()?.moves(), 8);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! The [guide](crate::guide::guards) has a planning service.
 
-mod advice;
+// What goes in.
 mod case;
-mod drawback;
-mod harm;
-mod loads;
-mod notes;
-mod refusal;
+mod holds;
 mod setting;
 pub(crate) mod setup;
 mod wish;
 
-pub use drawback::{Concern, Drawback, Proposal};
+// The plan and its verdict.
+mod judge;
+mod planning;
+mod stored;
+
+// What can be wrong with it.
+mod concern;
+mod drawback;
+mod findings;
+
+// What helps.
+mod advice;
+
+#[cfg(test)]
+mod tests;
+
+pub use advice::{Advice, Refusal, ReviewError};
+pub use concern::Concern;
+pub use drawback::{Drawback, Proposal};
 pub use setting::Setting;
 pub use wish::Wish;
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
-use crate::cluster::{Base, InputError, Topology};
-use crate::guards::{Mistake, Safety};
+use crate::cluster::{Base, Service, Topology};
+use crate::guards::{Exposure, Mistake, Safety, State};
 use crate::mapping::PrefixMapping;
 use crate::plan::Plan;
 use crate::proof::RebalanceOptions;
-use crate::replacement::ReplaceError;
+use crate::util::serialize_object;
 
 /// A plan, and all that a person should know before it is carried out.
+///
+/// Serializes as an object with the keys `verdict`, `mistakes`, `drawbacks`, `advice`, `safety` and
+/// `plan`. The last one has the content of a plan file.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Review {
     /// What looks like a mistake in the input. Ask a person unless this is empty.
     pub mistakes: Vec<Mistake>,
-    /// The plan.
+    /// The plan, whatever the verdict is. A program that carries it out takes
+    /// [`Review::approved_plan`].
     pub plan: Plan,
-    /// The verdict on the plan.
+    /// The verdict on the plan. It follows from the drawbacks, and ignores the mistakes.
     pub verdict: Verdict,
     /// The drawbacks, the worst first.
     pub drawbacks: Vec<Drawback>,
     /// At most one piece of advice for each concern, in the same order.
     pub advice: Vec<Advice>,
-    /// The checks before and after the plan, and the losses that harm bases only after it.
+    /// The checks before and after the plan, and the losses that harm more bases after it.
     pub safety: Safety,
     /// The mapping after the plan.
     pub after: PrefixMapping,
-    /// The topology of the plan, with the caps of [`Wish::keep_tolerance`].
+    /// The wish of the plan, with exact names.
+    pub wish: Wish,
+    /// The topology of the plan, with the caps of [`Wish::keep_tolerance`], and the weights that new
+    /// services have inherited.
     pub topology: Topology,
     /// The options of the plan, with these caps, the emptied services, and all bases that stay.
     pub options: RebalanceOptions,
     /// The topology in which the emptied services are unavailable.
     target: Topology,
+    /// The effects of losses after the plan.
+    exposure: Exposure,
     /// The bases to which no plan for this wish gives a master.
     immovable: Vec<Base>,
+    /// Whether the plan takes locked services as unlocked.
+    needs_unlocking: bool,
+}
+
+impl Review {
+    /// The plan, if a program may carry it out without asking a person: the input has no mistake,
+    /// the verdict is [`Verdict::Ok`], and the plan is for the cluster as it is.
+    ///
+    /// # Errors
+    ///
+    /// The first [`Objection`]. The fields of the review have all the others.
+    pub fn approved_plan(&self) -> Result<&Plan, Objection> {
+        if let Some(mistake) = self.mistakes.first() {
+            return Err(Objection::Mistake(mistake.clone()));
+        }
+        if self.needs_unlocking || self.topology.services().iter().any(Service::is_imagined) {
+            return Err(Objection::OtherCluster);
+        }
+        match self.warnings().next().or(self.find(Concern::Unfinished)) {
+            Some(drawback) => Err(Objection::Drawback(Box::new(drawback.clone()))),
+            None => Ok(&self.plan),
+        }
+    }
+
+    /// The worst drawback of a kind.
+    #[must_use]
+    pub fn find(&self, concern: Concern) -> Option<&Drawback> {
+        self.drawbacks.iter().find(|drawback| drawback.concern == concern)
+    }
+
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = &Drawback> {
+        self.drawbacks.iter().filter(|drawback| drawback.is_warning)
+    }
+
+    /// The state after the plan.
+    const fn state(&self) -> State<'_> {
+        State { mapping: &self.after, topology: &self.target, exposure: &self.exposure }
+    }
+
+    /// Whether every base is valid after the plan, and every load is in its band.
+    fn is_clean(&self) -> bool {
+        self.safety.check_after.is_clean()
+    }
+}
+
+impl Serialize for Review {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serialize_object!(serializer, {
+            verdict: self.verdict,
+            mistakes: self.mistakes,
+            drawbacks: self.drawbacks,
+            advice: self.advice,
+            safety: self.safety,
+            plan: self.plan,
+        })
+    }
 }
 
 /// The first word of a report. Serializes as in its JSON, such as `ok_but`.
@@ -61,9 +170,9 @@ pub struct Review {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Verdict {
-    /// The result is valid and balanced.
+    /// The result is valid and balanced, and no drawback is a [warning](Drawback::is_warning).
     Ok,
-    /// The result is valid and balanced, but it is less safe, or a run has to wait.
+    /// The result is valid and balanced, but there are warnings.
     OkBut,
     /// The plan does what was asked. Other problems remain.
     Done,
@@ -73,40 +182,17 @@ pub enum Verdict {
     NotOk,
 }
 
-/// Other settings for the same input, which were planned and keep their promise.
-#[derive(Debug, Clone)]
+/// The reason why a person has to decide on a plan. Prints as a sentence.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub struct Advice {
-    /// The drawback that the settings remove or reduce.
-    pub concern: Concern,
-    /// The settings. Their effect ends with its price: `prevents this, with 9 moves instead of 8`.
-    pub proposal: Proposal,
-    /// The ways in which the result is less safe than without the advice, the worst first.
-    pub risks: Vec<Drawback>,
-    /// The result of the settings, without mistakes and advice.
-    pub review: Review,
-}
-
-/// The reason why there is no plan, and what would give one. Prints as the reason.
-#[derive(Debug, thiserror::Error)]
-#[error("{error}")]
-#[non_exhaustive]
-pub struct Refusal {
-    /// The reason.
-    pub error: ReviewError,
-    /// What looks like a mistake in the input. It may be the cause.
-    pub mistakes: Vec<Mistake>,
-    /// Alternatives, each of which gives a plan.
-    pub advice: Vec<Advice>,
-}
-
-/// The reason of a [`Refusal`].
-#[derive(Debug, Clone, thiserror::Error)]
-#[error(transparent)]
-#[non_exhaustive]
-pub enum ReviewError {
-    /// A name is wrong, or the rules have too few replicas for [`Wish::keep_tolerance`].
-    Input(#[from] InputError),
-    /// The operation failed. This type has the errors of all three operations.
-    Operation(#[from] ReplaceError),
+pub enum Objection {
+    /// The input looks like a mistake.
+    #[error("{0}")]
+    Mistake(Mistake),
+    /// The plan has a warning, or leaves problems.
+    #[error("{0}")]
+    Drawback(Box<Drawback>),
+    /// The plan is for a cluster with planned services, or with services that are still locked.
+    #[error("the plan needs services that don't exist yet or are locked")]
+    OtherCluster,
 }

@@ -1,18 +1,19 @@
-//! A change of one option.
+//! A change of one option, or of the cluster.
 
 use std::collections::BTreeMap;
+use std::mem::discriminant;
 
 use serde::Serialize;
 
 use crate::cluster::{Level, MinDist, Rules, Topology};
-use crate::placement::{Remedy, Room};
+use crate::placement::Addition;
 
-/// A change of one option. Serializes under the name of the variant, such as `{"min_dist": 2}`.
+/// A change of one option, or of the cluster. Serializes under the name of the variant, such as `{"min_dist": 2}`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Setting {
-    /// Rebalance instead, and drain these services.
+    /// Rebalance instead, and drain these services too.
     Rebalance(Vec<String>),
     /// Hold these services too.
     Hold(Vec<String>),
@@ -42,51 +43,62 @@ pub enum Setting {
     DropTolerance,
     /// Unlock the put-locked services.
     Unlock,
+    /// Unlock these services, which are up but have the score 0.
+    UnlockScore(Vec<String>),
+    /// Add these services.
+    Add(Vec<Addition>),
+    /// Hold no services.
+    NoHold,
+    /// Do without limits on moves.
+    NoLimit,
 }
 
 impl Setting {
-    /// The alternatives among the [remedies](Topology::remedies) that change only rules. Fewer
-    /// replicas are left out, since a plan would then delete copies.
-    pub(super) fn remedies(topology: &Topology, rules: Rules) -> Vec<Vec<Self>> {
-        let settings = topology.remedies(rules).into_iter().filter_map(|remedy| match remedy {
-            Remedy::AtMost { level, cap } => {
-                Some(Self::caps(rules.at_most(level, cap).ok()?, topology, []))
-            }
-            Remedy::AtMostIn { domain, cap } => {
-                Some(Self::caps(rules, topology, [(&*domain, cap)]))
-            }
-            Remedy::MinDist(min_dist) => Some(Self::MinDist(min_dist)),
-            Remedy::Degradation(lost) => Some(Self::Degradation(lost)),
-            Remedy::Replicas(_) | Remedy::Services(_) => None,
-        });
-        Self::uneven_caps(topology, rules).into_iter().chain(settings.map(|it| vec![it])).collect()
+    /// The caps that some rules and a topology have.
+    pub(super) fn caps(rules: Rules, topology: &Topology) -> Self {
+        Self::caps_with(rules, topology, [])
     }
 
-    /// Caps that keep the promise of a degradation whose own cap is rounded down too far: some
-    /// domains share the rest of the division.
-    fn uneven_caps(topology: &Topology, rules: Rules) -> Option<Vec<Self>> {
-        let (level, loose) = (rules.get_level(), rules.degradation(0).ok()?);
-        let cap = rules.degradation_cap().filter(|_| !topology.can_keep(rules))?;
-        let mut rest = rules.replicas() - rules.quorum() - cap * rules.get_degradation();
-        let (room, mut caps) = (Room::new(topology, loose), topology.named_caps().clone());
-        for (at, domain) in topology.domains(level).iter().enumerate() {
-            let more = rest.min(u16::try_from(room.of(level, at)).ok()?.saturating_sub(cap));
-            let own = (cap + more).min(topology.caps(loose, level)(at));
-            caps.insert(Some(domain.name()).filter(|it| *it != "-")?.into(), own.try_into().ok()?);
-            rest -= more;
-        }
-        let capped = topology.clone().with_named_caps(caps);
-        capped.can_keep(loose).then(|| vec![Self::Degradation(0), Self::caps(rules, &capped, [])])
+    /// The same with one cap for a named domain, which replaces its old one.
+    pub(super) fn caps_and(rules: Rules, topology: &Topology, domain: &str, cap: u16) -> Self {
+        Self::caps_with(rules, topology, [(domain, cap)])
     }
 
-    /// The caps of some rules and a topology, and further ones that override them.
-    pub(super) fn caps<'a>(
+    fn caps_with<'a>(
         rules: Rules,
         topology: &'a Topology,
         more: impl IntoIterator<Item = (&'a str, u16)>,
     ) -> Self {
-        let levels = Level::ALL.into_iter().filter_map(|it| Some((it, rules.get_at_most(it)?)));
+        let cap_of = |level| Some((level, rules.get_at_most(level)?));
+        let levels = Level::ALL.into_iter().filter_map(cap_of);
         let domains = topology.at_most().map(|(name, cap)| (name, cap.get())).chain(more);
         Self::AtMost(levels.collect(), domains.map(|(name, cap)| (name.into(), cap)).collect())
+    }
+
+    pub(super) const fn unlocks(&self) -> bool {
+        matches!(self, Self::Unlock | Self::UnlockScore(_))
+    }
+
+    /// Whether this changes the cluster, and not the input of a plan.
+    pub(super) const fn changes_cluster(&self) -> bool {
+        self.unlocks() || matches!(self, Self::Add(_))
+    }
+
+    /// Some settings followed by later ones. A later value replaces that of the same option, but
+    /// lists of services add up.
+    pub(super) fn merged(earlier: &[Self], later: &[Self]) -> Vec<Self> {
+        let mut all = earlier.to_vec();
+        for setting in later {
+            let same = all.iter_mut().find(|other| discriminant(*other) == discriminant(setting));
+            match (same, setting) {
+                (Some(Self::Hold(names)), Self::Hold(more))
+                | (Some(Self::UnlockScore(names)), Self::UnlockScore(more)) => {
+                    names.extend_from_slice(more);
+                }
+                (None, _) | (Some(_), Self::Add(_)) => all.push(setting.clone()),
+                (Some(same), _) => same.clone_from(setting),
+            }
+        }
+        all
     }
 }

@@ -5,41 +5,83 @@ use crate::mapping::Naming;
 use crate::proof::Strategy;
 
 /// What to plan. Services are [named](Naming) as on the command line.
+///
+/// A setting that the operation ignores is a [`Mistake`](crate::Mistake) of the review.
 #[must_use]
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Wish {
-    /// The services that leave.
-    pub(super) old: Vec<String>,
-    /// Their replacements. Empty for the other operations.
-    pub(super) new: Vec<String>,
-    /// Whether only replicas of the old services move.
-    pub(super) only: bool,
+    pub(super) operation: Operation,
     pub(super) bases: Option<Vec<Base>>,
     pub(super) strategy: Strategy,
     pub(super) keeps_tolerance: bool,
 }
 
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) enum Operation {
+    Bootstrap {
+        seed: u64,
+    },
+    Check,
+    #[default]
+    Rebalance,
+    Decommission {
+        services: Vec<String>,
+    },
+    Replace {
+        old: Vec<String>,
+        /// The replacement of each old name.
+        new: Vec<String>,
+        /// Whether only replicas of the old services move.
+        only: bool,
+    },
+}
+
 impl Wish {
+    fn of(operation: Operation) -> Self {
+        Self { operation, ..Self::default() }
+    }
+
+    /// A [first mapping](crate::PrefixMapping::bootstrap), for a setup whose mapping is empty. It is
+    /// the mapping after the plan.
+    ///
+    /// Drained, held and put-locked services get no replicas. The tolerance and the held bases apply
+    /// only to later plans. Another seed changes which services have bases in common.
+    pub fn bootstrap(seed: u64) -> Self {
+        Self::of(Operation::Bootstrap { seed })
+    }
+
+    /// No change: the plan is empty, and the review is about the mapping as it is. Its advice is for
+    /// a rebalance, or names other rules that the mapping fits.
+    pub fn check() -> Self {
+        Self::of(Operation::Check)
+    }
+
     /// A [rebalance](crate::PrefixMapping::rebalance).
     pub fn rebalance() -> Self {
-        Self::default()
+        Self::of(Operation::Rebalance)
     }
 
     /// A [decommission](crate::PrefixMapping::decommission). Held bases stay on the services.
     pub fn decommission(services: impl IntoIterator<Item: Into<String>>) -> Self {
-        Self { old: services.into_iter().map(Into::into).collect(), only: true, ..Self::default() }
+        let services = services.into_iter().map(Into::into).collect();
+        Self::of(Operation::Decommission { services })
     }
 
     /// A [replacement](crate::PrefixMapping::replace_pairs), with pairs of an old and a new name.
-    /// With `only`, nothing else moves.
+    /// With `only`, nothing else moves. A new service without a weight gets that of its old one.
     pub fn replace<N: Into<String>>(pairs: impl IntoIterator<Item = [N; 2]>, only: bool) -> Self {
-        let (old, new) = pairs.into_iter().map(|[old, new]| (old.into(), new.into())).unzip();
-        Self { old, new, only, ..Self::default() }
+        let pairs = pairs.into_iter().map(|[old, new]| (old.into(), new.into()));
+        let (old, new): (Vec<_>, Vec<_>) = pairs.unzip();
+        match (old.is_empty(), only) {
+            (true, true) => Self::decommission(old),
+            (true, false) => Self::rebalance(),
+            (false, _) => Self::of(Operation::Replace { old, new, only }),
+        }
     }
 
     /// Limits a decommission to some bases. Defaults to all.
     pub fn bases(self, bases: impl IntoIterator<Item = Base>) -> Self {
-        Self { bases: self.is_decommission().then(|| bases.into_iter().collect()), ..self }
+        Self { bases: Some(bases.into_iter().collect()), ..self }
     }
 
     /// Sets the strategy of a decommission. Defaults to the optimal one.
@@ -53,20 +95,71 @@ impl Wish {
         Self { keeps_tolerance, ..self }
     }
 
+    pub(super) const fn is_bootstrap(&self) -> bool {
+        matches!(self.operation, Operation::Bootstrap { .. })
+    }
+
+    pub(super) const fn is_check(&self) -> bool {
+        matches!(self.operation, Operation::Check)
+    }
+
     pub(super) const fn is_decommission(&self) -> bool {
-        self.only && self.new.is_empty()
+        matches!(self.operation, Operation::Decommission { .. })
+    }
+
+    /// Whether only replicas of the leaving services move.
+    pub(super) const fn moves_nothing_else(&self) -> bool {
+        self.is_decommission() || matches!(self.operation, Operation::Replace { only: true, .. })
+    }
+
+    /// The services that are to lose some or all replicas.
+    pub(super) fn leaving(&self) -> &[String] {
+        match &self.operation {
+            Operation::Decommission { services: old } | Operation::Replace { old, .. } => old,
+            Operation::Bootstrap { .. } | Operation::Check | Operation::Rebalance => &[],
+        }
     }
 
     /// The services that are to lose all replicas.
     pub(super) fn emptied(&self) -> &[String] {
-        if self.bases.is_some() { &[] } else { &self.old }
+        if self.bases.is_some() { &[] } else { self.leaving() }
     }
 
-    /// The same wish with exact names.
+    /// The services that replace the leaving ones.
+    pub(super) fn joining(&self) -> &[String] {
+        match &self.operation {
+            Operation::Replace { new, .. } => new,
+            _ => &[],
+        }
+    }
+
+    /// The names of the settings that the operation ignores.
+    pub(super) fn ignored_settings(&self) -> Vec<&'static str> {
+        let mut ignored = Vec::new();
+        if !self.is_decommission() {
+            ignored.extend(self.bases.is_some().then_some("bases"));
+            ignored.extend((self.strategy != Strategy::default()).then_some("strategy"));
+        }
+        ignored
+    }
+
+    /// The same wish with exact names, and without the settings that its operation ignores.
     pub(super) fn resolved(&self, naming: Naming<'_>) -> Result<Self, InputError> {
-        let each = |all: &[String]| all.iter().map(|it| naming.one(it)).collect::<Result<_, _>>();
-        let old = naming.all("", &self.old)?;
-        let old = if self.new.is_empty() { old } else { each(&self.old)? };
-        Ok(Self { old, new: each(&self.new)?, ..self.clone() })
+        let each = |names: &[String]| -> Result<Vec<String>, InputError> {
+            names.iter().map(|name| naming.one(name)).collect()
+        };
+        let operation = match &self.operation {
+            Operation::Decommission { services } => {
+                let operation = Operation::Decommission { services: naming.all("", services)? };
+                return Ok(Self { operation, ..self.clone() });
+            }
+            Operation::Replace { old, new, only } => {
+                // Unlike `one`, this rejects unknown names.
+                naming.all("", old)?;
+                Operation::Replace { old: each(old)?, new: each(new)?, only: *only }
+            }
+            other => other.clone(),
+        };
+        Ok(Self::of(operation).keep_tolerance(self.keeps_tolerance))
     }
 }

@@ -35,7 +35,7 @@ use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
 use crate::replacement::ReplaceError;
 use crate::review::setup::Setup;
-use crate::review::{Concern, Review, Verdict, Wish};
+use crate::review::{Drawback, Review, Verdict, Wish};
 
 /// A cluster with its mapping and rules, through several rounds of events.
 ///
@@ -158,10 +158,12 @@ impl Scenario {
         for operation in &round.operations {
             let review = next.plan(operation)?;
             next.drain(operation.emptied())?;
-            (next.mapping, verdict) = (review.after, Some(review.verdict));
+            drawbacks.extend(review.warnings().cloned().map(Drawback::without_proposals));
+            verdict = Some(review.verdict);
+            // A replacement keeps the weight that it has inherited.
+            next.topology = review.topology;
+            next.mapping = review.after;
             plans.push(review.plan);
-            drawbacks
-                .extend(review.drawbacks.into_iter().filter(|it| it.concern <= Concern::Crowding));
         }
         drawbacks.sort_by_key(|it| it.concern);
         let options = CheckOptions::new(next.rules).tolerance(next.tolerance);
@@ -286,11 +288,11 @@ impl Scenario {
                 Wish::rebalance()
             }
             Operation::Replace { old, new } => {
-                return Ok(setup.settle(Wish::replace([[old, new]], false))?);
+                return Ok(setup.settle(&Wish::replace([[old, new]], false))?);
             }
             Operation::Decommission { services } => Wish::decommission(services),
         };
-        setup.settle(wish).map_err(|error| match error {
+        setup.settle(&wish).map_err(|error| match error {
             ReplaceError::Rebalance(error) => error.into(),
             ReplaceError::Decommission(error) => error.into(),
             error => error.into(),

@@ -39,7 +39,7 @@ impl Outcome {
         self.verdict
     }
 
-    /// The ways in which the plans are unsafe or have to wait, the worst first.
+    /// The [warnings](Drawback::is_warning) of the plans, the worst first.
     #[must_use]
     pub fn drawbacks(&self) -> &[Drawback] {
         &self.drawbacks

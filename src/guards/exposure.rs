@@ -1,0 +1,266 @@
+//! The measure of safety: how many bases the loss of each domain stops or destroys.
+//!
+//! People often rebalance while a service is down. The cluster may then survive no further loss,
+//! before or after the plan, and a plain check would miss that the plan harms other bases. So
+//! services that are down count as up here.
+//!
+//! A base is *intact* if it has services, and all of them are listed. The other bases are *damaged*.
+//! They are counted apart, since any loss may harm them, wherever their replicas are.
+
+use std::mem;
+use std::sync::Arc;
+
+use crate::check::withstands;
+use crate::cluster::{Level, Topology};
+use crate::impact::Harm;
+use crate::mapping::{PrefixMapping, distinct};
+
+/// The effects of losses on a mapping, at each level.
+#[derive(Debug, Clone)]
+pub(crate) struct Exposure([LevelExposure; 4]);
+
+/// The effects of losing domains of one level.
+#[derive(Debug, Clone)]
+pub(super) struct LevelExposure {
+    /// The number of domains that can fail while every intact base keeps its quorum. `None` if no
+    /// base is intact.
+    pub(super) tolerated: Option<u32>,
+    /// The domains that have replicas, in the order of their locations.
+    pub(super) domains: Vec<DomainExposure>,
+    /// The number of intact bases that the loss of some single domain harms.
+    pub(super) exposed: Harmed,
+    /// The same for the damaged bases, including those that are harmed without a loss.
+    pub(super) damaged: Harmed,
+}
+
+/// The effects of losing one domain.
+#[derive(Debug, Clone)]
+pub(super) struct DomainExposure {
+    pub(super) name: Arc<str>,
+    pub(super) intact: Harmed,
+    /// This includes the damaged bases that are harmed without the loss.
+    pub(super) damaged: Harmed,
+}
+
+/// A number of bases for each kind of harm.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Harmed {
+    stopped: u32,
+    destroyed: u32,
+}
+
+impl Harmed {
+    /// One base with `replicas` replicas, of which `left` survive.
+    fn base(replicas: usize, left: usize) -> Self {
+        Self { stopped: (left <= replicas / 2).into(), destroyed: (left == 0).into() }
+    }
+
+    const fn add(&mut self, other: Self) {
+        self.stopped += other.stopped;
+        self.destroyed += other.destroyed;
+    }
+
+    const fn without(self, other: Self) -> Self {
+        Self { stopped: self.stopped - other.stopped, destroyed: self.destroyed - other.destroyed }
+    }
+
+    pub(super) const fn by(self, harm: Harm) -> u32 {
+        match harm {
+            Harm::WithoutQuorum => self.stopped,
+            Harm::Dead => self.destroyed,
+        }
+    }
+}
+
+impl DomainExposure {
+    /// Whether locations have this domain. Services that lack a level share a domain without a name.
+    pub(super) fn is_named(&self) -> bool {
+        &*self.name != "-"
+    }
+
+    /// The number of intact and of damaged bases that the loss harms.
+    pub(super) const fn all(&self, harm: Harm) -> u32 {
+        self.intact.by(harm) + self.damaged.by(harm)
+    }
+}
+
+impl LevelExposure {
+    /// The first domain whose loss harms the most intact bases. `None` if no loss harms one.
+    pub(super) fn worst(&self, harm: Harm) -> Option<&DomainExposure> {
+        let worst = self.domains.iter().rev().max_by_key(|domain| domain.intact.by(harm))?;
+        (worst.intact.by(harm) > 0).then_some(worst)
+    }
+
+    /// The named domains whose loss harms no intact base.
+    pub(super) fn harmless(&self, harm: Harm) -> impl Iterator<Item = &str> {
+        let named = self.domains.iter().filter(|domain| domain.is_named());
+        named.filter(move |domain| domain.intact.by(harm) == 0).map(|domain| &*domain.name)
+    }
+}
+
+impl Exposure {
+    /// Takes one pass over the table.
+    pub(crate) fn new(mapping: &PrefixMapping, topology: &Topology) -> Self {
+        let (mapping, places) = mapping.located(topology);
+        let domains_of = |&place| {
+            let service = topology.index_at(place)?;
+            Some(Level::ALL.map(|level| topology.domain_at(level, service)))
+        };
+        let domains_of_names: Vec<_> = places.iter().map(domains_of).collect();
+        let mut is_used = vec![false; places.len()];
+        let mut tallies = Level::ALL.map(|level| Tally::new(topology.domains(level).len()));
+        let mut listed = Vec::new();
+        for row in mapping.rows() {
+            listed.clear();
+            let mut replicas = 0;
+            for name in distinct(row) {
+                replicas += 1;
+                is_used[name.index()] = true;
+                listed.extend(domains_of_names[name.index()]);
+            }
+            add_base(&mut tallies, replicas, &listed);
+        }
+        let used = domains_of_names.iter().zip(is_used).filter(|(_, is_used)| *is_used);
+        let used: Vec<_> = used.filter_map(|(domains, _)| *domains).collect();
+        Self(Level::ALL.map(|level| tallies[level.index()].finish(topology, level, &used)))
+    }
+
+    pub(super) const fn at(&self, level: Level) -> &LevelExposure {
+        &self.0[level.index()]
+    }
+
+    /// The number of domains of a level that can fail while every intact base keeps its quorum.
+    /// `None` if no base is intact.
+    pub(crate) const fn tolerated(&self, level: Level) -> Option<u32> {
+        self.at(level).tolerated
+    }
+
+    /// The number of intact bases that the loss of some single domain of a level harms.
+    pub(crate) const fn exposed(&self, level: Level, harm: Harm) -> u32 {
+        self.at(level).exposed.by(harm)
+    }
+}
+
+/// The domain of a service at each level.
+type Domains = [usize; 4];
+
+/// Counts a base with `replicas` replicas at all levels. `listed` has those on listed services.
+fn add_base(tallies: &mut [Tally; 4], replicas: usize, listed: &[Domains]) {
+    if replicas == 0 || listed.len() < replicas {
+        for (level, tally) in tallies.iter_mut().enumerate() {
+            tally.add_damaged(replicas, listed.iter().map(|domains| domains[level]));
+        }
+        return;
+    }
+    let spare = u32::try_from((replicas - 1) / 2).unwrap_or(u32::MAX);
+    let mut are_apart = false;
+    for (level, tally) in tallies.iter_mut().enumerate() {
+        // Replicas in different domains are in different finer domains too. Most bases end here.
+        if are_apart && spare > 0 {
+            tally.lower_tolerated(spare);
+        } else {
+            are_apart = tally.add_intact(listed.iter().map(|domains| domains[level]));
+        }
+    }
+}
+
+/// The counts for one level, while the bases are added.
+struct Tally {
+    tolerated: Option<u32>,
+    exposed: Harmed,
+    exposed_damaged: Harmed,
+    /// By domain.
+    intact: Vec<Harmed>,
+    /// By domain, without the bases of `harmed_already`.
+    damaged: Vec<Harmed>,
+    /// The damaged bases that are harmed without any loss.
+    harmed_already: Harmed,
+    /// The replicas of the current base, by domain. All are 0 between two bases.
+    replicas: Vec<usize>,
+    /// The numbers of `replicas` that are above 0.
+    sizes: Vec<usize>,
+}
+
+impl Tally {
+    fn new(domains: usize) -> Self {
+        Self {
+            tolerated: None,
+            exposed: Harmed::default(),
+            exposed_damaged: Harmed::default(),
+            intact: vec![Harmed::default(); domains],
+            damaged: vec![Harmed::default(); domains],
+            harmed_already: Harmed::default(),
+            replicas: vec![0; domains],
+            sizes: Vec::new(),
+        }
+    }
+
+    fn lower_tolerated(&mut self, losses: u32) {
+        self.tolerated = Some(self.tolerated.map_or(losses, |least| least.min(losses)));
+    }
+
+    /// Adds a base with a replica in each of these domains. Returns whether they all differ.
+    fn add_intact(&mut self, domains: impl ExactSizeIterator<Item = usize> + Clone) -> bool {
+        let replicas = domains.len();
+        for domain in domains.clone() {
+            self.replicas[domain] += 1;
+        }
+        self.sizes.clear();
+        let mut largest = 0;
+        for domain in domains {
+            let size = mem::take(&mut self.replicas[domain]);
+            if size > 0 {
+                self.intact[domain].add(Harmed::base(replicas, replicas - size));
+                self.sizes.push(size);
+                largest = largest.max(size);
+            }
+        }
+        self.exposed.add(Harmed::base(replicas, replicas - largest));
+        if self.tolerated != Some(0) {
+            let losses = withstands(&mut self.sizes, replicas / 2 + 1);
+            self.lower_tolerated(losses.expect("an intact base has its quorum"));
+        }
+        largest == 1
+    }
+
+    /// Adds a base with `replicas` replicas, of which only those in `domains` are listed.
+    fn add_damaged(
+        &mut self,
+        replicas: usize,
+        domains: impl ExactSizeIterator<Item = usize> + Clone,
+    ) {
+        let listed = domains.len();
+        let already = Harmed::base(replicas, listed);
+        self.harmed_already.add(already);
+        for domain in domains.clone() {
+            self.replicas[domain] += 1;
+        }
+        let mut largest = 0;
+        for domain in domains {
+            let size = mem::take(&mut self.replicas[domain]);
+            self.damaged[domain].add(Harmed::base(replicas, listed - size).without(already));
+            largest = largest.max(size);
+        }
+        self.exposed_damaged.add(Harmed::base(replicas, listed - largest));
+    }
+
+    /// `used` has the domains of each service that holds a replica.
+    fn finish(&self, topology: &Topology, level: Level, used: &[Domains]) -> LevelExposure {
+        let mut used: Vec<_> = used.iter().map(|domains| domains[level.index()]).collect();
+        used.sort_unstable();
+        used.dedup();
+        let exposure = |domain: usize| {
+            let mut damaged = self.damaged[domain];
+            damaged.add(self.harmed_already);
+            let name = topology.domains(level)[domain].shared_name();
+            DomainExposure { name, intact: self.intact[domain], damaged }
+        };
+        let domains = used.into_iter().map(exposure).collect();
+        LevelExposure {
+            tolerated: self.tolerated,
+            domains,
+            exposed: self.exposed,
+            damaged: self.exposed_damaged,
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Stores advice in a rules file.
+
+use std::collections::BTreeSet;
+use std::num::{NonZeroU16, NonZeroU32};
+use std::slice;
+
+use super::Advice;
+use crate::cluster::Topology;
+use crate::mapping::Naming;
+use crate::operations::{Degradation, RulesFile};
+use crate::review::Setting;
+
+impl RulesFile {
+    /// Stores the settings of advice in these rules, so that later plans keep them. The
+    /// [module](crate::review) has an example.
+    ///
+    /// Returns the settings that no rules file can have: another operation, limits on moves, and
+    /// changes of the cluster. If there are none, the same wish gives the plan of the advice with the
+    /// new rules. Otherwise, the review of the advice has its [wish](crate::review::Review::wish)
+    /// and its limits.
+    #[must_use = "the other settings are part of the advice too"]
+    pub fn follow(&mut self, advice: &Advice) -> Vec<Setting> {
+        let mut others = Vec::new();
+        for setting in &advice.proposal.settings {
+            match setting {
+                Setting::Rebalance(drained) => {
+                    add_names(&mut self.drained, drained);
+                    others.push(setting.clone());
+                }
+                Setting::Hold(names) => add_names(&mut self.held, names),
+                Setting::NoHold => self.held.clear(),
+                Setting::AtMost(levels, domains) => {
+                    self.at_most = Some(levels.clone());
+                    let cap =
+                        |(name, &cap): (&String, _)| Some((name.clone(), NonZeroU16::new(cap)?));
+                    self.at_most_in = domains.iter().filter_map(cap).collect();
+                }
+                Setting::Spread(spread) => self.spread = Some(*spread),
+                Setting::MinDist(min_dist) => self.min_dist = Some(*min_dist),
+                Setting::Level(level) => {
+                    self.level = *level;
+                    self.cluster_level = level.is_none();
+                }
+                Setting::Degradation(lost) => self.degradation = Some(Degradation::Domains(*lost)),
+                Setting::Replicas(replicas) => self.replicas = Some(*replicas),
+                Setting::MaxLoad(least) => self.raise_max_loads(*least, &advice.review.topology),
+                Setting::MaxMoves(_)
+                | Setting::MaxMovesPerBase(_)
+                | Setting::NoLimit
+                | Setting::Only(_)
+                | Setting::Optimal
+                | Setting::DropTolerance
+                | Setting::Unlock
+                | Setting::UnlockScore(_)
+                | Setting::Add(_) => others.push(setting.clone()),
+            }
+        }
+        others
+    }
+
+    /// Raises all lower maximum loads to `least`. `raised` is the topology that has them already.
+    fn raise_max_loads(&mut self, least: u64, raised: &Topology) {
+        let Some(least) = NonZeroU32::new(least.try_into().unwrap_or(u32::MAX)) else { return };
+        for most in self.max_load.values_mut() {
+            *most = least.max(*most);
+        }
+        if self.max_load.contains_key("*") {
+            return;
+        }
+        // The other maximums are in the list of services, so the rules have to override them.
+        let naming = Naming { cluster: raised, mapping: None };
+        let named = self.max_load.keys().map(|name| naming.services("", slice::from_ref(name)));
+        let named: BTreeSet<_> = named.flatten().flatten().collect();
+        for index in raised.by_location().iter().filter(|index| !named.contains(index)) {
+            let service = raised.at(*index);
+            if service.max_load() == Some(least) && !service.is_imagined() {
+                self.max_load.insert(service.address().to_owned(), least);
+            }
+        }
+    }
+}
+
+fn add_names(names: &mut Vec<String>, more: &[String]) {
+    for name in more {
+        if !names.contains(name) {
+            names.push(name.clone());
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Plans the proposals of each drawback, and offers the safest one that keeps its promise.
+
+mod follow;
+mod price;
+mod promise;
+mod refusal;
+mod remedies;
+mod risks;
+
+pub use refusal::{Refusal, ReviewError};
+
+use std::mem;
+
+use serde::{Serialize, Serializer};
+
+use super::case::Case;
+use super::{Concern, Drawback, Proposal, Review, Setting};
+use crate::guards::Mistake;
+use crate::util::serialize_object;
+
+/// Other settings for the same input, which were planned and keep their promise.
+///
+/// [`RulesFile::follow`](crate::files::RulesFile::follow) stores them in rules. Serializes as an
+/// object with the keys `concern`, `drawback` (its text), `settings`, `effect`, `side_effect`,
+/// `risks`, `moves` and `verdict`.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Advice {
+    /// The kind of drawback that the settings remove or reduce.
+    pub concern: Concern,
+    /// This drawback. `None` in a refusal.
+    pub drawback: Option<Drawback>,
+    /// The settings. Their effect ends with its price: `…, with 9 moves instead of 8`.
+    pub proposal: Proposal,
+    /// What the settings do to the loads, as a sentence, if the promise doesn't say it.
+    pub side_effect: Option<String>,
+    /// The ways in which the result is less safe than without the advice, the worst first.
+    pub risks: Vec<Drawback>,
+    /// The result of the settings. It has the mistakes of the original input, and no advice.
+    pub review: Review,
+}
+
+impl Serialize for Advice {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serialize_object!(serializer, {
+            concern: self.concern,
+            drawback: self.drawback.as_ref().map(|drawback| &drawback.text),
+            settings: self.proposal.settings,
+            effect: self.proposal.effect,
+            side_effect: self.side_effect,
+            risks: self.risks,
+            moves: self.review.plan.moves(),
+            verdict: self.review.verdict,
+        })
+    }
+}
+
+impl Review {
+    /// Gives the mistakes of the input to this review, and to those of its advice.
+    pub(super) fn with_mistakes(mut self, mistakes: &[Mistake]) -> Self {
+        self.mistakes = mistakes.to_vec();
+        for advice in &mut self.advice {
+            advice.review.mistakes = mistakes.to_vec();
+        }
+        self
+    }
+}
+
+/// A proposal that was planned, and keeps its promise.
+struct Trial<'a> {
+    case: Case<'a>,
+    proposal: Proposal,
+    review: Review,
+    risks: Vec<Drawback>,
+}
+
+impl Trial<'_> {
+    /// Adds the notes, which are worth their time only for advice that is given.
+    fn into_advice(self, drawback: Option<&Drawback>) -> Advice {
+        let mut review = self.case.with_notes(self.review);
+        review.drawbacks = review.drawbacks.into_iter().map(Drawback::without_proposals).collect();
+        Advice {
+            concern: drawback.map_or(Concern::Unfinished, |drawback| drawback.concern),
+            drawback: drawback.cloned(),
+            proposal: self.proposal,
+            side_effect: None,
+            risks: self.risks,
+            review,
+        }
+    }
+}
+
+impl<'a> Case<'a> {
+    /// The review with all its drawbacks and its advice.
+    pub(super) fn review(&self) -> Result<Review, Box<Refusal>> {
+        let review = self.assess().map_err(|error| self.refuse(error))?;
+        let mut review = self.with_notes(review);
+        let mut drawbacks = review.drawbacks.clone();
+        for drawback in &mut drawbacks {
+            let proposals = mem::take(&mut drawback.proposals);
+            if review.advice.iter().any(|advice| advice.concern == drawback.concern) {
+                continue;
+            }
+            match self.safest_trial(&review, drawback, proposals) {
+                Ok(trial) => {
+                    let advice = trial.into_advice(Some(drawback));
+                    review.advice.push(price::with_price(advice, &review));
+                }
+                Err(Some(obstacle)) if drawback.is_warning => drawback.obstacle = Some(obstacle),
+                Err(_) => {}
+            }
+        }
+        Ok(Review { drawbacks, ..review })
+    }
+
+    /// The first proposal that keeps its promise and is as safe as the `old` result. Otherwise the
+    /// first one that keeps its promise. Fails with the obstacle of the first one.
+    fn safest_trial(
+        &self,
+        old: &Review,
+        drawback: &Drawback,
+        proposals: Vec<Proposal>,
+    ) -> Result<Trial<'a>, Option<String>> {
+        let mut less_safe = None;
+        let mut first_obstacle = None;
+        for proposal in proposals {
+            let trial = match self.try_proposal(old, drawback, proposal.clone()) {
+                Ok(trial) => trial,
+                Err(obstacle) => {
+                    first_obstacle.get_or_insert(obstacle);
+                    continue;
+                }
+            };
+            let trial = self.with_safe_caps(old, drawback, proposal, &trial).unwrap_or(trial);
+            if !trial.has_loss() {
+                return Ok(trial);
+            }
+            less_safe.get_or_insert(trial);
+        }
+        less_safe.ok_or(first_obstacle)
+    }
+
+    /// The proposal of a trial with the caps that keep the harmless losses of the `old` result
+    /// harmless. `None` unless the trial needs them, and they make it as safe as the old result.
+    fn with_safe_caps(
+        &self,
+        old: &Review,
+        drawback: &Drawback,
+        mut proposal: Proposal,
+        trial: &Trial<'_>,
+    ) -> Option<Trial<'a>> {
+        if !trial.has_loss() {
+            return None;
+        }
+        let caps = trial.case.keeping_tolerance(&old.exposure).ok()?.caps();
+        if caps == trial.case.caps() {
+            return None;
+        }
+        proposal.settings = Setting::merged(&proposal.settings, &[caps]);
+        self.try_proposal(old, drawback, proposal).ok().filter(|capped| !capped.has_loss())
+    }
+
+    /// Plans a proposal. Fails with the reason why it is no advice.
+    fn try_proposal(
+        &self,
+        old: &Review,
+        drawback: &Drawback,
+        mut proposal: Proposal,
+    ) -> Result<Trial<'a>, String> {
+        let case = self.with(&proposal.settings).ok_or("the settings contradict the rules")?;
+        let review = case.assess().map_err(|error| error.to_string())?;
+        let promise = promise::Promise { case: self, drawback, proposal: &proposal };
+        proposal.effect =
+            promise.kept(old, &review).ok_or_else(|| promise.obstacle(old, &review))?;
+        let risks = risks::beside(old, &review);
+        Ok(Trial { case, proposal, review, risks })
+    }
+}
+
+impl Trial<'_> {
+    /// Whether a loss harms more bases than without the advice.
+    fn has_loss(&self) -> bool {
+        self.risks.iter().any(|risk| risk.concern.is_loss())
+    }
+}

@@ -1,0 +1,128 @@
+//! Whether the result of a proposal is what the proposal has promised.
+
+use std::collections::BTreeSet;
+
+use crate::check::{BreachKind, CheckOptions, CheckReport};
+use crate::review::case::Case;
+use crate::review::findings::more_even_loads;
+use crate::review::{Concern, Drawback, Proposal, Review};
+
+/// A proposal against a drawback of a case.
+pub(super) struct Promise<'a> {
+    pub(super) case: &'a Case<'a>,
+    pub(super) drawback: &'a Drawback,
+    pub(super) proposal: &'a Proposal,
+}
+
+impl Promise<'_> {
+    /// The effect that the `new` result has. `None` if it doesn't remove or reduce the drawback.
+    pub(super) fn kept(&self, old: &Review, new: &Review) -> Option<String> {
+        match self.drawback.concern {
+            // Further caps can leave the loads less even than the proposal has expected.
+            Concern::Unequal | Concern::Weight if new.is_clean() => more_even_loads(
+                old.plan.digits(),
+                (&old.target, old.options.rules),
+                (&new.target, new.options.rules),
+            ),
+            Concern::Unfinished if old.wish.is_check() && !new.is_clean() => {
+                self.holds(old, new).then(|| "repairs a part of the mapping".to_owned())
+            }
+            _ => self.holds(old, new).then(|| self.proposal.effect.clone()),
+        }
+    }
+
+    fn holds(&self, old: &Review, new: &Review) -> bool {
+        let Self { case, drawback, proposal } = self;
+        let was = &old.safety.check_after;
+        let is = &new.safety.check_after;
+        match drawback.concern {
+            Concern::DataLoss => new.safety.confined.is_empty() && self.does_as_much(old, new),
+            Concern::QuorumLoss => {
+                let is_gone = new.safety.losses.iter().all(|loss| loss.level != proposal.level);
+                is_gone && self.does_as_much(old, new)
+            }
+            Concern::Crowding => new.safety.crowded == 0 && self.does_as_much(old, new),
+            Concern::VitalSite => self.does_as_much(old, new),
+            Concern::WithoutQuorum => is.without_quorum() + drawback.bases <= was.without_quorum(),
+            Concern::Removals => new.plan.removals() == 0,
+            Concern::Absent => case.empties_services(new),
+            Concern::Limit => !new.plan.is_empty(),
+            Concern::Unfinished => Problems::of(is) < Problems::of(was),
+            Concern::Load => {
+                case.load(is, &drawback.names) < drawback.bases && self.does_as_much(old, new)
+            }
+            Concern::Balance => true,
+            // The other promises follow from the rules, so they hold if the result keeps the rules.
+            _ => new.is_clean(),
+        }
+    }
+
+    /// Whether a plan for stricter rules leaves no more undone.
+    fn does_as_much(&self, old: &Review, new: &Review) -> bool {
+        if new.is_clean() {
+            return true;
+        }
+        let stalls = new.plan.is_empty() && !old.plan.is_empty();
+        // A limited plan may repair less in this round. The price says what the complete plan takes.
+        if stalls || self.case.is_limited() {
+            return !stalls;
+        }
+        // Bases that break only the stricter rules don't count.
+        let check = new.after.check(&old.target, &CheckOptions::new(old.options.rules));
+        check.breaches() <= old.safety.check_after.breaches()
+    }
+
+    /// Why a plan for stricter rules is no advice.
+    pub(super) fn obstacle(&self, old: &Review, new: &Review) -> String {
+        let short = |review: &Review| review.safety.check_after.count(BreachKind::Short);
+        let reason = if self.does_as_much(old, new) {
+            "replicas that would have to move can't move"
+        } else if new.plan.is_empty() {
+            "the plan would be empty"
+        } else if short(new) > short(old) {
+            "some bases would lack replicas after the plan"
+        } else {
+            "the plan would leave more problems"
+        };
+        reason.to_owned()
+    }
+}
+
+/// What is wrong with a mapping. Less is better.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Problems {
+    /// Broken rules are worse than any uneven load.
+    breaches: u64,
+    outside_service_bands: u64,
+    outside_domain_bands: u64,
+}
+
+impl Problems {
+    fn of(check: &CheckReport) -> Self {
+        Self {
+            breaches: check.breaches(),
+            // Rules that can't be satisfied have no bands.
+            outside_service_bands: check.outside_band().unwrap_or(u64::MAX),
+            outside_domain_bands: check.domains_outside_band().unwrap_or(u64::MAX),
+        }
+    }
+}
+
+impl Case<'_> {
+    /// Whether a plan does what the wish is for: it leaves no replica that could move on a service
+    /// that is to be emptied, unless a limit cuts it short.
+    pub(super) fn empties_services(&self, review: &Review) -> bool {
+        if review.plan.shortfall().is_some_and(|left| left.moves() > 0) {
+            return true;
+        }
+        let names = if self.wish.moves_nothing_else() {
+            self.wish.emptied()
+        } else {
+            &review.options.drain
+        };
+        let leaving = self.addresses(names);
+        let held = BTreeSet::from_iter(&self.options.hold_bases);
+        let mut movable = review.after.iter().filter(|(base, _)| !held.contains(base));
+        leaving.is_empty() || movable.all(|(_, mut row)| row.all(|name| !leaving.contains(name)))
+    }
+}

@@ -1,0 +1,120 @@
+//! The kinds of drawbacks, and their order.
+
+use serde::{Serialize, Serializer};
+
+/// A kind of [`Drawback`](super::Drawback). The worst sorts first. Serializes as its
+/// [name](Concern::name).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Concern {
+    /// Dead bases start empty, without their data.
+    EmptyStart,
+    /// Bases that the mapping lacks start empty.
+    NewBases,
+    /// A loss destroys bases after the plan, and none before.
+    DataLoss,
+    /// A loss stops bases after the plan, and none before.
+    QuorumLoss,
+    /// A loss stops or destroys more bases after the plan than before.
+    LargerLoss,
+    /// A run can't change some bases until a peer is up again.
+    Waiting,
+    /// Bases have too few replicas up to be changed.
+    WithoutQuorum,
+    /// Bases are missing after the plan.
+    Missing,
+    /// Another plan is running or was interrupted, or the mapping looks like it.
+    Running,
+    /// The plan removes replicas.
+    Removals,
+    /// Bases are restored from replicas that may lack the latest writes.
+    LastCopies,
+    /// The plan crowds bases.
+    Crowding,
+    /// A rebalance empties a site or rack that is down, and may return.
+    Absent,
+    /// The cluster survives less between two waves than before and after the plan.
+    Waves,
+    /// The rules let the loss of one host harm bases.
+    VitalHost,
+    /// The loss of a site stops bases, and a few more moves would prevent this.
+    VitalSite,
+    /// A new mapping survives fewer losses than its replicas allow.
+    Degradation,
+    /// The worst loss of one domain, if no other drawback names it.
+    WorstLoss,
+    /// The limits on moves allow no move.
+    Limit,
+    /// A check fails, but passes with other rules.
+    OtherRules,
+    /// Problems are left, or there is no plan.
+    Unfinished,
+    /// Bases are crowded, and were so before the plan.
+    Crowded,
+    /// The load of a service rises far above the usual one.
+    Load,
+    /// The fair shares of services differ widely.
+    Unequal,
+    /// The fair shares don't follow the weights.
+    Weight,
+    /// Two hosts get many bases in common.
+    Pair,
+    /// A replacement has moves that only serve the balance.
+    Balance,
+    /// The next rebalance fills emptied services again, unless they are drained.
+    Refill,
+}
+
+impl Concern {
+    /// The name in JSON reports.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::EmptyStart => "dead",
+            Self::NewBases => "new_bases",
+            Self::DataLoss => "data_loss",
+            Self::QuorumLoss => "quorum_loss",
+            Self::LargerLoss => "larger_loss",
+            Self::Waiting => "waiting",
+            Self::WithoutQuorum => "without_quorum",
+            Self::Missing => "missing",
+            Self::Running => "running",
+            Self::Removals => "removals",
+            Self::LastCopies => "last_copies",
+            Self::Crowding => "crowding",
+            Self::Absent => "absent",
+            Self::Waves => "waves",
+            Self::VitalHost => "vital_host",
+            Self::VitalSite => "vital_site",
+            Self::Degradation => "degradation",
+            Self::WorstLoss => "worst_loss",
+            Self::Limit => "limit",
+            Self::OtherRules => "other_rules",
+            Self::Unfinished => "unfinished",
+            Self::Crowded => "crowded",
+            Self::Load => "load",
+            Self::Unequal => "unequal",
+            Self::Weight => "weight",
+            Self::Pair => "pair",
+            Self::Balance => "balance",
+            Self::Refill => "drain",
+        }
+    }
+
+    /// Whether this is a loss or a delay. These are the worst [warnings](super::Drawback::is_warning).
+    #[must_use]
+    pub fn is_grave(self) -> bool {
+        self <= Self::Waiting
+    }
+
+    /// Whether this is a result of the comparison of two states.
+    pub(super) const fn is_loss(self) -> bool {
+        matches!(self, Self::DataLoss | Self::QuorumLoss | Self::LargerLoss)
+    }
+}
+
+impl Serialize for Concern {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}

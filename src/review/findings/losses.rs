@@ -1,0 +1,263 @@
+//! Losses of domains that harm bases, and the caps that may prevent this.
+
+use crate::cluster::{InputError, Level, RulesError, Topology};
+use crate::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
+use crate::impact::{DomainsLost, Harm, WorstOptions};
+use crate::mapping::PrefixMapping;
+use crate::review::case::Case;
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::util::{Shown, plural};
+
+/// Further moves are few if they are at most one in this many moves of the plan.
+const PART_OF_MOVES: usize = 10;
+
+/// They are also few if they are at most one in this many replicas.
+const PART_OF_REPLICAS: usize = 50;
+
+/// A loss that does more harm in one state than in another.
+#[derive(Clone, Copy)]
+enum Loss<'a> {
+    Destroys(&'a Confined),
+    Stops(&'a ToleranceDrop),
+    Grown(&'a WorstLoss),
+}
+
+impl<'a> Loss<'a> {
+    /// The losses of a comparison that are worth a sentence, the worst first.
+    fn selected(decline: &'a Decline, topology: &Topology) -> Vec<Self> {
+        // A base in one host is in one rack too, so the finest level says the most.
+        let mut selected = Vec::from_iter(decline.confined.last().map(Self::Destroys));
+        // Two levels with equally many domains have the same losses.
+        let mut stops: Vec<_> = decline.losses.iter().collect();
+        stops.dedup_by_key(|loss| topology.domains(loss.level).len());
+        selected.extend(stops.into_iter().map(Self::Stops));
+        // Each finer loss is a part of a coarser one, which harms more bases.
+        let mut grown: Vec<_> = decline.grown.iter().collect();
+        grown.dedup_by_key(|loss| loss.harm);
+        // With a single replica, the bases that stop are those that are destroyed.
+        grown.dedup_by_key(|loss| (loss.level, loss.bases, loss.before));
+        selected.extend(grown.into_iter().map(Self::Grown));
+        selected
+    }
+
+    fn warning(self, baseline: Baseline) -> Drawback {
+        match self {
+            Self::Destroys(loss) => Drawback::warning(Concern::DataLoss, loss.sentence(baseline))
+                .with_bases(loss.bases)
+                .with_names(&loss.domain),
+            Self::Stops(loss) => Drawback::warning(Concern::QuorumLoss, loss.sentence(baseline))
+                .with_bases(loss.bases)
+                .with_names(&loss.domains),
+            Self::Grown(loss) => Drawback::warning(Concern::LargerLoss, loss.sentence(baseline))
+                .with_bases(loss.bases)
+                .with_names([&loss.domain]),
+        }
+    }
+}
+
+/// The warnings for a comparison of two states, without proposals.
+pub(in crate::review) fn loss_warnings(
+    decline: &Decline,
+    topology: &Topology,
+    baseline: Baseline,
+) -> Vec<Drawback> {
+    Loss::selected(decline, topology).into_iter().map(|loss| loss.warning(baseline)).collect()
+}
+
+impl Case<'_> {
+    /// The losses that harm more bases after the plan than before, each with a cap against it.
+    pub(super) fn losses(&self, review: &Review) -> Vec<Drawback> {
+        let decline = review.safety.decline();
+        let warning = |loss: Loss<'_>| {
+            let warning = loss.warning(Baseline::Before);
+            let proposal = match loss {
+                Loss::Destroys(finest) => self.against_data_loss(finest, &decline.confined),
+                Loss::Stops(loss) => self.against_quorum_loss(loss),
+                Loss::Grown(loss) => return warning.with_proposals(self.against_all(loss, review)),
+            };
+            match proposal {
+                Ok(proposal) => warning.with_proposals([proposal]),
+                Err(obstacle) => Drawback { obstacle: Some(obstacle), ..warning },
+            }
+        };
+        Loss::selected(&decline, &review.target).into_iter().map(warning).collect()
+    }
+
+    /// The same case with caps that keep all harmless losses of a state harmless.
+    pub(in crate::review) fn keeping_tolerance(&self, of: &Exposure) -> Result<Self, InputError> {
+        let mut case = self.clone();
+        for harm in Harm::ALL {
+            for level in Level::ALL {
+                case.keep(of, level, harm).map_err(|error| {
+                    InputError::new(too_few_replicas(&error, level)).under("keep_tolerance")
+                })?;
+            }
+        }
+        Ok(case)
+    }
+
+    fn keep(&mut self, of: &Exposure, level: Level, harm: Harm) -> Result<(), RulesError> {
+        let (rules, topology) =
+            of.keep_tolerance(&self.topology, self.options.rules, level, harm)?;
+        self.options.rules = rules;
+        self.topology = topology.into();
+        Ok(())
+    }
+
+    /// The caps that keep the quorums in the losses of a level, and of all finer ones.
+    fn against_quorum_loss(&self, loss: &ToleranceDrop) -> Result<Proposal, String> {
+        let mut case = self.clone();
+        for level in Level::ALL.into_iter().filter(|&level| level >= loss.level) {
+            match case.keep(self.exposure(), level, Harm::WithoutQuorum) {
+                // If the plan removes replicas, no cap can keep every tolerance. For the finer
+                // levels, as much as possible is enough.
+                Err(RulesError::TooMuchDegradation { most, .. }) if level > loss.level => {
+                    let rules = &mut case.options.rules;
+                    *rules = rules.tolerating(level, most).unwrap_or(*rules);
+                }
+                kept => kept.map_err(|error| too_few_replicas(&error, level))?,
+            }
+        }
+        let effect = format!("keeps the loss of {} harmless", loss.lost());
+        Ok(Proposal::new([case.caps()], effect).at(loss.level))
+    }
+
+    /// The caps that keep a replica outside each domain that is new in `all`.
+    fn against_data_loss(&self, finest: &Confined, all: &[Confined]) -> Result<Proposal, String> {
+        if self.options.rules.replicas() == 1 {
+            return Err("a base needs 2 replicas to keep its data if a replica is lost".to_owned());
+        }
+        let mut case = self.clone();
+        for loss in all {
+            case.keep(self.exposure(), loss.level, Harm::Dead)
+                .map_err(|error| error.to_string())?;
+        }
+        let effect = format!("keeps the loss of {} from destroying data", finest.lost());
+        Ok(Proposal::new([case.caps()], effect).at(finest.level))
+    }
+
+    /// The cap with which no loss of one domain of the same level does this harm, if the cluster can
+    /// satisfy it. A cap for one domain would only pass its bases on to another.
+    fn against_all(&self, loss: &WorstLoss, review: &Review) -> Option<Proposal> {
+        let WorstLoss { level, harm, .. } = *loss;
+        let rules = self.options.rules;
+        let cap = rules.replicas() - harm.needed(rules.replicas());
+        let capped = rules.at_most(level, cap).ok()?;
+        if rules.cap(level) <= cap || !review.target.can_keep(capped) {
+            return None;
+        }
+        let effect = match harm {
+            Harm::WithoutQuorum => format!("makes the loss of one {level} harmless"),
+            Harm::Dead => format!("keeps the loss of one {level} from destroying data"),
+        };
+        Some(Proposal::new([Setting::caps(capped, &self.topology)], effect).at(level))
+    }
+
+    /// The worst losses that no other drawback names: at each level of a warning, and at the
+    /// coarsest level that has several domains.
+    pub(super) fn worst_losses(&self, review: &Review) -> Vec<Drawback> {
+        let worst = |level, harm| review.exposure.worst_loss(self.exposure(), level, harm);
+        let safety = &review.safety;
+        let mut losses = Vec::new();
+        let named_domain = safety.confined.last().filter(|loss| loss.domain.is_some());
+        losses.extend(named_domain.and_then(|loss| worst(loss.level, Harm::Dead)));
+        losses.extend(Level::ALL.into_iter().find_map(|level| worst(level, Harm::WithoutQuorum)));
+        let named_domains = safety.losses.iter().filter(|loss| !loss.domains.is_empty());
+        losses.extend(named_domains.filter_map(|loss| worst(loss.level, Harm::WithoutQuorum)));
+        losses.extend(safety.grown.iter().take(1).filter_map(|loss| worst(loss.level, loss.harm)));
+        // The same number is the same loss, seen at another level or by another drawback.
+        let is_about_loss = |drawback: &&Drawback| {
+            drawback.concern.is_loss()
+                || (Concern::VitalHost..=Concern::Degradation).contains(&drawback.concern)
+        };
+        let others = review.drawbacks.iter().filter(is_about_loss);
+        let mut named: Vec<_> = others.map(|drawback| drawback.bases).collect();
+        let mut notes = Vec::new();
+        for loss in losses {
+            if !named.contains(&loss.bases.into()) {
+                named.push(loss.bases.into());
+                let is_unchanged = self.wish.is_bootstrap() || review.plan.is_empty();
+                let text = if is_unchanged { loss.effect() } else { loss.to_string() };
+                let note = Drawback::note(Concern::WorstLoss, text);
+                notes.push(note.with_bases(loss.bases).with_names([loss.domain]));
+            }
+        }
+        notes
+    }
+
+    /// A site whose loss stops bases before and after a clean plan, if a few moves prevent this.
+    pub(super) fn vital_site(&self, review: &Review) -> Option<Drawback> {
+        let Review { plan, safety, .. } = review;
+        let is_warned = safety.losses.iter().any(|loss| loss.level == Level::Site)
+            || safety.grown.iter().any(|loss| loss.level == Level::Site);
+        let is_vital = self.topology.domains(Level::Site).len() > 1
+            && safety.check_after.tolerated(Level::Site) == Some(0);
+        let has_moves = !self.wish.is_bootstrap() && !self.wish.is_check();
+        if !has_moves || !is_vital || is_warned || !review.is_clean() {
+            return None;
+        }
+        let rules = self.options.rules;
+        let replicas = self.mapping.num_bases() * usize::from(rules.replicas());
+        let few = (plan.moves() / PART_OF_MOVES).max(replicas.div_ceil(PART_OF_REPLICAS));
+        let most = plan.moves() + few;
+        let vital = vital_sites(&review.after, &self.topology);
+        self.site_caps(&vital, few, most)?.into_iter().find_map(|(caps, site)| {
+            let name = site.domains().next()?;
+            let settings = [caps];
+            let other = self.plan_with(&settings, &review.immovable)?;
+            if other.moves() > most {
+                return None;
+            }
+            let left = vital_sites(&self.apply(&other), &self.topology);
+            if left.len() >= vital.len() || left.iter().any(|other| other.domains().eq([name])) {
+                return None;
+            }
+            let bases = plural(site.hurt().into(), "base");
+            let text = format!("the loss of site {} would stop {bases}", Shown(name));
+            let effect = format!("makes the loss of site {} harmless", Shown(name));
+            let note = Drawback::note(Concern::VitalSite, text).with_bases(site.hurt());
+            Some(note.with_names([name]).with_proposals([Proposal::new(settings, effect)]))
+        })
+    }
+
+    /// The caps that may take at most `most` moves, each with the site that it is for: a cap for all
+    /// sites, and one for the site that stops the fewest bases, if these are `few`.
+    fn site_caps<'v>(
+        &self,
+        vital: &'v [DomainsLost],
+        few: usize,
+        most: usize,
+    ) -> Option<Vec<(Setting, &'v DomainsLost)>> {
+        let rules = self.options.rules;
+        let capped = rules.tolerating(Level::Site, 1).ok()?;
+        let mut caps = Vec::new();
+        // Each base that a site stops before the plan needs a move.
+        if self.exposure().exposed(Level::Site, Harm::WithoutQuorum) as usize <= most {
+            caps.push((Setting::caps(capped, &self.topology), vital.first()?));
+        }
+        let mildest = vital.last()?;
+        if let Some(name) = mildest.domains().find(|name| *name != "-")
+            && mildest.hurt() as usize <= few
+        {
+            let spare = rules.replicas() - rules.quorum();
+            caps.push((Setting::caps_and(rules, &self.topology, name, spare), mildest));
+        }
+        Some(caps)
+    }
+}
+
+/// The sites whose loss stops bases, the worst first.
+fn vital_sites(mapping: &PrefixMapping, cluster: &Topology) -> Vec<DomainsLost> {
+    let options = WorstOptions::new(Level::Site, 1).examples(cluster.domains(Level::Site).len());
+    let losses = mapping.worst_losses(cluster, &options);
+    losses.worst().iter().filter(|site| site.hurt() > 0).cloned().collect()
+}
+
+fn too_few_replicas(error: &RulesError, level: Level) -> String {
+    let RulesError::TooMuchDegradation { degradation, replicas, .. } = *error else {
+        return error.to_string();
+    };
+    let replicas = plural(replicas.into(), "replica");
+    let lost = plural(degradation.into(), &level.to_string());
+    format!("a base with {replicas} can't survive the loss of {lost}, as it does now")
+}

@@ -1,0 +1,45 @@
+//! Finds the drawbacks of a plan, and proposes settings against them.
+
+mod loads;
+mod losses;
+mod notes;
+mod rules;
+mod shares;
+mod warnings;
+
+pub(super) use losses::loss_warnings;
+pub(super) use rules::has_level;
+pub(super) use shares::more_even_loads;
+
+use super::case::Case;
+use super::{Drawback, Review};
+
+impl Case<'_> {
+    /// The drawbacks that decide on plan and verdict: all warnings, whether problems are left, and a
+    /// vital site, which a safer plan may cure.
+    pub(super) fn decisive_drawbacks(&self, review: &Review) -> Vec<Drawback> {
+        let mut drawbacks = self.losses(review);
+        drawbacks.extend(self.warnings(review));
+        drawbacks.extend(self.vital_site(review));
+        drawbacks.extend(self.unfinished(review));
+        drawbacks.sort_by_key(|drawback| drawback.concern);
+        drawbacks
+    }
+
+    /// Adds the other drawbacks to the review of this case.
+    pub(super) fn with_notes(&self, mut review: Review) -> Review {
+        // The proposals start from the caps that the plan has, which can be more than were given.
+        let mut case = self.clone();
+        case.options.rules = review.options.rules;
+        case.topology = review.topology.clone().into();
+        let mut notes = case.rule_notes(&review);
+        notes.extend(case.plan_notes(&review));
+        notes.extend(loads::load_rise(&review));
+        notes.extend(loads::pair(&review).filter(|_| !self.wish.is_bootstrap()));
+        review.drawbacks.extend(notes);
+        let worst_losses = case.worst_losses(&review);
+        review.drawbacks.extend(worst_losses);
+        review.drawbacks.sort_by_key(|drawback| drawback.concern);
+        review
+    }
+}

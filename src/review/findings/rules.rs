@@ -1,0 +1,162 @@
+//! Notes about the rules themselves: what they allow, and whether they are those of the mapping.
+
+use super::shares::unequal_loads;
+use crate::check::{CheckOptions, CheckReport, Spread};
+use crate::cluster::{Digits, Level, MinDist, Rules, Topology};
+use crate::guards::SEARCH_STEPS;
+use crate::impact::{DomainsLost, Harm, WorstOptions};
+use crate::placement::Shares;
+use crate::review::case::Case;
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::util::plural;
+
+impl Drawback {
+    /// The drawbacks that rules have without any plan: unequal shares, and hosts whose loss harms
+    /// bases. Drained services must be unavailable in the topology, as for the check and the spread.
+    ///
+    /// Their proposals are not planned, and can be less safe. A review of
+    /// [`Wish::check`](crate::review::Wish::check) has the same drawbacks, with advice.
+    #[must_use]
+    pub fn of_rules(
+        topology: &Topology,
+        digits: Digits,
+        rules: Rules,
+        check: &CheckReport,
+        spread: &Spread,
+    ) -> Vec<Self> {
+        let host = vital_host(topology, rules, check, spread);
+        host.into_iter().chain(unequal_loads(topology, digits, rules)).collect()
+    }
+}
+
+fn vital_host(
+    topology: &Topology,
+    rules: Rules,
+    check: &CheckReport,
+    spread: &Spread,
+) -> Option<Drawback> {
+    let destroys = spread.confined(Level::Host) > 0;
+    // Two replicas need both hosts for a quorum, wherever they are.
+    let is_avoidable = rules.cap(Level::Host) > 1 && (destroys || rules.replicas() > 2);
+    let is_vital = check.is_clean() && check.tolerated(Level::Host) == Some(0);
+    if !is_avoidable || !is_vital || !has_level(topology, Level::Host) {
+        return None;
+    }
+    let harm = if destroys { "destroy" } else { "stop" };
+    let note = Drawback::note(Concern::VitalHost, format!("the loss of one host can {harm} bases"));
+    let effect = "puts the replicas of a base on different hosts";
+    let apart = Proposal::new([Setting::MinDist(MinDist::HOST)], effect).at(Level::Host);
+    Some(note.with_proposals(topology.can_keep(rules.min_dist(MinDist::HOST)).then_some(apart)))
+}
+
+/// Whether some location has this level.
+pub(in crate::review) fn has_level(topology: &Topology, level: Level) -> bool {
+    topology.domains(level).iter().any(|domain| domain.name() != "-")
+}
+
+impl Case<'_> {
+    pub(super) fn rule_notes(&self, review: &Review) -> Vec<Drawback> {
+        let Review { target, safety, .. } = review;
+        let rules = self.options.rules;
+        let mut notes = Vec::new();
+        // Otherwise, a warning names the loss.
+        if safety.losses.iter().all(|loss| loss.level < Level::Host) {
+            let host = vital_host(target, rules, &safety.check_after, &safety.spread_after);
+            notes.extend(host.map(|note| self.with_worst_host(note, review)));
+        }
+        notes.extend(unequal_loads(target, self.mapping.digits(), rules));
+        if self.wish.is_check() {
+            // Other rules change nothing until a rebalance applies them.
+            let rebalance = Vec::from_iter(self.as_rebalance());
+            for proposal in notes.iter_mut().flat_map(|note| &mut note.proposals) {
+                proposal.settings = Setting::merged(&rebalance, &proposal.settings);
+            }
+            notes.extend(self.other_rules(review));
+        }
+        if self.wish.is_bootstrap() && notes.iter().all(|note| note.concern != Concern::VitalHost) {
+            notes.extend(degradation(review));
+        }
+        notes
+    }
+
+    /// The note about a vital host, with the name and the harm of the worst one.
+    fn with_worst_host(&self, note: Drawback, review: &Review) -> Drawback {
+        let is_confined = review.safety.spread_after.confined(Level::Host) > 0;
+        let harm = if is_confined { Harm::Dead } else { Harm::WithoutQuorum };
+        match review.exposure.worst_loss(self.exposure(), Level::Host, harm) {
+            Some(loss) => Drawback { text: loss.effect(), ..note }
+                .with_bases(loss.bases)
+                .with_names([loss.domain]),
+            None => note,
+        }
+    }
+
+    /// Rules with which a valid mapping is balanced too. Whoever forgets an option of the bootstrap
+    /// sees uneven loads, and no cause.
+    fn other_rules(&self, review: &Review) -> Option<Drawback> {
+        if review.is_clean() || !review.safety.check_after.is_valid() {
+            return None;
+        }
+        let fits = |settings: &Vec<Setting>| {
+            self.with(settings).is_some_and(|other| is_clean_with(review, other.options.rules))
+        };
+        let settings = self.likely_rules().into_iter().find(fits)?;
+        let text = "the mapping is valid and balanced under other rules";
+        let proposal = Proposal::new(settings, "makes this check pass");
+        Some(Drawback::note(Concern::OtherRules, text).with_proposals([proposal]))
+    }
+
+    /// The options that change the fair shares and loosen no cap. Single options come first.
+    fn likely_rules(&self) -> Vec<Vec<Setting>> {
+        let rules = self.options.rules;
+        let larger = rules.get_min_dist().get() + 1..=MinDist::SITE.get();
+        let distances: Vec<_> = larger.filter_map(MinDist::new).map(Setting::MinDist).collect();
+        let levels = Level::ALL.into_iter().rev().map(Some).chain([None]).map(Setting::Level);
+        // A degradation is a cap for the level, so another level would move it.
+        let levels: Vec<_> = levels.filter(|_| rules.get_degradation() == 0).collect();
+        let sites = rules.tolerating(Level::Site, 1).ok().filter(|capped| *capped != rules);
+        let sites = sites.map(|capped| Setting::caps(capped, &self.topology));
+        let singles = distances.iter().chain(&levels).chain(&sites);
+        let mut all: Vec<_> = singles.map(|setting| vec![setting.clone()]).collect();
+        for distance in &distances {
+            let others = levels.iter().chain(&sites);
+            all.extend(others.map(|other| vec![distance.clone(), other.clone()]));
+        }
+        all
+    }
+}
+
+/// Whether the mapping of a review passes the check with other rules.
+fn is_clean_with(review: &Review, rules: Rules) -> bool {
+    let Review { after, target, options, safety, .. } = review;
+    let Ok(shares) = Shares::new(target, after.digits(), rules) else { return false };
+    // The bands rule out most rules, without a pass over the table.
+    let shares = shares.tolerance(options.tolerance);
+    let is_balanced = safety.check_after.loads().iter().all(|load| {
+        load.service().is_none_or(|service| shares.service_band(service).distance(load.load()) == 0)
+    });
+    is_balanced
+        && after.check(target, &CheckOptions::new(rules).tolerance(options.tolerance)).is_clean()
+}
+
+/// A new mapping that survives fewer losses than its replicas allow. OpenIO's own bootstrap survives
+/// that many.
+fn degradation(Review { after, target, options, safety, .. }: &Review) -> Option<Drawback> {
+    let rules = options.rules;
+    let level = rules.get_level();
+    let losses = rules.replicas() - rules.quorum();
+    let survives = safety.check_after.tolerated(level) >= Some(losses.into());
+    if survives || rules.get_degradation() > 0 || !has_level(target, level) {
+        return None;
+    }
+    let count = target.domains(level).len().min(losses.into());
+    let search = WorstOptions::new(level, count).examples(1).max_steps(SEARCH_STEPS);
+    let worst = after.worst_losses(target, &search);
+    let bases = worst.worst().first().map_or(0, DomainsLost::hurt);
+    let at_least = if worst.is_exact() { "" } else { "at least " };
+    let lost = plural(losses.into(), &level.to_string());
+    let text = format!("the loss of {lost} would stop {at_least}{}", plural(bases.into(), "base"));
+    let effect = format!("makes the loss of {lost} harmless");
+    let proposal = Proposal::new([Setting::Degradation(losses)], effect).at(level);
+    Some(Drawback::note(Concern::Degradation, text).with_bases(bases).with_proposals([proposal]))
+}

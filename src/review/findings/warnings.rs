@@ -1,0 +1,188 @@
+//! The warnings that don't follow from the loss of a domain: data that a plan gives up, and changes
+//! that a run can't make.
+
+use std::collections::BTreeSet;
+
+use crate::check::{BreachKind, CheckOptions};
+use crate::cluster::Level;
+use crate::plan::WithoutSteps;
+use crate::review::case::Case;
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::util::{Shown, first_few, plural};
+
+/// The maximum number of waves after which the tolerated losses are checked.
+const WAVES: usize = 8;
+
+impl Case<'_> {
+    pub(super) fn warnings(&self, review: &Review) -> Vec<Drawback> {
+        // A first mapping has no data to lose, and no run.
+        if self.wish.is_bootstrap() {
+            return Vec::new();
+        }
+        let starting_empty = review.plan.starting_empty();
+        let warnings = [
+            Drawback::about_bases(
+                Concern::EmptyStart,
+                starting_empty,
+                "will start empty on new services, and only old copies have the data",
+            ),
+            self.new_bases(review),
+            self.waiting(review),
+            self.without_quorum(review),
+            missing(review),
+            self.running(review),
+            self.removals(review),
+            self.last_copies(review),
+            self.crowding(review),
+            self.waves(review),
+        ];
+        warnings.into_iter().flatten().collect()
+    }
+
+    fn new_bases(&self, review: &Review) -> Option<Drawback> {
+        let missing = self.mapping.missing_bases();
+        let placed = missing.filter(|&base| review.after.services_of(base).len() > 0);
+        Drawback::about_bases(Concern::NewBases, placed, "that the mapping lacks will start empty")
+    }
+
+    fn waiting(&self, review: &Review) -> Option<Drawback> {
+        if review.safety.check_before.loads().iter().all(|load| load.is_up()) {
+            return None;
+        }
+        let mut peers = BTreeSet::new();
+        let mut bases = 0_u64;
+        for (_, reason) in self.blocked(&review.plan) {
+            if let WithoutSteps::PeerDown { service } = reason {
+                peers.insert(service);
+                bases += 1;
+            }
+        }
+        if bases == 0 {
+            return None;
+        }
+        let some = plural(bases, "base");
+        let down = first_few(peers.iter().map(|peer| Shown(peer)), 1);
+        let text = format!("the changes of {some} have to wait for a peer that is down ({down})");
+        Some(Drawback::warning(Concern::Waiting, text).with_bases(bases).with_names(peers))
+    }
+
+    fn without_quorum(&self, review: &Review) -> Option<Drawback> {
+        let mut bases = BTreeSet::from_iter(self.mapping.stuck_bases(&self.topology));
+        bases.extend(&review.immovable);
+        let predicate = "can't be changed, since too few replicas are up to elect a master";
+        let warning = Drawback::about_bases(Concern::WithoutQuorum, bases, predicate)?;
+        let mut ways = Vec::new();
+        if !self.wish.is_check() {
+            ways.extend(self.as_rebalance().map(|rebalance| vec![rebalance]));
+        }
+        // A base with too many replicas needs a new one for its quorum before it can lose others.
+        let sizes = review.immovable.iter().map(|&base| self.mapping.services_of(base).len());
+        ways.extend(sizes.max().and_then(|most| self.more_replicas(most)));
+        let proposal = |settings| Proposal::new(settings, "restores their quorum first");
+        Some(warning.with_proposals(ways.into_iter().map(proposal)))
+    }
+
+    /// The settings for this number of replicas, if it is more than the rules want.
+    fn more_replicas(&self, replicas: usize) -> Option<Vec<Setting>> {
+        let rules = self.options.rules;
+        let replicas = u16::try_from(replicas).ok().filter(|&more| more > rules.replicas())?;
+        let mut settings = vec![Setting::Replicas(replicas)];
+        // The degradation `auto` of a rules file would grow with the replicas.
+        if rules.get_degradation() > 0 {
+            settings.push(Setting::Degradation(rules.get_degradation()));
+        }
+        Some(settings)
+    }
+
+    /// A plan for a mapping that is still changing soon doesn't fit it any more.
+    fn running(&self, review: &Review) -> Option<Drawback> {
+        let has_excess = review.safety.check_before.count(BreachKind::Excess) > 0;
+        let text = match &self.shared.run {
+            _ if self.wish.is_check() => return None,
+            Some(run) if run.is_running => format!("a run is under way: {}", run.mark),
+            Some(run) if has_excess => format!("a run was interrupted: {}", run.mark),
+            None if has_excess && !self.states_replicas => {
+                let replicas = usize::from(self.options.rules.replicas());
+                let bases_with = |size| self.mapping.rows().filter(|row| row.len() == size).count();
+                let joined = bases_with(replicas + 1);
+                if !(1..bases_with(replicas)).contains(&joined) {
+                    return None;
+                }
+                let some = plural(joined as u64, "base");
+                let have = if joined == 1 { "has" } else { "have" };
+                format!(
+                    "{some} {have} one replica more, as when a run is under way or was interrupted"
+                )
+            }
+            _ => return None,
+        };
+        Some(Drawback::warning(Concern::Running, text))
+    }
+
+    /// Removals are only a note if somebody has chosen the number of replicas.
+    fn removals(&self, review: &Review) -> Option<Drawback> {
+        if review.plan.removals() == 0 {
+            return None;
+        }
+        let bases = review.safety.check_before.count(BreachKind::Excess);
+        let removals = plural(review.plan.removals() as u64, "replica");
+        if bases == 0 {
+            return Some(Drawback::note(
+                Concern::Removals,
+                format!("this plan removes {removals}"),
+            ));
+        }
+        let some = plural(bases, "base");
+        let have = if bases == 1 { "has" } else { "have" };
+        let wanted = self.options.rules.replicas();
+        let text = format!("this plan removes {removals}: {some} {have} more than {wanted}");
+        // A run explains extra replicas better than a forgotten option.
+        if self.states_replicas || self.shared.run.is_some() {
+            return Some(Drawback::note(Concern::Removals, text).with_bases(bases));
+        }
+        // Whoever adds replicas step by step, and forgets their number, would remove them again.
+        let most = self.mapping.rows().map(<[_]>::len).max();
+        let keep = most.and_then(|most| self.more_replicas(most));
+        let keep = keep.map(|settings| Proposal::new(settings, "keeps these replicas"));
+        Some(Drawback::warning(Concern::Removals, text).with_bases(bases).with_proposals(keep))
+    }
+
+    fn last_copies(&self, review: &Review) -> Option<Drawback> {
+        let mut restored = self.mapping.bases_to_revive(&self.topology);
+        restored.retain(|&base| self.mapping.services_of(base).ne(review.after.services_of(base)));
+        let predicate = "will be restored from replicas that may lack the latest writes";
+        Drawback::about_bases(Concern::LastCopies, restored, predicate)
+    }
+
+    fn crowding(&self, review: &Review) -> Option<Drawback> {
+        let warning = Drawback::warning(Concern::Crowding, review.safety.crowding()?);
+        let spread = Proposal::new([Setting::Spread(true)], "prevents the crowding");
+        let spread = (!self.options.rules.is_spread()).then_some(spread);
+        Some(warning.with_bases(review.safety.crowded as u64).with_proposals(spread))
+    }
+
+    /// While bases get more replicas, one with 4 survives no more losses than one with 3.
+    fn waves(&self, Review { plan, safety, .. }: &Review) -> Option<Drawback> {
+        let survived =
+            |level| safety.check_before.tolerated(level).min(safety.check_after.tolerated(level));
+        let survives_any = Level::ALL.into_iter().any(|level| survived(level) > Some(0));
+        if !survives_any || plan.changes().all(|change| change.from.is_some()) {
+            return None;
+        }
+        let options = CheckOptions::new(self.options.rules);
+        let level = (1..plan.waves().len().min(WAVES)).find_map(|waves| {
+            let check = self.mapping.apply_waves(plan, waves).ok()?.check(&self.topology, &options);
+            Level::ALL.into_iter().find(|&level| check.tolerated(level) < survived(level))
+        })?;
+        let text = format!("between two waves, the cluster survives the loss of fewer {level}s");
+        Some(Drawback::warning(Concern::Waves, text))
+    }
+}
+
+fn missing(review: &Review) -> Option<Drawback> {
+    if review.plan.is_empty() {
+        return None;
+    }
+    let predicate = "will still be missing, so OpenIO rejects all changes";
+    Drawback::about_bases(Concern::Missing, review.after.missing_bases(), predicate)
+}

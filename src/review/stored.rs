@@ -1,0 +1,44 @@
+//! The warnings of a plan that was made earlier.
+
+use super::case::{Case, Shared};
+use super::planning::Feasible;
+use super::{Concern, Drawback, Wish};
+use crate::cluster::Topology;
+use crate::mapping::PrefixMapping;
+use crate::plan::{ApplyError, Plan};
+use crate::proof::{Goal, RebalanceOptions};
+
+impl Plan {
+    /// The [warnings](Drawback::is_warning) that a review would have for this plan, the worst first.
+    /// Use it for a stored plan, since services can have gone down in the meantime.
+    ///
+    /// # Errors
+    ///
+    /// [`ApplyError`] if the plan was made for another mapping.
+    pub fn warnings(
+        &self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Result<Vec<Drawback>, ApplyError> {
+        let mapping = self.accept(mapping)?;
+        // A case relies on a plan whose changes fit.
+        drop(mapping.apply(self)?);
+        let rules = self.goal().map(Goal::rules);
+        let case = Case {
+            mapping: &mapping,
+            shared: &Shared::default(),
+            topology: self.weigh(topology).into_owned().into(),
+            options: RebalanceOptions::new(rules.unwrap_or_default()),
+            // A check looks for no better plan.
+            wish: Wish::check(),
+            states_replicas: true,
+            needs_unlocking: false,
+        };
+        let review = case.judge(Feasible { plan: self.clone(), immovable: Vec::new() });
+        let mut warnings: Vec<_> =
+            review.warnings().cloned().map(Drawback::without_proposals).collect();
+        // Crowding is defined by rules.
+        warnings.retain(|warning| warning.concern != Concern::Crowding || rules.is_some());
+        Ok(warnings)
+    }
+}
