@@ -7,9 +7,10 @@ use std::cmp::max_by_key;
 
 use clap::{Args, ValueEnum};
 use meta0::review::Wish;
-use meta0::{Base, Level, Mistake, PrefixMapping, RebalanceOptions, Rules, Setup, Topology};
+use meta0::{
+    Base, Digits, Level, Mistake, PrefixMapping, RebalanceOptions, Rules, Setup, Topology,
+};
 
-use crate::args::rules::RuleArgs;
 use crate::cluster::locations::level_remedy;
 use crate::cluster::topology::has_level;
 use crate::failure::Failure;
@@ -20,12 +21,19 @@ use crate::text::note::Note;
 pub(crate) const DIGITS: &str =
     "ns.meta1_digits of the namespace (`openio cluster local conf`, or /etc/oio/sds.conf.d/)";
 
-const DUMP_AGAIN: &str =
-    "dump the mapping again. If the bases never had services, confirm with --missing place";
+const DUMP_AGAIN: [&str; 2] =
+    ["dump the mapping again", "if the bases never had services, confirm with --missing place"];
 
-const LIST_AGAIN: &str = "list the services again. If the missing ones are gone, confirm with \
-                          --unknown evacuate. If they have new addresses, use `meta0 replace OLD NEW \
-                          --no-copy`";
+const LIST_AGAIN: [&str; 3] = [
+    "list the services again",
+    "if the missing services are gone, confirm with --unknown evacuate",
+    "if they have new addresses, use `meta0 replace OLD NEW --no-copy`",
+];
+
+const DEAD: [&str; 2] = [
+    "--dead leave lets the bases keep their services until one is up again",
+    "--dead recreate starts the bases empty on other services. Their data is then lost",
+];
 
 // The options that confirm input that looks like a mistake.
 #[derive(Debug, Clone, Copy, Default, Args)]
@@ -91,7 +99,6 @@ pub(crate) enum Coarser {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Inspector<'a> {
     pub(crate) confirm: ConfirmArgs,
-    pub(crate) rules: &'a RuleArgs,
     pub(crate) cluster: &'a Topology,
     /// The mapping, in which service IDs are replaced by addresses.
     pub(crate) mapping: &'a PrefixMapping,
@@ -102,24 +109,22 @@ pub(crate) fn reject(warnings: &[Note]) -> Result<(), Failure> {
     match warnings {
         [] => Ok(()),
         // No option confirms this one, so its error has another kind.
-        [Note { about: "held", text, hint: Some(hint) }] => {
-            Err(Failure::new(text.clone()).hint(hint.clone()))
-        }
+        [note @ Note { about: "held", .. }] => Err(Failure::of_note(note.clone())),
         _ => Err(Failure::from_notes(warnings.to_vec())),
     }
 }
 
 impl ConfirmArgs {
     /// The warnings for the mistakes that are not confirmed.
-    pub(crate) fn warnings(self, rules: &RuleArgs, setup: &Setup, all: &[Mistake]) -> Vec<Note> {
+    pub(crate) fn warnings(self, setup: &Setup, all: &[Mistake]) -> Vec<Note> {
         let Setup { topology: cluster, mapping, .. } = setup;
-        let inspector = Inspector { confirm: self, rules, cluster, mapping };
+        let inspector = Inspector { confirm: self, cluster, mapping };
         all.iter().filter_map(|it| inspector.warning(it)).collect()
     }
 
     /// The same for a command that can change every base.
-    pub(crate) fn inspect(self, rules: &RuleArgs, setup: &Setup) -> Vec<Note> {
-        self.warnings(rules, setup, &setup.mistakes(&Wish::rebalance()))
+    pub(crate) fn inspect(self, setup: &Setup) -> Vec<Note> {
+        self.warnings(setup, &setup.mistakes(&Wish::rebalance()))
     }
 
     pub(crate) fn apply(self, setup: Setup) -> Setup {
@@ -130,7 +135,12 @@ impl ConfirmArgs {
 impl Inspector<'_> {
     /// Checks the mapping and a `new` one. If only one of them lacks bases, it looks truncated. If
     /// both do, they are taken as partial mappings.
-    pub(crate) fn inspect_pair(&self, new: &PrefixMapping, unchanged: Vec<Base>) -> Vec<Note> {
+    pub(crate) fn inspect_pair(
+        &self,
+        new: &PrefixMapping,
+        unchanged: Vec<Base>,
+        states_digits: bool,
+    ) -> Vec<Note> {
         let old =
             self.mapping.mistakes(self.cluster, &RebalanceOptions::default().hold_bases(unchanged));
         let new = new.mistakes(self.cluster, &RebalanceOptions::default());
@@ -150,6 +160,8 @@ impl Inspector<'_> {
             [&old, &new].map(|all| all.iter().find(|it| fits(it).is_some()));
         let finer =
             old_digits.zip(new_digits).map(|(old, new)| max_by_key(old, new, |it| fits(it)));
+        // Mappings whose bases are all alike fit any digits.
+        let finer = finer.filter(|finer| !states_digits || fits(finer) != Digits::new(0));
         let others = old
             .iter()
             .filter(|it| matches!(it, Mistake::UnknownServices { .. } | Mistake::DeadBases { .. }));
@@ -159,68 +171,64 @@ impl Inspector<'_> {
             .collect()
     }
 
-    /// The warning for a mistake, with the way to correct or confirm it. `None` if it is confirmed.
+    /// The warning for a mistake, with the ways to correct or confirm it. `None` if it is confirmed.
     fn warning(&self, mistake: &Mistake) -> Option<Note> {
-        let (ConfirmArgs { missing, dead, unknown, coarser }, mut text) =
-            (self.confirm, mistake.to_string());
-        let (about, is_confirmed, hint) = match mistake {
+        let ConfirmArgs { missing, dead, unknown, coarser } = self.confirm;
+        let note = |about| match mistake.to_string().split_once(": ") {
+            Some((fact, reason)) => Note::new(about, fact).because(reason),
+            None => Note::new(about, mistake.to_string()),
+        };
+        let (is_confirmed, note) = match mistake {
             Mistake::MissingBases { complete_with, .. } => {
-                let digits = complete_with
-                    .map(|it| format!("use --digits {it} if that is {DIGITS}. Otherwise "));
-                ("missing", missing == Missing::Place, digits.unwrap_or_default() + DUMP_AGAIN)
+                let digits =
+                    complete_with.map(|fits| format!("use --digits {fits} if that is {DIGITS}"));
+                (missing == Missing::Place, note("missing").hints(digits).hints(DUMP_AGAIN))
             }
             Mistake::FewerDigits { fits, .. } if fits.get() == 0 => {
-                let is_confirmed = coarser == Coarser::Split || self.rules.digits.is_some();
-                ("digits", is_confirmed, format!("use --digits N, with {DIGITS}"))
+                let hint = format!("use --digits N, with {DIGITS}");
+                (coarser == Coarser::Split, note("digits").hint(hint))
             }
             Mistake::FewerDigits { fits, digits, .. } => {
-                let hint = format!(
-                    "use --digits {fits} if that is {DIGITS}. If it is {digits}, confirm with --coarser split"
-                );
-                ("digits", coarser == Coarser::Split, hint)
+                let hints = [
+                    format!("use --digits {fits} if that is {DIGITS}"),
+                    format!("if it is {digits}, confirm with --coarser split"),
+                ];
+                (coarser == Coarser::Split, note("digits").hints(hints))
             }
             Mistake::OtherReplicas { replicas, bases, all, .. } => {
-                text += ", but --replicas is not given";
                 let default = Rules::default().replicas();
-                let mut hint = format!(
+                // A half-changed base has one replica more.
+                let may_be_run = *replicas == usize::from(default) + 1 && bases < all;
+                let run = may_be_run
+                    .then(|| format!("if a run is under way or was interrupted, {SETTLE}"));
+                let hint = format!(
                     "use --replicas {replicas} to keep this, or --replicas {default} to change it"
                 );
-                // A half-changed base has one replica more.
-                let is_joined = *replicas == usize::from(default) + 1;
-                if is_joined && bases < all {
-                    hint = format!(
-                        "if a run is under way or was interrupted, {SETTLE}. If not, {hint}"
-                    );
-                }
-                let is_run = is_joined && self.rules.live.compare_meta0().mark.is_some();
-                ("replicas", is_run, hint)
+                let text = format!("{mistake}, but --replicas is not given");
+                (false, Note::new("replicas", text).hints(run).hint(hint))
             }
             Mistake::UnknownServices { .. } => {
-                ("unknown", unknown == Unknown::Evacuate, LIST_AGAIN.to_owned())
+                (unknown == Unknown::Evacuate, note("unknown").hints(LIST_AGAIN))
             }
             Mistake::DeadBases { bases, .. } => {
-                ("dead", dead != Dead::Refuse, self.dead_hint(bases).to_owned())
+                let unlisted =
+                    "list the services again, since the list lacks services that hold these bases";
+                let unlisted = self.are_on_unlisted(bases).then_some(unlisted);
+                (dead != Dead::Refuse, note("dead").hints(unlisted).hints(DEAD))
             }
             Mistake::HeldBase { .. } => (
-                "held",
                 false,
-                "name the bases to move with --base, or leave out --hold-base".into(),
+                note("held").hint("name the bases to move with --base, or leave out --hold-base"),
             ),
-            _ => return Some(Note::new("input", text)),
+            _ => (false, note("input")),
         };
-        (!is_confirmed).then(|| Note::with_hint(about, text, hint))
+        (!is_confirmed).then_some(note)
     }
 
-    fn dead_hint(&self, dead: &[Base]) -> &'static str {
-        let mut services = dead.iter().flat_map(|&base| self.mapping.services_of(base));
-        if services.any(|name| self.cluster.find(name).is_none()) {
-            "list the services again, since the list lacks services that hold these bases. If \
-             they are gone, use --dead leave to keep the bases as they are, or --dead recreate to \
-             start them empty on other services. Their data is then lost"
-        } else {
-            "use --dead leave to keep their services until one is up again, or --dead recreate to \
-             start the bases empty on other services. Their data is then lost"
-        }
+    /// Whether some of these bases are on services that the list lacks.
+    fn are_on_unlisted(&self, bases: &[Base]) -> bool {
+        let mut services = bases.iter().flat_map(|&base| self.mapping.services_of(base));
+        services.any(|name| self.cluster.find(name).is_none())
     }
 }
 

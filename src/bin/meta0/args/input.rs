@@ -76,7 +76,7 @@ impl InputArgs {
     /// mistakes, the obsolete names of the rules file, and an unused `--location-from-address`.
     pub(crate) fn setup_for_question(&self) -> Result<(Setup, Vec<Note>), Failure> {
         let (cluster, setup) = self.setup()?;
-        let mut warnings = self.confirm.inspect(&self.rules, &setup);
+        let mut warnings = self.confirm.inspect(&setup);
         warnings.extend(cluster.obsolete.clone().into_iter().chain(host_option_note(&cluster)));
         Ok((setup, warnings))
     }
@@ -85,7 +85,7 @@ impl InputArgs {
     pub(crate) fn rebalance(&self, setup: &Setup) -> Result<Review, Failure> {
         setup
             .review(&Wish::rebalance())
-            .map_err(|refusal| Failure::refused(*refusal, setup, &[], &self.rules.max_load))
+            .map_err(|refusal| Failure::refused(&refusal, setup, &[], &self.rules.max_load))
     }
 }
 

@@ -117,10 +117,6 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "TAG", value_parser = name())]
     pub(crate) weight_from: Option<String>,
 
-    /// The old and the new services of `meta0 replace`. A new one gets the weight of its old one.
-    #[arg(skip)]
-    pub(crate) replaced: Vec<[String; 2]>,
-
     /// Whether other rules need the statistics in the list of services.
     #[arg(skip)]
     pub(crate) wants_stats: bool,
@@ -210,6 +206,7 @@ impl RuleArgs {
             .hold(self.held(naming)?);
         let mut setup = Setup::new(topology, mapping, options);
         setup.states_replicas = self.replicas.is_some();
+        setup.states_digits = self.digits.is_some();
         Ok(setup)
     }
 
@@ -332,7 +329,7 @@ impl RuleArgs {
         #[rustfmt::skip]
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
-            spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _, replaced: _,
+            spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _,
             wants_stats: _, max_load,
         } = self.clone();
         let mut file = RulesFile::default();
@@ -364,8 +361,7 @@ impl RuleArgs {
         mapping: Option<&PrefixMapping>,
     ) -> Result<Topology, Failure> {
         let naming = Naming { cluster: &cluster.topology, mapping };
-        let weighed =
-            naming.weigh_with_pairs(&self.to_file_for(naming), &cluster.list, &self.replaced);
+        let weighed = naming.weigh(&self.to_file_for(naming), &cluster.list, None);
         weighed.map_err(|mut error| {
             error.key = match error.key.strip_prefix("weight_from") {
                 Some(tag) => format!("--weight-from{tag}"),

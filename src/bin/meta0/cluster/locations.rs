@@ -58,8 +58,7 @@ pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
 pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<String> {
     let shared = shared_location(cluster)?;
     let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
-    let Note { text, hint, .. } = shared;
-    apart.remedies(rules).is_empty().then_some(format!("{text}: {}", hint?))
+    apart.remedies(rules).is_empty().then_some(format!("{}: {}", shared.text, shared.hint_lines()?))
 }
 
 /// The message if [`are_all_locked`].
@@ -67,11 +66,6 @@ pub(crate) const ALL_LOCKED: &str = "every service is up, but locked: none can g
 
 pub(crate) const UNLOCK: &str =
     "`openio cluster unlockall` unlocks all services, `openio cluster unlock meta1 ADDR` only one";
-
-/// The hint if services lack room, and put-locked ones have some.
-pub(crate) fn unlock_hint() -> String {
-    format!("put-locked services get no replicas: {UNLOCK}")
-}
 
 /// The hint for services with score 0. In OpenIO's lists, locked services look the same.
 pub(crate) const UNLOCK_SOME: &str =

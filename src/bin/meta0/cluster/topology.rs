@@ -1,6 +1,7 @@
 //! Queries on a cluster and changed copies of it, which several commands need.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter;
 
 use meta0::{Level, Location, Service, ServiceIndex, Topology};
 
@@ -99,4 +100,16 @@ pub(crate) fn with_host_locations(cluster: &Topology) -> Option<Topology> {
         is_host.then(|| relocated(service, location))
     };
     Topology::new(cluster.services().iter().map(located).collect::<Option<Vec<_>>>()?).ok()
+}
+
+/// The cluster at best, if its short locations were complete: each host that lacks a level gets its
+/// own domain of this level.
+pub(crate) fn with_own_domains(cluster: &Topology) -> Option<Topology> {
+    let completed = |service: &Service| {
+        let tokens: Vec<_> = service.location().tokens().collect();
+        let own = tokens[0];
+        let lacking = iter::repeat_n(own, Level::ALL.len() - tokens.len());
+        Some(relocated(service, Location::new(lacking.chain(tokens)).ok()?))
+    };
+    Topology::new(cluster.services().iter().map(completed).collect::<Option<Vec<_>>>()?).ok()
 }

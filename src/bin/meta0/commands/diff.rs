@@ -114,12 +114,12 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     let (old, mut new, cluster) = args.read()?;
     let up = cluster.clone().map_or_else(|| assumed_cluster(&old, &new), Ok)?;
     let mut plan = old.diff(&new).map_err(|error| Failure::because("no plan", &error))?;
-    let (confirm, rules) = (args.confirm, &args.rules);
-    let inspector = Inspector { confirm, rules, cluster: &up, mapping: &old };
+    let confirm = args.confirm;
+    let inspector = Inspector { confirm, cluster: &up, mapping: &old };
     let changed: Vec<_> = plan.changed_bases().collect();
     let (dead, unchanged): (Vec<_>, _) =
         old.dead_bases(&up).iter().partition(|base| changed.binary_search(base).is_ok());
-    let mut warnings = inspector.inspect_pair(&new, unchanged);
+    let mut warnings = inspector.inspect_pair(&new, unchanged, args.rules.digits.is_some());
     if cluster.is_none() {
         warnings.extend(ids_note(&old, &new));
     }

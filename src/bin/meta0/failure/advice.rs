@@ -4,10 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 use std::slice;
 
-use meta0::review::{Advice, Concern, Setting};
-use meta0::{Naming, Rules, ServiceIndex, Topology};
+use meta0::review::{Advice, Concern, Drawback, Setting};
+use meta0::{Addition, Naming, RebalanceOptions, ServiceIndex, Topology};
 
-use crate::text::words::{first_names, grouped, joined_caps, quoted_option, repeated_option};
+use crate::text::note::Hint;
+use crate::text::words::{
+    agree, first_n, first_names, grouped, joined_caps, quoted, quoted_option, repeated_option,
+};
+
+/// The maximum number of services that a command in a hint names.
+const IN_COMMAND: usize = 4;
 
 /// The values of `--max-load` and of the rules file. The last value of a name counts.
 pub(super) type MaxLoads = [(String, NonZeroU32)];
@@ -16,29 +22,101 @@ pub(super) type MaxLoads = [(String, NonZeroU32)];
 #[derive(Clone, Copy)]
 pub(crate) struct Wording<'a> {
     pub(crate) cluster: &'a Topology,
-    pub(crate) rules: Rules,
+    pub(crate) options: &'a RebalanceOptions,
     pub(crate) max_loads: &'a MaxLoads,
 }
 
+/// How a user applies a setting.
+enum Way {
+    /// Options to add to the command.
+    Options(String),
+    /// Something else to do, as an imperative.
+    Step(String),
+}
+
+/// What a user does to follow advice.
+struct Instructions {
+    steps: Vec<String>,
+    /// The options to add, or the other command with them. Empty if there are none.
+    options: String,
+}
+
+impl Instructions {
+    /// The steps and the options as one imperative.
+    fn imperative(&self) -> String {
+        let verb = if self.options.starts_with('`') { "run" } else { "add" };
+        let options = (!self.options.is_empty()).then(|| format!("{verb} {}", self.options));
+        self.steps.iter().cloned().chain(options).collect::<Vec<_>>().join(", and ")
+    }
+}
+
 impl Wording<'_> {
-    pub(crate) fn options(self, settings: &[Setting]) -> String {
-        let options = settings.iter().map(|it| self.option(it));
-        let (options, mut steps): (Vec<_>, Vec<_>) = options.partition(|it| it.starts_with("--"));
-        if settings.iter().any(|it| matches!(it, Setting::Rebalance(_))) {
-            steps.push(format!("`meta0 rebalance {}`", options.join(" ")));
-        } else if !options.is_empty() {
-            steps.push(options.join(" "));
-        }
-        steps.join(" and ")
+    /// Advice against a drawback, with its promise and its price.
+    pub(crate) fn hint(self, advice: &Advice) -> Hint {
+        let instructions = self.instructions(advice);
+        let effect = &advice.proposal.effect;
+        let text = if instructions.steps.is_empty() {
+            format!("{} {effect}", instructions.options)
+        } else {
+            format!("{}. That {effect}", instructions.imperative())
+        };
+        Hint { text, caveats: caveats(advice) }
     }
 
-    fn option(self, setting: &Setting) -> String {
-        match setting {
+    /// Advice as one of several ways to a plan.
+    pub(super) fn remedy(self, advice: &Advice) -> Hint {
+        let instructions = self.instructions(advice);
+        let mut text = if instructions.steps.is_empty() {
+            format!("{} {}", instructions.options, advice.proposal.effect)
+        } else {
+            instructions.imperative()
+        };
+        if advice.proposal.settings.iter().any(|setting| matches!(setting, Setting::Hold(_))) {
+            text += ", if these services will return";
+        }
+        let mut caveats = caveats(advice);
+        caveats.extend(self.planned_services(advice).map(|add| format!("to try it first: {add}")));
+        Hint { text, caveats }
+    }
+
+    /// The options for the services that advice adds. `None` if there are none, or too many.
+    fn planned_services(self, advice: &Advice) -> Option<String> {
+        let mut services = advice.review.topology.services().to_vec();
+        services.retain(|service| self.cluster.find(service.address()).is_none());
+        let locations = services.iter().map(|service| service.location().to_string());
+        let locations: Vec<_> = locations.collect();
+        // `--add` would read braces as a pattern.
+        let is_plain = locations.iter().all(|location| !location.contains(['{', '}', ',']));
+        let fits = (1..=IN_COMMAND).contains(&locations.len());
+        (is_plain && fits).then(|| repeated_option("--add", locations))
+    }
+
+    fn instructions(self, advice: &Advice) -> Instructions {
+        let settings = &advice.proposal.settings;
+        let mut steps = Vec::new();
+        let mut words = Vec::new();
+        for setting in settings {
+            match self.way(setting) {
+                Way::Options(options) => words.push(options),
+                Way::Step(step) => steps.push(step),
+            }
+        }
+        words.retain(|options| !options.is_empty());
+        if settings.iter().any(|setting| matches!(setting, Setting::Rebalance(_))) {
+            words.insert(0, "meta0 rebalance".to_owned());
+            return Instructions { steps, options: format!("`{}`", words.join(" ")) };
+        }
+        Instructions { steps, options: words.join(" ") }
+    }
+
+    fn way(self, setting: &Setting) -> Way {
+        let step = |text: &str| Way::Step(text.to_owned());
+        Way::Options(match setting {
             Setting::Rebalance(names) => repeated_option("--drain", names),
             Setting::Hold(names) => repeated_option("--hold", names),
             // A cap of all replicas is no rule, but it has to override those of a rules file.
             Setting::AtMost(levels, domains) if levels.is_empty() && domains.is_empty() => {
-                format!("--at-most site={}", self.rules.replicas())
+                format!("--at-most site={}", self.options.get_rules().replicas())
             }
             Setting::AtMost(levels, domains) => {
                 format!("--at-most {}", joined_caps(levels, domains))
@@ -54,34 +132,54 @@ impl Wording<'_> {
             Setting::MaxMoves(most) => format!("--max-moves {most}"),
             Setting::MaxMovesPerBase(most) => format!("--max-moves-per-base {most}"),
             Setting::Only(true) => "--only".into(),
-            Setting::Only(false) => "leave out --only".into(),
             Setting::Optimal => "--strategy optimal".into(),
-            Setting::DropTolerance => "leave out --keep-tolerance".into(),
+            Setting::Only(false) => return step("leave out --only"),
+            Setting::DropTolerance => return step("leave out --keep-tolerance"),
+            Setting::NoHold => return step("leave out --hold"),
+            Setting::NoLimit => return Way::Step(self.without_limits()),
             Setting::Unlock => {
-                "unlock the put-locked services with `openio cluster unlockall`".into()
+                return step("unlock the put-locked services with `openio cluster unlockall`");
             }
-            other => format!("{other:?}"),
-        }
+            Setting::UnlockScore(names) => return Way::Step(unlocking(names)),
+            Setting::Add(additions) => {
+                let additions: Vec<_> = additions.iter().map(Addition::to_string).collect();
+                return Way::Step(format!("add {}", additions.join(" and ")));
+            }
+            other => return Way::Step(format!("apply {other:?}")),
+        })
     }
 
-    /// Advice as a sentence, with its worst risk.
-    pub(crate) fn sentence(self, Advice { proposal, risks, .. }: &Advice) -> String {
-        let risk =
-            risks.first().map(|risk| format!("; it is less safe: {risk}")).unwrap_or_default();
-        let waits = risks.iter().skip(1).any(|it| it.concern == Concern::Waiting);
-        let wait = if waits { ", and a run has to wait" } else { "" };
-        format!("{} {}{risk}{wait}", self.options(&proposal.settings), proposal.effect)
+    fn without_limits(self) -> String {
+        let in_all = self.options.get_max_moves().map(|_| "--max-moves");
+        let per_base = self.options.get_max_moves_per_base().map(|_| "--max-moves-per-base");
+        format!("leave out {}", Vec::from_iter(in_all.into_iter().chain(per_base)).join(" and "))
     }
+}
 
-    /// Advice as one of several ways to a plan.
-    pub(super) fn alternative(self, Advice { proposal, risks, .. }: &Advice) -> String {
-        let holds = proposal.settings.iter().any(|it| matches!(it, Setting::Hold(_)));
-        let waits = risks.iter().filter(|it| it.concern == Concern::Waiting).count();
-        let mut text = self.options(&proposal.settings);
-        text.extend(holds.then_some(" if these services will return"));
-        text.extend((waits > 0).then_some(" (a run has to wait)"));
-        text.extend((risks.len() > waits).then_some(" (less safe)"));
-        text
+/// The step that unlocks services with the score 0.
+fn unlocking(names: &[String]) -> String {
+    let services = agree(names.len(), "service that is", "services that are");
+    if names.len() > IN_COMMAND {
+        let first = first_n(2, names.iter());
+        return format!(
+            "unlock the {services} up with the score 0 ({first}): `openio cluster unlockall`"
+        );
+    }
+    let names = names.iter().map(quoted).collect::<Vec<_>>().join(" ");
+    format!("unlock the {services} up with the score 0: `openio cluster unlock meta1 {names}`")
+}
+
+/// The lines below a hint: each risk of the advice, and its effect on the loads.
+fn caveats(advice: &Advice) -> Vec<String> {
+    let risks = advice.risks.iter().map(risk_text);
+    risks.chain(advice.side_effect.iter().map(|effect| format!("but {effect}"))).collect()
+}
+
+/// A risk as a line below a hint.
+pub(crate) fn risk_text(risk: &Drawback) -> String {
+    match risk.concern {
+        Concern::Waiting => format!("but {risk}"),
+        _ => format!("less safe: {risk}"),
     }
 }
 

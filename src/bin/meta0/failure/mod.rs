@@ -1,6 +1,7 @@
 //! The errors that a command prints, with hints and the exit status.
 
 pub(crate) mod advice;
+mod refusal;
 
 use std::error::Error;
 use std::fmt::Display;
@@ -8,20 +9,11 @@ use std::io::Write;
 use std::iter;
 use std::process::ExitCode;
 
-use meta0::review::{Refusal, ReviewError};
-use meta0::{
-    ApplyError, DecommissionError, InputError, Level, Naming, RebalanceError, ReplaceError, Setup,
-    Shares, Unsatisfiable,
-};
+use meta0::{ApplyError, InputError};
 use serde::Serialize;
 
-use crate::cluster::locations::{
-    ALL_LOCKED, UNLOCK, are_all_locked, level_remedy, shared_location_as_cause,
-};
-use crate::cluster::topology::with_host_locations;
-use crate::failure::advice::{MaxLoads, Wording, too_low};
 use crate::system::terminal::{self, wrap};
-use crate::text::note::Note;
+use crate::text::note::{Hint, Note, Severity, to_text};
 use crate::text::words::quoted;
 
 /// One or more errors that end the program.
@@ -64,22 +56,40 @@ pub(crate) enum RejectedName {
 impl Failure {
     /// Wrong usage, or a file that can't be read or written: status 2.
     pub(crate) fn new(message: impl Into<String>) -> Self {
-        Self::from_notes(vec![Note::new("", message)]).of_kind(Kind::Rejected)
+        Self::of_note(Note::new("", message))
+    }
+
+    /// Like [`Self::new`], with the hints of a note.
+    pub(crate) fn of_note(note: Note) -> Self {
+        Self::from_notes(vec![note]).of_kind(Kind::Rejected)
+    }
+
+    /// A run that has not begun, because of the finding of a note.
+    pub(crate) fn before_any_change(note: Note) -> Self {
+        let text = format!("{}. Nothing was changed", note.sentence());
+        Self::of_note(Note { text, reason: None, ..note })
     }
 
     /// Input that looks like a mistake: status 2.
-    pub(crate) const fn from_notes(problems: Vec<Note>) -> Self {
+    pub(crate) fn from_notes(mut problems: Vec<Note>) -> Self {
+        for problem in &mut problems {
+            problem.severity = Severity::Error;
+        }
         Self { kind: Kind::Mistake, status: 2, problems, rejected_name: None }
     }
 
     /// A failure with status 2 whose text is `what`, an error and its sources.
     pub(crate) fn because(what: impl Display, error: &dyn Error) -> Self {
-        Self::new(format!("{what}: {}", with_sources(error)))
+        Self::of_note(Note::new("", what.to_string()).because(with_sources(error)))
     }
 
     /// Like [`Self::because`], but with status 1: a result is impossible, or a claim is wrong.
     pub(crate) fn impossible(what: impl Display, error: &dyn Error) -> Self {
-        Self { kind: Kind::Impossible, status: 1, ..Self::because(what, error) }
+        Self::of_impossible(Note::new("", what.to_string()).because(with_sources(error)))
+    }
+
+    fn of_impossible(note: Note) -> Self {
+        Self { kind: Kind::Impossible, status: 1, ..Self::of_note(note) }
     }
 
     /// The failure after a signal.
@@ -96,7 +106,7 @@ impl Failure {
 
     /// The text of the first error.
     pub(crate) fn reason(&self) -> String {
-        self.problems.first().map(|problem| problem.text.clone()).unwrap_or_default()
+        self.problems.first().map(Note::sentence).unwrap_or_default()
     }
 
     /// Whether the status is 1.
@@ -113,12 +123,22 @@ impl Failure {
         self.rejected_name.as_ref()
     }
 
-    /// Adds what to do about the last error.
-    pub(crate) fn hint(mut self, hint: impl Into<String>) -> Self {
+    /// Sets what to do about the last error.
+    pub(crate) fn hint(self, hint: impl Into<Hint>) -> Self {
+        self.hints([hint])
+    }
+
+    /// Like [`Self::hint`], for several alternatives or steps.
+    pub(crate) fn hints(mut self, hints: impl IntoIterator<Item: Into<Hint>>) -> Self {
         if let Some(problem) = self.problems.last_mut() {
-            problem.hint = Some(hint.into());
+            problem.hints = hints.into_iter().map(Into::into).collect();
         }
         self
+    }
+
+    /// The hints of all errors.
+    pub(crate) fn into_hints(self) -> Vec<Hint> {
+        self.problems.into_iter().flat_map(|problem| problem.hints).collect()
     }
 
     /// Puts a fact before the first error.
@@ -142,7 +162,7 @@ impl Failure {
     /// Prints the errors on standard error, and returns the exit status.
     pub(crate) fn print(&self) -> ExitCode {
         terminal::end_progress();
-        let text = self.problems.iter().map(|problem| problem.labelled("error")).collect();
+        let text = to_text(&self.problems);
         // If this fails, the error can't be reported anywhere.
         let _ = anstream::stderr().lock().write_all(wrap(text, true).as_bytes());
         ExitCode::from(self.status)
@@ -161,8 +181,8 @@ impl Failure {
             message: String,
             hint: Option<String>,
         }
-        let texts: Vec<_> = self.problems.iter().map(|it| it.text.as_str()).collect();
-        let hints: Vec<_> = self.problems.iter().filter_map(|it| it.hint.as_deref()).collect();
+        let texts: Vec<_> = self.problems.iter().map(Note::sentence).collect();
+        let hints: Vec<_> = self.problems.iter().filter_map(Note::hint_lines).collect();
         let hint = Some(hints.join("\n")).filter(|hint| !hint.is_empty());
         Json { ok: false, error: Details { kind: self.kind, message: texts.join("\n"), hint } }
     }
@@ -176,87 +196,6 @@ impl Failure {
         let tip = text.lines().find_map(|line| line.trim().strip_prefix("tip: "));
         let failure = Self::new(lines.join(" ")).of_kind(Kind::Usage);
         hint.or(tip).into_iter().fold(failure, Self::hint)
-    }
-
-    /// The failure for a wish without a plan. It would empty `leavers`.
-    pub(crate) fn refused(
-        refusal: Refusal,
-        setup: &Setup,
-        leavers: &[String],
-        max_loads: &MaxLoads,
-    ) -> Self {
-        use ReplaceError::{Decommission, Rebalance};
-        let Setup { topology: listed, mapping, options, .. } = setup;
-        let naming = Naming { cluster: listed, mapping: Some(mapping) };
-        let drained = naming.services("", &[options.get_drain(), leavers].concat());
-        let cluster = &listed.drained(&drained.unwrap_or_default());
-        let input = Wording { cluster, rules: options.get_rules(), max_loads };
-        let mut ways: Vec<_> = refusal.advice.iter().map(|it| input.alternative(it)).collect();
-        match refusal.error {
-            ReviewError::Operation(
-                Rebalance(RebalanceError::Unsatisfiable(proof))
-                | Decommission(DecommissionError::Unsatisfiable(proof)),
-            ) => Self::unsatisfiable(&proof, setup, input, ways),
-            ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
-                ways.push("more services that can get replicas".to_owned());
-                Self::impossible("no plan", &error).helped_by(&ways)
-            }
-            ReviewError::Input(error) if error.key == "keep_tolerance" => {
-                Self::new(error.reason).prefixed("--keep-tolerance").helped_by(&ways)
-            }
-            ReviewError::Input(error) => error.into(),
-            error => Self::because("no plan", &error).helped_by(&ways),
-        }
-    }
-
-    /// The failure for rules that the cluster can't satisfy. `ways` are the options that help.
-    fn unsatisfiable(
-        error: &Unsatisfiable,
-        Setup { topology: listed, mapping, .. }: &Setup,
-        Wording { cluster, max_loads, .. }: Wording<'_>,
-        mut ways: Vec<String>,
-    ) -> Self {
-        let mut failure = Self::impossible("the rules can't be satisfied", error);
-        if let Some(needed) = error.max_load {
-            failure.problems[0].text += &too_low(max_loads, cluster, needed).text;
-            ways.push("more services".to_owned());
-            return failure.helped_by(&ways);
-        }
-        if error.capacity == 0 {
-            return failure.hint(if are_all_locked(listed) {
-                format!("{ALL_LOCKED}. {UNLOCK}")
-            } else {
-                "every service is down, drained or has score 0".to_owned()
-            });
-        }
-        let unnamed = error.domains.iter().find(|domain| domain.name == "-").map(|it| it.level);
-        let is_enough = |hosts| Shares::new(&hosts, mapping.digits(), error.rules).is_ok();
-        let fits = with_host_locations(cluster).is_none_or(is_enough);
-        let unnamed = unnamed.filter(|&level| fits || level != Level::Host).map(|level| {
-            format!(
-                "services without a {level} count as one {level}; {}",
-                level_remedy(cluster, level)
-            )
-        });
-        if let Some(mut mistake) =
-            unnamed.or_else(|| shared_location_as_cause(cluster, error.rules))
-        {
-            mistake.extend(ways.first().map(|way| format!(". Otherwise this would help: {way}")));
-            return failure.hint(mistake);
-        }
-        // The last remedy adds services.
-        ways.extend(cluster.remedies(error.rules).last().map(ToString::to_string));
-        failure.helped_by(&ways)
-    }
-
-    fn helped_by(self, ways: &[String]) -> Self {
-        match ways {
-            [] => self,
-            [one] => self.hint(format!("this would help: {one}")),
-            [all @ .., last] => {
-                self.hint(format!("any of these would help: {}, or {last}", all.join(", ")))
-            }
-        }
     }
 }
 

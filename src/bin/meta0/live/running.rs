@@ -17,14 +17,12 @@ pub(crate) fn mark_note(mark: &RunMark) -> Note {
     let (plan, machine) = (quoted_path(Path::new(&mark.plan)), &mark.machine);
     let settle = format!("`meta0 plan run {plan} --settle` on {machine} finishes them");
     if mark.is_running(unix_time()) {
-        let hint =
-            format!("wait for its end. If it was killed and left half-changed bases, {settle}");
-        Note::with_hint("running", format!("a run is under way: {mark}"), hint)
+        Note::with_hint("running", format!("a run is under way: {mark}"), "wait for its end")
+            .hint(format!("if it was killed and left half-changed bases, {settle}"))
     } else {
-        let hint = format!(
-            "some bases may be half changed: {settle}. The next run of any plan clears this note"
-        );
-        Note::with_hint("interrupted", format!("a run was interrupted: {mark}"), hint)
+        Note::new("interrupted", format!("a run was interrupted: {mark}"))
+            .hint(format!("some bases may be half changed: {settle}"))
+            .hint("the next run of any plan clears this note")
     }
 }
 
@@ -50,9 +48,11 @@ pub(crate) fn run_note(
 pub(crate) fn proxy_notes(namespace: &Namespace) -> Vec<Note> {
     let hint =
         "restart this proxy. If it is gone for good, take it out of --proxy or the rules file";
-    let text = |proxy, reason| format!("the proxy {proxy} fails: {reason}");
-    let silent = namespace.silent.iter();
-    silent.map(|it| Note::with_hint("proxy", text(&it.proxy, &it.reason), hint)).collect()
+    let notes = namespace.silent.iter().map(|silent| {
+        let text = format!("the proxy {} fails", silent.proxy);
+        Note::with_hint("proxy", text, hint).because(silent.reason.to_string())
+    });
+    notes.collect()
 }
 
 /// A note before a run that flushes proxies, if only `sds.conf` has named them.

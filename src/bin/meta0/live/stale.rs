@@ -8,8 +8,7 @@ use crate::text::words::{agree, first_names};
 /// A note if meta0 services are out of date.
 pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
     let are = agree(services.len(), "meta0 service is", "meta0 services are");
-    let text =
-        format!("{are} out of date, and may serve an old mapping: {}", first_names(services));
+    let text = format!("{are} out of date: {}", first_names(services));
     let hint = "`meta0 audit --repair` brings them up to date. If that fails, restart them";
     (!services.is_empty()).then(|| Note::with_hint("stale_meta0", text, hint))
 }
@@ -25,6 +24,8 @@ pub(crate) fn down_meta0_note(services: &[String]) -> Option<Note> {
 
 /// A note if the meta0 services could not be compared.
 pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
-    let text = format!("the mapping may be out of date: {}", preview.meta0_failure.as_ref()?);
-    Some(Note::with_hint("unseen_meta0", text, "check that most meta0 services are up"))
+    let note = Note::new("unseen_meta0", "the mapping may be out of date");
+    Some(
+        note.because(preview.meta0_failure.as_ref()?).hint("check that most meta0 services are up"),
+    )
 }

@@ -14,8 +14,10 @@ const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 
 pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck databases; the other \
                                   databases have got new files from their peers";
 
-pub(crate) const ONLY_FILE: &str = "no order of requests avoids this. First run `sqlite3 COPY 'PRAGMA \
-                                    integrity_check'` on a copy of each file, and repair the damaged ones";
+pub(crate) const ONLY_FILE: [&str; 2] = [
+    "no order of requests avoids this",
+    "first run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of each file, and repair the damaged ones",
+];
 
 /// The help of the option `--repaired`.
 pub(crate) const REPAIRED: &str = "Confirm that you have checked or restored the files of the databases that are stuck as damaged";
@@ -38,10 +40,11 @@ pub(crate) fn stuck_notes(all: &[StuckBase]) -> Vec<Note> {
     by_reason.sort_by_key(|(_, bases)| Reverse(bases.len()));
     let (shown, rest) = by_reason.split_at(by_reason.len().min(10));
     let notes = shown.iter().map(|(reason, bases)| {
-        let text = format!("{} ({}): {reason}", plural(bases.len(), "base"), first_bases(bases));
+        let text = format!("{} ({})", plural(bases.len(), "base"), first_bases(bases));
         let stuck = all.iter().filter(|stuck| stuck.reason == **reason);
         let restart: BTreeSet<_> = stuck.flat_map(|stuck| stuck.restart.clone()).collect();
-        Note::with_hint("stuck", text, stuck_hint(Stuck::Bases, reason, &restart))
+        let note = Note::new("stuck", text).because(reason.to_string());
+        note.hints(stuck_hints(Stuck::Bases, reason, &restart))
     });
     let more: usize = rest.iter().map(|(_, bases)| bases.len()).sum();
     let text = agree(more, "more base is", "more bases are") + " stuck for other reasons";
@@ -51,7 +54,11 @@ pub(crate) fn stuck_notes(all: &[StuckBase]) -> Vec<Note> {
 }
 
 /// How to remove the cause. `restart` are the services that keep the replicas from electing a master.
-pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<String>) -> String {
+pub(crate) fn stuck_hints(
+    stuck: Stuck,
+    reason: &Hindrance,
+    restart: &BTreeSet<String>,
+) -> Vec<String> {
     let singly = if restart.len() == 1 { "" } else { ", one at a time" };
     let restart = if restart.is_empty() {
         "their services".to_owned()
@@ -69,96 +76,100 @@ pub(crate) fn stuck_hint(stuck: Stuck, reason: &Hindrance, restart: &BTreeSet<St
         }
     };
     match reason {
-        Hindrance::Down { service } => format!(
-            "start {service}, and repeat the command. If it is gone for good, {}",
-            replace(service)
-        ),
-        Hindrance::DiskHangs { service } => format!(
-            "repair the disk, restart {service}, and repeat the command. If the disk is lost, kill the \
-             service and {}",
-            replace(service)
-        ),
-        Hindrance::Meta0Hangs { service } => format!(
-            "kill {service}, start it anew, and repeat the command. If its host is gone for good, run \
-             `openio cluster deregister meta0 {}` instead of the restart",
-            quoted(service)
-        ),
+        Hindrance::Down { service } => vec![
+            format!("start {service}, and repeat the command"),
+            format!("if it is gone for good, {}", replace(service)),
+        ],
+        Hindrance::DiskHangs { service } => vec![
+            format!("repair the disk, restart {service}, and repeat the command"),
+            format!("if the disk is lost, kill the service and {}", replace(service)),
+        ],
+        Hindrance::Meta0Hangs { service } => vec![
+            format!("kill {service}, start it anew, and repeat the command"),
+            format!(
+                "if its host is gone for good, run `openio cluster deregister meta0 {}` instead of \
+                 the restart",
+                quoted(service)
+            ),
+        ],
         Hindrance::NoQuorum | Hindrance::NoFile => {
-            format!("start {restart}, and repeat the command")
+            vec![format!("start {restart}, and repeat the command")]
         }
-        Hindrance::NoMaster => format!(
+        Hindrance::NoMaster => vec![format!(
             "restart {restart}{singly}, and repeat the command. A service that has hung can \
              block an election"
-        ),
-        Hindrance::Refused { service, .. } => format!(
+        )],
+        Hindrance::Refused { service, .. } => vec![format!(
             "free space on the volume of {service}, or correct the error in its log. Then repeat the \
              command"
-        ),
-        Hindrance::Behind { service } => format!(
+        )],
+        Hindrance::Behind { service } => vec![format!(
             "check the disk of {service} for errors and free space, restart the service, and repeat \
              the command"
-        ),
-        Hindrance::DiskFails { service, .. } => format!(
-            "if {service} is being emptied, kill it, and repeat the command. Otherwise repair its disk \
-             first, or {}",
-            replace(service)
-        ),
-        Hindrance::Kept { .. } => format!(
-            "save the old files, which may have the only copy of some writes. If the quorum is lost, \
-             try to start the peers and repeat the command. Otherwise {other_receiver}, or add \
-             --remove-kept, which destroys the old files"
-        ),
-        reason => plain_hint(reason).to_owned(),
+        )],
+        Hindrance::DiskFails { service, .. } => vec![
+            format!("if {service} is being emptied, kill it, and repeat the command"),
+            format!("otherwise repair its disk first, or {}", replace(service)),
+        ],
+        Hindrance::Kept { .. } => vec![
+            "save the old files, which may have the only copy of some writes".to_owned(),
+            "if the quorum is lost, try to start the peers and repeat the command".to_owned(),
+            format!(
+                "otherwise {other_receiver}, or add --remove-kept, which destroys the old files"
+            ),
+        ],
+        reason => plain_hints(reason).iter().map(|&hint| hint.to_owned()).collect(),
     }
 }
 
 /// The hints that name no service.
-const fn plain_hint(reason: &Hindrance) -> &'static str {
+const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
     match reason {
-        Hindrance::SlowCopy { .. } => SLOW_COPY,
-        Hindrance::Damaged { .. } => {
-            "clients now use an empty database. Stop its services, and save its files. Run `sqlite3 \
-             FILE.corrupted '.clone NEW'`. Only if `sqlite3 NEW .dump` shows the data, copy NEW to FILE \
-             on each of these services. Start them, and repeat the command with --repaired"
-        }
-        Hindrance::MayBeDamaged { .. } => {
-            "on each service, save a COPY of the file, and run `sqlite3 COPY 'PRAGMA integrity_check'`. \
-             If one is ok, repeat the command with --repaired. Otherwise first stop the services, and \
-             run `sqlite3 FILE '.clone NEW'`. Only if `sqlite3 NEW .dump` shows the data, copy NEW to \
-             FILE on each service. Then start them"
-        }
-        Hindrance::Unflushed => "restart the proxy that was not flushed, and repeat the command",
-        Hindrance::Dead => "start one of the services, or make a new plan with --dead recreate",
+        Hindrance::SlowCopy { .. } => &[SLOW_COPY],
+        Hindrance::Damaged { .. } => &[
+            "clients now use an empty database. Stop its services, and save its files",
+            "then run `sqlite3 FILE.corrupted '.clone NEW'`",
+            "only if `sqlite3 NEW .dump` shows the data, copy NEW to FILE on each of these services",
+            "then start them, and repeat the command with --repaired",
+        ],
+        Hindrance::MayBeDamaged { .. } => &[
+            "on each service, save a COPY of the file, and run `sqlite3 COPY 'PRAGMA integrity_check'`",
+            "if one is ok, repeat the command with --repaired",
+            "otherwise first stop the services, and run `sqlite3 FILE '.clone NEW'`",
+            "only if `sqlite3 NEW .dump` shows the data, copy NEW to FILE on each service. Then start them",
+        ],
+        Hindrance::Unflushed => &["restart the proxy that was not flushed, and repeat the command"],
+        Hindrance::Dead => &["start one of the services, or make a new plan with --dead recreate"],
         Hindrance::Returned => {
-            "`meta0 plan rest` with the present services makes a plan that copies the data"
+            &["`meta0 plan rest` with the present services makes a plan that copies the data"]
         }
-        Hindrance::OldAddress { .. } => "give the service its new address first",
+        Hindrance::OldAddress { .. } => &["give the service its new address first"],
         Hindrance::NoOldCopy | Hindrance::LastReplica => {
-            "a new plan from the present mapping can move these bases"
+            &["a new plan from the present mapping can move these bases"]
         }
-        Hindrance::Foreign => {
-            "wait until the other tool has ended. Then make a new plan, or repeat a command on containers"
-        }
-        Hindrance::Unanswered { .. } => {
-            "restart the proxy or the service that hangs, which drops the request. Then repeat the command"
-        }
-        Hindrance::Stranded => {
-            "save these files: they may be the only data, and no option removes them. If the directory \
-             is out of date, restart its services and repeat the command"
-        }
+        Hindrance::Foreign => &[
+            "wait until the other tool has ended. Then make a new plan, or repeat a command on containers",
+        ],
+        Hindrance::Unanswered { .. } => &[
+            "restart the proxy or the service that hangs, which drops the request. Then repeat the command",
+        ],
+        Hindrance::Stranded => &[
+            "save these files: they may be the only data, and no option removes them",
+            "if the directory is out of date, restart its services and repeat the command",
+        ],
         Hindrance::SingleReplica | Hindrance::ClientsRunning => {
-            "stop all clients, and repeat the command with --clients-stopped"
+            &["stop all clients, and repeat the command with --clients-stopped"]
         }
-        Hindrance::Undeleted => {
-            "the deletion has failed, or the container was created again, and may list deleted \
-             objects. Delete what should be gone, and repeat the command"
-        }
+        Hindrance::Undeleted => &[
+            "the deletion has failed, or the container was created again, and may list deleted objects",
+            "delete what should be gone, and repeat the command",
+        ],
         Hindrance::OtherPeers => {
-            "finish the plan or the move that has begun, and repeat the command"
+            &["finish the plan or the move that has begun, and repeat the command"]
         }
-        _ => {
-            "the logs of the proxy and of the services have the cause. Correct it, and repeat the command"
-        }
+        _ => &[
+            "the logs of the proxy and of the services have the cause. Correct it, and repeat the command",
+        ],
     }
 }
 
@@ -173,21 +184,21 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let notes = by_reason.into_iter().map(|(reason, (services, count))| {
         let (why, hint) = match reason {
             Retention::Kept => (
-                "Such a copy may have data that its base lacks, or be the last backup of a single replica",
+                "such a copy may have data that its base lacks, or be the last backup of a single replica",
                 "save these files if you need their data: --remove-kept then destroys them",
             ),
             Retention::PeerDown => (
-                "A service that keeps the base is down",
+                "a service that keeps the base is down",
                 "repeat the command as soon as the service is up: it then gets the new peers, and \
                  the old copies are removed",
             ),
             _ => (
-                "Nothing can be removed from a service that is down",
+                "nothing can be removed from a service that is down",
                 "if the service returns, the same command removes its old copies",
             ),
         };
         let copies = agree(count, "old copy stays", "old copies stay");
-        Note::with_hint("old_copies", format!("{copies} on {}. {why}", first_names(services)), hint)
+        Note::with_hint("old_copies", format!("{copies} on {}", first_names(services)), hint).because(why)
     });
     let slow = agree(report.slow_copies, "copy", "copies") + " ran into the time-out of the proxy";
     let is_named = report.stuck.iter().any(|it| matches!(it.reason, Hindrance::SlowCopy { .. }));

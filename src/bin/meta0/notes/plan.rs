@@ -1,69 +1,75 @@
 //! Notes about a plan: what users should know before they carry it out.
 
-use std::slice;
+use meta0::review::{Advice, Concern, Drawback, Review};
+use meta0::{Level, Service, Setup};
 
-use meta0::review::{Advice, Concern, Drawback};
-use meta0::{Level, Naming, Service};
-
-use crate::args::RuleArgs;
-use crate::failure::Failure;
 use crate::failure::advice::Wording;
-use crate::text::note::Note;
-use crate::text::words::{quoted_option, repeated_option};
+use crate::text::note::{Hint, Note};
+use crate::text::words::{first_n, quoted_option, repeated_option};
 
 /// A drawback with its advice. Without any, the hint says what helps outside of this command.
-pub(crate) fn drawback_note(drawback: &Drawback, all: &[Advice], wording: Wording<'_>) -> Note {
-    let Drawback { concern, names, text, proposals, .. } = drawback;
-    let advice = all.iter().find(|it| it.concern == *concern).map(|it| wording.sentence(it));
-    let proposal =
-        proposals.first().map(|it| format!("{} {}", wording.options(&it.settings), it.effect));
-    let other = match concern {
-        Concern::WithoutQuorum => Some("bring back one of their services, or add services"),
-        Concern::Missing => Some("`meta0 rebalance --missing place` places bases that aren't held"),
-        Concern::LastCopies => Some("if the services that are down can return soon, wait for them"),
-        Concern::Waves => Some("carry out all waves without a long break"),
-        _ => None,
+pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wording<'_>) -> Note {
+    let Drawback { concern, names, text, obstacle, .. } = drawback;
+    let is_against = |advice: &&Advice| advice.drawback.as_ref() == Some(drawback);
+    let mut hints = Vec::from_iter(advice.iter().find(is_against).map(|own| wording.hint(own)));
+    let is_advised = !hints.is_empty();
+    let other = match (concern, obstacle) {
+        (Concern::Removals, _) if drawback.is_warning => {
+            let replicas = wording.options.get_rules().replicas();
+            Some(format!("--replicas is not given: --replicas {replicas} confirms the removals"))
+        }
+        _ if is_advised => None,
+        (Concern::Refill, _) => {
+            Some(repeated_option("--drain", names) + " keeps this from happening")
+        }
+        (Concern::Crowding, Some(obstacle)) => Some(format!("--spread is no way out: {obstacle}")),
+        (Concern::DataLoss | Concern::QuorumLoss, Some(obstacle)) => {
+            Some(format!("--at-most is no way out: {obstacle}"))
+        }
+        _ => general_hint(*concern).map(Into::into),
     };
-    let hint = match concern {
-        Concern::Refill => Some(repeated_option("--drain", names) + " prevents this"),
-        Concern::Removals => advice.map(|it| {
-            format!("{it}. Or confirm the removals with --replicas {}", wording.rules.replicas())
-        }),
-        _ => advice.or(proposal).or(other.map(Into::into)),
-    };
-    Note { hint, ..Note::new(concern.name(), text) }
+    hints.extend(other.map(Hint::from));
+    let note = Note::new(concern.name(), text).hints(hints);
+    if drawback.is_warning { note.warning() } else { note }
 }
 
-/// A note if the service `new` inherits the weight of the one that it replaces. Later commands need
-/// this weight as an option.
-pub(crate) fn weight_note(
-    new: &String,
-    rules: &RuleArgs,
-    naming: Naming<'_>,
-) -> Result<Option<Note>, Failure> {
-    if rules.to_rules().map(|it| it.get_level() == Level::Volume && !it.is_cluster_level())? {
-        // Weights have no effect.
-        return Ok(None);
+/// What helps against a kind of drawback, whatever the options are.
+const fn general_hint(concern: Concern) -> Option<&'static str> {
+    Some(match concern {
+        Concern::EmptyStart => "if one of their services can return, wait for it",
+        Concern::NewBases => "if these bases have had services, dump the mapping again",
+        Concern::Waiting => "start the peer first, or repeat `meta0 plan run` when it is up",
+        Concern::WithoutQuorum => "bring back one of their services, or add services",
+        Concern::Missing => "`meta0 rebalance --missing place` places bases that aren't held",
+        Concern::LastCopies => "if the services that are down can return soon, wait for them",
+        Concern::Waves => "carry out all waves without a long break",
+        _ => return None,
+    })
+}
+
+/// A note if new services have inherited the weights of those that they replace. Later commands need
+/// these weights as options.
+pub(crate) fn weight_note(setup: &Setup, review: &Review) -> Option<Note> {
+    let rules = review.options.get_rules();
+    // At this level, weights have no effect.
+    if rules.get_level() == Level::Volume && !rules.is_cluster_level() {
+        return None;
     }
-    let services = naming.services("", slice::from_ref(new))?;
-    let obsolete = rules.obsolete(naming);
-    for (name, _) in rules.weight.iter().filter(|(name, _)| !obsolete.contains(name)) {
-        let weighted = naming.services("--weight", slice::from_ref(name))?;
-        if services.iter().any(|service| weighted.contains(service)) {
-            return Ok(None);
-        }
-    }
-    let services = services.iter().filter_map(|&service| naming.cluster.service(service));
-    let services: Vec<_> = services.filter(|service| service.weight().get() > 1).collect();
-    Ok((!services.is_empty() && rules.weight_from.is_none()).then(|| {
-        // A planned service has no address, so it is named by its location.
-        let option = |it: &&Service| {
-            let location = it.location().to_string();
-            let name = if it.is_imagined() { &location } else { it.address() };
-            format!("{}={}", quoted_option("--weight", name), it.weight())
-        };
-        let options = services.iter().map(option).collect::<Vec<_>>().join(" ");
-        let text = format!("{new} has the weight of the service that it replaces");
-        Note::with_hint("weight", text, format!("{options} keeps it in later plans"))
-    }))
+    let services = review.topology.services().iter().zip(setup.topology.services());
+    let heirs = services.filter(|(now, listed)| now.weight() != listed.weight());
+    let heirs: Vec<_> = heirs.map(|(heir, _)| heir).collect();
+    // A planned service has no address, so it is named by its location.
+    let name = |heir: &&Service| {
+        if heir.is_imagined() { heir.location().to_string() } else { heir.address().to_owned() }
+    };
+    let option =
+        |heir: &&Service| format!("{}={}", quoted_option("--weight", &name(heir)), heir.weight());
+    let options = heirs.iter().map(option).collect::<Vec<_>>().join(" ");
+    let names = first_n(2, heirs.iter().map(name));
+    let text = match heirs.len() {
+        0 => return None,
+        1 => format!("{names} has the weight of the service that it replaces"),
+        _ => format!("{names} have the weights of the services that they replace"),
+    };
+    Some(Note::with_hint("weight", text, format!("{options} keeps this in later plans")))
 }

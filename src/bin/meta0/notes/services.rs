@@ -12,7 +12,7 @@ use crate::cluster::locations::{
 use crate::cluster::topology::{has_level, take_domains};
 use crate::input::Cluster;
 use crate::text::note::Note;
-use crate::text::words::{agree, first_names, plural, sorted_names};
+use crate::text::words::{agree, first_n, plural, sorted_names};
 
 /// The notes about a list of services.
 pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
@@ -49,7 +49,7 @@ pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) ->
             "{} on {} missing from the list: {}",
             agree(replicas, "replica is", "replicas are"),
             plural(unknown.len(), "service"),
-            first_names(sorted_names(unknown.iter().map(|load| load.name())))
+            first_n(3, sorted_names(unknown.iter().map(|load| load.name())).iter())
         );
         let hint = "if they have new addresses, `meta0 replace OLD NEW --no-copy` copies nothing";
         Note::with_hint("unknown", text, hint)
@@ -67,7 +67,7 @@ fn state_notes(cluster: &Topology) -> Vec<Note> {
         let others = some.iter().filter_map(|&it| Some(cluster.service(it)?.address().to_owned()));
         let domains = domains.map(|name| format!("all of {name}"));
         let names = [sorted_names(domains), sorted_names(others)].concat();
-        let text = format!("{are} {what}: {}", first_names(&names));
+        let text = format!("{are} {what}: {}", first_n(3, names.iter()));
         (!names.is_empty()).then(|| Note::new(about, text))
     };
     let is_emptied = |service: &Service| service.is_up() && !service.is_available();
@@ -76,7 +76,7 @@ fn state_notes(cluster: &Topology) -> Vec<Note> {
         note("put_locked", Service::is_put_locked, "put-locked and can get no new replicas"),
         note("score", is_emptied, "unavailable, with score 0")
             .filter(|_| !are_all_locked(cluster))
-            .map(|note| Note { hint: Some(UNLOCK_SOME.to_owned()), ..note }),
+            .map(|note| note.hint(UNLOCK_SOME)),
     ]
     .into_iter()
     .flatten()

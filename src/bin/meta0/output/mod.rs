@@ -20,6 +20,7 @@ use crate::failure::{Failure, Kind};
 use crate::input::Input;
 use crate::system::signals::{interrupt, watch_interrupts};
 use crate::system::terminal;
+use crate::text::note::Note;
 use crate::text::words::escaped;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,7 +55,7 @@ pub(crate) struct Staged<'a> {
     /// The bases that lose their last replica. A mapping file can't express this.
     pub(crate) emptied: Vec<Base>,
     /// Lines about the files, for the report.
-    pub(crate) notes: Vec<String>,
+    pub(crate) notes: Vec<Note>,
     /// The command to run next, as a line of the text.
     pub(crate) next: Option<String>,
 }
@@ -95,13 +96,12 @@ impl<'a> Staged<'a> {
         self.files().any(|(_, output)| *output == Output::Stdout)
     }
 
-    /// A line for each file, such as `plan written to plan.json`, and the notes. `nothing` is the
+    /// A line for each file, such as `plan written to plan.json`, and the next command. `nothing` is the
     /// text if there is no file.
     pub(crate) fn describe(&self, nothing: &str) -> String {
         let nothing = self.files.is_empty().then(|| nothing.to_owned());
         let lines = self.files().map(|(kind, output)| format!("{kind} written to {output}"));
-        let notes = self.next.iter().chain(&self.notes).cloned();
-        let lines = nothing.into_iter().chain(lines).chain(notes);
+        let lines = nothing.into_iter().chain(lines).chain(self.next.clone());
         lines.collect::<Vec<_>>().join("\n")
     }
 

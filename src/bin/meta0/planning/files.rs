@@ -12,11 +12,18 @@ use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, reject_overwrites};
 use crate::planning::journal::replaced_plan_note;
-use crate::text::words::{agree, first_bases, if_any, plural, quoted_path};
+use crate::text::note::Note;
+use crate::text::words::{if_any, plural, quoted_path, some_bases};
 
 /// The text if no output file is requested.
 pub(crate) const NO_FILE_WRITTEN: &str =
     "no file written: --plan FILE writes the plan, --output FILE the new mapping";
+
+/// The subject of the notes about output files.
+pub(crate) const PLAN: &str = "plan";
+
+/// The subject of the notes about bases whose changes wait for a peer.
+pub(super) const PEER_DOWN: &str = "waiting";
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PlanFiles<'a> {
@@ -88,10 +95,12 @@ impl<'a> PlanFiles<'a> {
         }
         if self.mapping.is_some() {
             if before.replaced_names().len() > 0 {
-                staged.notes.push(format!(
-                    "{} has service IDs, and the new mapping has addresses. `meta0 diff --services` \
-                     compares them",
-                    self.source
+                let text =
+                    format!("{} has service IDs, and the new mapping has addresses", self.source);
+                staged.notes.push(Note::with_hint(
+                    PLAN,
+                    text,
+                    "`meta0 diff --services` compares them",
                 ));
             }
             let had_some = |base: &Base| before.services_of(*base).len() > 0;
@@ -158,21 +167,15 @@ pub(crate) struct WrittenFile {
     pub(crate) emptied: Vec<Base>,
 }
 
-/// A line about the bases that lose their last replica, if there are any.
-pub(crate) fn emptied_note(bases: &[Base]) -> Option<String> {
-    let (some, count) = (first_bases(bases), plural(bases.len(), "base"));
-    let reason = "old services: a mapping can't empty a base";
-    match bases.len() {
-        0 => None,
-        1 => Some(format!("base {some} loses its last replica, but OpenIO keeps its {reason}")),
-        _ => Some(format!(
-            "{count} lose their last replica, but OpenIO keeps their {reason} ({some})"
-        )),
-    }
+/// A note about the bases that lose their last replica, if there are any.
+pub(crate) fn emptied_note(bases: &[Base]) -> Option<Note> {
+    let text = some_bases(bases, "base loses its last replica", "bases lose their last replica")?;
+    let reason = "a mapping can't empty a base, so OpenIO keeps the old services";
+    Some(Note::new(PLAN, text).because(reason))
 }
 
 /// Notes about the bases without steps. Fails if a service that is to receive replicas is down.
-fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
+fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<Note>, Failure> {
     let all = plan.bases_without_steps(before, cluster)?;
     let is_down = |(_, reason): &&(Base, WithoutSteps)| matches!(reason, WithoutSteps::Down { .. });
     let down: Vec<_> = all.iter().filter(is_down).collect();
@@ -183,25 +186,26 @@ fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<St
         return Err(Failure::new(format!("--steps: base {base} {reason}{bases}"))
             .hint("make a new plan with `meta0 rebalance` and the current services"));
     }
-    let renamed = (!plan.has_copies() && !all.is_empty()).then(|| {
-        "if other servers have new addresses too, name all of them in one command".to_owned()
-    });
-    Ok(no_steps_notes(&all).chain(renamed).collect())
+    let renamed = "if other servers have new addresses too, name all of them in one command";
+    let renamed = (!plan.has_copies()).then_some(renamed);
+    Ok(no_steps_notes(&all).map(|note| note.hints(renamed)).collect())
 }
 
 /// Notes about the bases that have no steps although their new services are up.
-pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = String> {
+pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = Note> {
     let mut by_reason = BTreeMap::<_, Vec<_>>::new();
-    for (base, reason) in all.iter().filter(|(_, it)| !matches!(it, WithoutSteps::Down { .. })) {
-        let is_down = matches!(reason, WithoutSteps::PeerDown { .. });
-        let remedy =
-            if is_down { ". Start that service, or replace it in the same plan" } else { "" };
-        by_reason.entry((reason.to_string(), remedy)).or_default().push(*base);
+    for (base, reason) in all {
+        if !matches!(reason, WithoutSteps::Down { .. }) {
+            let waits = matches!(reason, WithoutSteps::PeerDown { .. });
+            by_reason.entry((reason.to_string(), waits)).or_default().push(*base);
+        }
     }
-    by_reason.into_iter().map(|((reason, remedy), bases)| {
-        let have =
-            agree(bases.len(), "base has no steps, since it", "bases have no steps, since each");
-        format!("{have} {reason} ({}){remedy}", first_bases(&bases))
+    by_reason.into_iter().filter_map(|((reason, waits), bases)| {
+        let text = some_bases(&bases, "base has no steps", "bases have no steps")?;
+        let subject = if bases.len() == 1 { "it" } else { "each" };
+        let note = Note::new(if waits { PEER_DOWN } else { PLAN }, text);
+        let hint = waits.then_some("start that service, or replace it in the same plan");
+        Some(note.because(format!("{subject} {reason}")).hints(hint))
     })
 }
 

@@ -185,13 +185,12 @@ fn note_of(journal: &Path, path: &Path, first: &str) -> Option<Note> {
     };
     let plan = path.display();
     let text = format!("{plan}: this plan {state}, and some bases may be half changed");
-    let hint = format!(
-        "{first}finish them with `meta0 plan run {} --settle`, or add --back to take them back. \
-         If the bases are all right, remove {}",
-        quoted_path(path),
-        quoted_path(journal)
-    );
-    Some(Note::with_hint("interrupted", text, hint))
+    let settle = format!("`meta0 plan run {} --settle`", quoted_path(path));
+    let hints = [
+        format!("{first}finish them with {settle}, or add --back to take them back"),
+        format!("if the bases are all right, remove {}", quoted_path(journal)),
+    ];
+    Some(Note::new("interrupted", text).hints(hints))
 }
 
 /// The waves of the steps in a plan file.

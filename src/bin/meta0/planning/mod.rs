@@ -5,11 +5,12 @@ mod files;
 mod journal;
 
 use meta0::review::{Concern, Review, ReviewError, Wish};
-use meta0::{BreachKind, Setup};
+use meta0::{BreachKind, Mistake, RunMark, Setup};
 
 pub(crate) use self::difference::Difference;
+use self::files::PEER_DOWN;
 pub(crate) use self::files::{
-    NO_FILE_WRITTEN, PlanFiles, WrittenFile, assumed_cluster, emptied_note, no_steps_notes,
+    NO_FILE_WRITTEN, PLAN, PlanFiles, WrittenFile, assumed_cluster, emptied_note, no_steps_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, PlanArgs, Unknown, reject};
@@ -31,29 +32,55 @@ pub(crate) struct PlanContext<'a> {
     files: PlanFiles<'a>,
     pub(crate) cluster: Cluster,
     pub(crate) setup: Setup,
+    /// The mark of a run in the namespace.
+    mark: Option<RunMark>,
+    /// What looks like a mistake in the input, but can do no harm in this command.
+    pub(crate) warnings: Vec<Note>,
     /// The notes of the command.
     pub(crate) notes: Vec<Note>,
 }
 
 impl<'a> PlanContext<'a> {
     pub(crate) fn new(input: &'a InputArgs, args: &'a PlanArgs) -> Result<Self, Failure> {
-        let (files, (cluster, setup)) = (PlanFiles::from_args(args, input)?, input.setup()?);
-        Ok(Self { input, args, files, cluster, setup, notes: Vec::new() })
+        let files = PlanFiles::from_args(args, input)?;
+        let (cluster, mut setup) = input.setup()?;
+        let mark = input.rules.live.compare_meta0().mark;
+        if let Some(mark) = &mark {
+            setup = setup.with_mark(mark.clone(), unix_time());
+        }
+        Ok(Self {
+            input,
+            args,
+            files,
+            cluster,
+            setup,
+            mark,
+            warnings: Vec::new(),
+            notes: Vec::new(),
+        })
     }
 
     /// Reviews a wish that empties `leavers`. Fails if the input looks like a mistake.
-    pub(crate) fn review(&self, wish: Wish, leavers: &[String]) -> Result<Review, Failure> {
-        let Self { input, setup, .. } = self;
-        let result = setup.review(&wish.keep_tolerance(self.args.keep_tolerance));
+    pub(crate) fn review(&mut self, wish: Wish, leavers: &[String]) -> Result<Review, Failure> {
+        let Self { input, args, setup, .. } = self;
+        let result = setup.review(&wish.keep_tolerance(args.keep_tolerance));
         let mistakes = match &result {
             Ok(review) => &review.mistakes[..],
-            Err(refusal) if matches!(&refusal.error, ReviewError::Input(it) if it.key.is_empty()) => {
-                &[]
-            }
-            Err(refusal) => &refusal.mistakes,
+            // A wrong name comes first.
+            Err(refusal) => match &refusal.error {
+                ReviewError::Input(error) if error.key.is_empty() => &[],
+                _ => &refusal.mistakes[..],
+            },
         };
-        reject(&input.confirm.warnings(&input.rules, setup, mistakes))?;
-        result.map_err(|refusal| Failure::refused(*refusal, setup, leavers, &input.rules.max_load))
+        // Digits that can't be checked are only a guess. It matters if a file gets these digits.
+        let writes = args.output.is_some() || args.waves.plan.is_some();
+        let is_harmless = |mistake: &Mistake| {
+            !writes && matches!(mistake, Mistake::FewerDigits { fits, .. } if fits.get() == 0)
+        };
+        let (harmless, others): (Vec<_>, Vec<_>) = mistakes.iter().cloned().partition(is_harmless);
+        reject(&input.confirm.warnings(setup, &others))?;
+        self.warnings = input.confirm.warnings(setup, &harmless);
+        result.map_err(|refusal| Failure::refused(&refusal, setup, leavers, &input.rules.max_load))
     }
 
     /// Writes the requested files, and prints the report. A plan that is not OK gets only its page.
@@ -62,56 +89,56 @@ impl<'a> PlanContext<'a> {
         command: &'static str,
         mut review: Review,
     ) -> Result<Verdict, Failure> {
-        let Self {
-            input: InputArgs { rules: rule_args, confirm, cluster, .. }, args, files, ..
-        } = self;
-        let mark = rule_args.live.compare_meta0().mark;
-        // A run explains extra replicas better than a forgotten option.
-        review.advice.retain(|it| it.concern != Concern::Removals || mark.is_none());
-        let before @ (mapping, topology) = (&self.setup.mapping, &review.topology);
+        let Self { input, args, files, .. } = self;
+        let before = (&self.setup.mapping, &review.topology);
         review.plan = args.waves.arrange(review.plan, before);
-        let (plan, was, rules) =
-            (&review.plan, &review.safety.check_before, review.options.get_rules());
         let is_acceptable = Verdict::for_plan(review.verdict).is_ok();
-        let has_excess = was.count(BreachKind::Excess) > 0;
-        let run = (has_excess || mark.is_some())
-            .then(|| run_note(mark.as_ref(), mapping, rules.replicas()))
-            .flatten();
-        let is_early = mark.map_or(run.is_some() && rule_args.replicas.is_none(), |mark| {
-            has_excess || mark.is_running(unix_time())
-        });
         let describe = || {
-            let mut all = Assessment::of_review(command, &review, mapping, rule_args);
-            let verdict =
-                if is_early && all.verdict == Verdict::OK { Verdict::OK_BUT } else { all.verdict };
-            (all.verdict, all.run) = (if args.strict { verdict.strict() } else { verdict }, run);
-            // A replacement of only the old services has no certificate, but a verification counts
-            // its bound.
-            if command == "replace" && all.bound.is_none() && plan.goal().is_some() {
-                all.bound = plan.verify(mapping, topology).ok().and_then(|it| it.lower_bound());
-            }
-            all.notes = service_notes(&self.cluster, rule_args.at_most.as_ref(), rules);
-            let unknown = unknown_services_note(was, review.options.get_drain());
-            all.notes.extend(unknown.filter(|_| confirm.unknown == Unknown::Refuse));
-            all.notes.extend_from_slice(&self.notes);
-            (all.report(args.report.all), all)
+            let assessment = self.assessment(command, &review);
+            (assessment.report(args.report.all), assessment)
         };
-        let stage = || is_acceptable.then(|| files.stage(plan, before, &review.after));
+        let stage = || is_acceptable.then(|| files.stage(&review.plan, before, &review.after));
         let ((mut report, assessment), staged) = both(describe, stage);
         let mut staged = staged.transpose()?.unwrap_or_default();
-        staged.next.take_if(|_| is_early);
+        // The plan has to wait for the end of the other run.
+        staged.next.take_if(|_| review.find(Concern::Running).is_some());
         report.stage_page(&args.page, &mut staged)?;
+        let can_write = is_acceptable && !input.cluster.has_added();
+        let nothing = if can_write { NO_FILE_WRITTEN } else { "no file written" };
+        report.outcome.push(staged.describe(nothing));
         if !is_acceptable && args.page.is_requested() {
-            staged.notes.push("no other file written".to_owned());
+            report.outcome.push("no other file written".to_owned());
         }
-        let can_write = is_acceptable && !cluster.has_added();
-        report.advice.push(staged.describe(if can_write {
-            NO_FILE_WRITTEN
-        } else {
-            "no file written"
-        }));
-        let to_stderr = files.outputs().iter().any(|(_, it)| *it == Some(&Output::Stdout));
-        report.print(&assessment.json(), args.report.format, to_stderr)?;
+        let to_stderr = files.outputs().iter().any(|(_, output)| *output == Some(&Output::Stdout));
+        // The review has its own warning about the bases that have to wait.
+        let notes = staged.notes.iter().filter(|note| note.about != PEER_DOWN).cloned();
+        report.notes(notes).print(&assessment.json(), args.report.format, to_stderr)?;
         staged.commit().map(|()| assessment.verdict)
+    }
+
+    fn assessment<'r>(&'r self, command: &'static str, review: &'r Review) -> Assessment<'r> {
+        let InputArgs { rules: rule_args, confirm, .. } = self.input;
+        let Review { plan, topology, options, safety, .. } = review;
+        let mapping = &self.setup.mapping;
+        let mut assessment = Assessment::of_plan(command, review, mapping, rule_args);
+        if self.args.strict {
+            assessment.verdict = assessment.verdict.strict();
+        }
+        if self.mark.is_some() || safety.check_before.count(BreachKind::Excess) > 0 {
+            assessment.run = run_note(self.mark.as_ref(), mapping, options.get_rules().replicas());
+        }
+        // A replacement of only the old services has no certificate, but a verification counts its
+        // bound.
+        if command == "replace" && assessment.bound.is_none() && plan.goal().is_some() {
+            let verified = plan.verify(mapping, topology).ok();
+            assessment.bound = verified.and_then(|verified| verified.lower_bound());
+        }
+        let mut notes =
+            service_notes(&self.cluster, rule_args.at_most.as_ref(), options.get_rules());
+        if confirm.unknown == Unknown::Refuse {
+            notes.extend(unknown_services_note(&safety.check_before, options.get_drain()));
+        }
+        notes.extend_from_slice(&self.notes);
+        Assessment { notes, warnings: &self.warnings, ..assessment }
     }
 }

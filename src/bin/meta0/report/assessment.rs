@@ -1,14 +1,11 @@
-//! The report of the commands that check or make a mapping: `check`, `bootstrap`, the planning
-//! commands, and the repair in `lose`.
+//! The report of a review, for the commands that check or make a mapping: `check`, `bootstrap`, the
+//! planning commands, and the repair in `lose`.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use meta0::review::{Concern, Drawback, Review};
-use meta0::{
-    Base, BreachKind, CheckReport, Digits, Naming, Plan, PrefixMapping, Rules, ServiceLoad, Spread,
-    Tolerance,
-};
+use meta0::review::{self, Advice, Concern, Drawback, Review};
+use meta0::{Base, CheckReport, Digits, Naming, Plan, PrefixMapping, Rules, Spread, Tolerance};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
@@ -17,34 +14,30 @@ use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::plan::drawback_note;
 use crate::report::cluster::{ClusterView, Details, Snapshot};
 use crate::report::copies::Copies;
+use crate::report::facts::Facts;
 use crate::report::outage::Outage;
+use crate::report::problems::Problems;
 use crate::report::review::ReviewKeys;
-use crate::report::sentences::{
-    ReducedBases, have, kept_data, proof_lines, rules_text, stopped_phrases, survived_losses,
-    uneven_loads, weights_text,
-};
+use crate::report::sentences::proof_text;
 use crate::report::verdict::Verdict;
-use crate::report::{Checks, Fact, Medium, PlanCounts, Report};
-use crate::system::terminal::STRONG;
-use crate::text::note::{Note, to_text};
-use crate::text::words::{agree, escaped, first_bases, first_names, grouped, if_any, plural};
+use crate::report::{Checks, PlanCounts, Report, fitting};
+use crate::text::note::{Hint, Note};
+use crate::text::words::{agree, escaped, first_n, first_names, plural};
+
+const CLEAN: &str = "every base is valid, every load is in its band";
 
 /// What a command knows about a mapping, and about the plan that leads to it.
 #[derive(Debug)]
 pub(crate) struct Assessment<'a> {
     pub(crate) command: &'static str,
     pub(crate) verdict: Verdict,
-    /// The mapping before the plan.
+    pub(crate) review: &'a Review,
+    /// The mapping before the plan. `None` for a check and a bootstrap, whose reports have no plan.
     pub(crate) before: Option<Snapshot<'a>>,
     /// The mapping that the report is about.
     pub(crate) subject: Snapshot<'a>,
-    /// The rules as the user gave them.
+    /// The rules as the user gave them. With --keep-tolerance, those of the review are stricter.
     pub(crate) rule_args: &'a RuleArgs,
-    /// The rules of the result, which --keep-tolerance can make stricter.
-    pub(crate) rules: Rules,
-    pub(crate) spread: &'a Spread,
-    pub(crate) review: Option<&'a Review>,
-    pub(crate) drawbacks: Vec<Drawback>,
     /// The proven minimum of moves.
     pub(crate) bound: Option<usize>,
     pub(crate) copies: Option<Copies>,
@@ -60,25 +53,20 @@ pub(crate) struct Assessment<'a> {
 }
 
 impl<'a> Assessment<'a> {
-    /// An assessment without a plan or notes.
-    pub(crate) fn new(
+    /// The assessment of a mapping, without a plan or notes.
+    pub(crate) fn of_mapping(
         command: &'static str,
-        verdict: Verdict,
+        review: &'a Review,
         subject: Snapshot<'a>,
         rule_args: &'a RuleArgs,
-        rules: Rules,
-        spread: &'a Spread,
     ) -> Self {
         Self {
             command,
-            verdict,
+            verdict: Verdict::for_plan(review.verdict),
+            review,
             before: None,
             subject,
             rule_args,
-            rules,
-            spread,
-            review: None,
-            drawbacks: Vec::new(),
             bound: None,
             copies: None,
             warnings: &[],
@@ -91,67 +79,71 @@ impl<'a> Assessment<'a> {
     }
 
     /// The assessment of a plan for `mapping`.
-    pub(crate) fn of_review(
+    pub(crate) fn of_plan(
         command: &'static str,
         review: &'a Review,
         mapping: &'a PrefixMapping,
         rule_args: &'a RuleArgs,
     ) -> Self {
-        let Review { plan, safety, after, topology, options, .. } = review;
+        let Review { plan, safety, after, topology, .. } = review;
         let subject = Snapshot::new("after", &safety.check_after, (after, topology));
-        let (verdict, rules) = (Verdict::for_plan(review.verdict), options.get_rules());
         Self {
             before: Some(Snapshot::new("before", &safety.check_before, (mapping, topology))),
-            review: Some(review),
-            drawbacks: review.drawbacks.clone(),
             bound: plan.lower_bound(),
             copies: Copies::new(plan, (mapping, topology)),
-            ..Self::new(command, verdict, subject, rule_args, rules, &safety.spread_after)
+            ..Self::of_mapping(command, review, subject, rule_args)
         }
     }
 
     fn plan(&self) -> Option<&'a Plan> {
-        self.review.map(|review| &review.plan)
+        self.before.map(|_| &self.review.plan)
     }
 
     fn held_bases(&self) -> &'a [Base] {
-        self.review.map_or(&[], |review| review.options.get_hold_bases())
+        if self.plan().is_some() { self.review.options.get_hold_bases() } else { &[] }
     }
 
-    /// The report. With `all`, its text has all rows of the tables.
+    fn rules(&self) -> Rules {
+        self.review.options.get_rules()
+    }
+
+    fn checks(&self) -> Checks<'a> {
+        self.subject.checks_since(self.before)
+    }
+
+    /// The report. With `all`, its text has all tables.
     pub(crate) fn report(&self, all: bool) -> Report<'a> {
-        let mut report = Report::new(self.command, self.verdict, self.head().join("\n") + "\n");
-        let hints = self.hints().into_iter();
-        report.advice = hints.map(|hint| format!("{STRONG}hint:{STRONG:#} {hint}")).collect();
-        report.facts = self.facts();
+        let findings = self.findings();
+        let mut report = Report::new(self.command, self.verdict, self.head(&findings));
+        let facts = Facts {
+            review: self.review,
+            checks: self.checks(),
+            rule_args: self.rule_args,
+            drained: &self.drains().matched,
+            held_bases: self.held_bases(),
+            copies: self.copies,
+        };
+        report.facts = facts.all();
         report.cluster = Some(ClusterView {
             earlier: Vec::from_iter(self.before),
             latest: self.subject,
-            details: Some(Details { plan: self.plan(), level: self.rules.get_level(), all }),
+            details: Some(Details { plan: self.plan(), level: self.rules().get_level(), all }),
         });
-        let mut notes = Vec::from_iter(self.unconfirmed());
-        notes.extend(self.texts(is_unsafe).into_iter().map(|text| Note::new("", text)));
-        report.if_quiet = to_text(&notes);
-        report.warnings(self.warnings).notes(self.all_notes())
-    }
-
-    /// All notes, also those that are among the first lines of the text.
-    pub(crate) fn all_notes(&self) -> Vec<Note> {
-        let own = self.run.iter().chain(&self.proxies).chain(&self.notes).cloned();
-        own.chain(self.notes_about(|it| !is_unsafe(it) && it != Concern::Unfinished)).collect()
+        report.notes(findings).warnings(self.warnings)
     }
 
     /// The keys of the JSON.
     pub(crate) fn json(&self) -> impl Serialize {
-        let (rule_args, Checks { before, state, .. }) = (self.rule_args, self.checks());
-        let spread_before = self.review.map(|review| &review.safety.spread_before);
-        let spread = Some(self.spread);
+        let rule_args = self.rule_args;
+        let Checks { before, state, topology } = self.checks();
+        let safety = &self.review.safety;
         // `check` reports on the current mapping, and the other commands on a new one.
         let is_new = self.command != "check";
+        let spread_before = before.map(|_| &safety.spread_before);
         Json {
             digits: rule_args.digits(),
-            rules: self.rules,
-            at_most_in: self.checks().topology.at_most().collect(),
+            rules: self.rules(),
+            at_most_in: topology.at_most().collect(),
             tolerance: rule_args.tolerance.filter(|&tolerance| tolerance != Tolerance::ZERO),
             kept: rule_args.loaded.as_ref(),
             drained: &rule_args.drain,
@@ -160,276 +152,229 @@ impl<'a> Assessment<'a> {
             bases: rule_args.digits().count(),
             before: if is_new { before } else { Some(state) },
             after: is_new.then_some(state),
-            spread_before: if is_new { spread_before } else { spread },
-            spread_after: spread.filter(|_| is_new),
+            spread_before: if is_new { spread_before } else { Some(&safety.spread_after) },
+            spread_after: is_new.then_some(&safety.spread_after),
             plan: self.plan().map(|plan| PlanCounts::with_bound(plan, self.bound)),
             copies: self.copies,
-            review: self.review.map(ReviewKeys::new),
+            review: ReviewKeys::new(self.review),
             stale_meta0: self.stale_meta0,
             down_meta0: self.down_meta0,
         }
     }
 
-    fn checks(&self) -> Checks<'a> {
-        self.subject.checks_since(self.before)
-    }
-
-    /// The first lines of the report.
-    fn head(&self) -> Vec<String> {
-        let (verdict, plan, state) = (self.verdict, self.plan(), self.checks().state);
-        let mut lines =
-            if state.is_clean() && self.meta0_notes().next().is_none() && self.proxies.is_empty() {
-                vec!["every base is valid, every load is in its band".to_owned()]
-            } else {
-                self.problems()
-            };
-        let prefix = match plan {
-            None => String::new(),
-            Some(plan) if !plan.is_empty() => format!("after {plan}, "),
-            Some(plan) if plan.shortfall().is_some_and(|left| left.moves() > 0) => {
-                "the limits allow no change: ".to_owned()
+    /// The first lines: the verdict with the fact that matters most, and the plan with its proof.
+    fn head(&self, findings: &[Note]) -> String {
+        let verdict = self.verdict;
+        let worst = findings.first().filter(|note| note.is_warning() && self.is_headline(note));
+        let (first, second) = match (worst, self.caveat()) {
+            (Some(warning), _) => {
+                let colon = if self.review.verdict == review::Verdict::OkBut { "" } else { ":" };
+                (format!("{verdict}{colon} {}", escaped(&warning.text)), self.plan_line())
             }
-            Some(plan)
-                if !state.is_clean()
-                    && (plan.shortfall().is_some() || !self.held_bases().is_empty()) =>
-            {
-                "no change is possible: ".to_owned()
+            (None, Some(caveat)) if verdict.word == Verdict::OK.word => {
+                (format!("{verdict}: every base is valid, but {caveat}"), self.plan_line())
             }
-            Some(_) if !state.is_clean() => "the services have no replica to move: ".to_owned(),
-            Some(_) => "no change is needed: ".to_owned(),
+            (None, _) => {
+                let (result, rest) = self.result();
+                (format!("{verdict}: {result}"), rest)
+            }
         };
-        lines[0].insert_str(0, &prefix);
-        let risks = self.texts(|it| matches!(it, Concern::VitalHost | Concern::VitalSite));
-        lines[0] += &if_any(risks.len(), |_| format!(", but {}", risks.join(", and ")));
-        let mut worst = self.texts(|it| it.is_grave() || it == Concern::Removals);
-        if let Some(removals) = worst.last_mut().filter(|_| self.unconfirmed().is_some()) {
-            *removals += ", and --replicas is not given";
+        [first].into_iter().chain(second).map(|line| line + "\n").collect()
+    }
+
+    /// Whether a warning matters more than the problems that a plan leaves.
+    fn is_headline(&self, warning: &Note) -> bool {
+        let mut grave = self.review.drawbacks.iter().filter(|drawback| drawback.concern.is_grave());
+        self.review.verdict == review::Verdict::OkBut
+            || grave.any(|drawback| drawback.concern.name() == warning.about)
+    }
+
+    /// What the reader of a plain `OK` wouldn't expect.
+    fn caveat(&self) -> Option<String> {
+        let unmatched = self.drains().unmatched;
+        if !unmatched.is_empty() {
+            return Some(format!(
+                "the drain of {} matches no service",
+                first_n(2, unmatched.iter())
+            ));
         }
-        let crowding = self.texts(|it| it == Concern::Crowding);
-        if worst.is_empty() && state.is_clean() { &mut worst } else { &mut lines }.extend(crowding);
-        let is_but = state.is_clean() && !self.texts(is_unsafe).is_empty();
-        if !is_but {
-            // Bases that have stopped are worse than those that can.
-            worst.insert(if state.without_quorum() > 0 { 0 } else { worst.len() }, lines.remove(0));
+        let vital = self.review.find(Concern::VitalHost).or(self.review.find(Concern::VitalSite));
+        vital.map(ToString::to_string)
+    }
+
+    /// The state of the mapping for the first line, and the second line.
+    fn result(&self) -> (String, Option<String>) {
+        let problems = self.problems();
+        let state = problems.worst().unwrap_or(CLEAN);
+        let Some(plan) = self.plan() else {
+            let cause = self.outage().filter(|_| problems.is_worst_about_bases());
+            let with_cause = cause.map(|outage| fitting(format!("{outage}: {state}"), state));
+            return (
+                with_cause.unwrap_or_else(|| state.to_owned()),
+                problems.comfort().map(Into::into),
+            );
+        };
+        if plan.is_empty() {
+            let text = fitting(format!("{}: {state}", self.why_empty(plan)), self.why_empty(plan));
+            return (text, proof_text(plan, self.bound));
         }
-        lines.insert(0, format!("{verdict}{} {}", if is_but { "" } else { ":" }, worst.join("; ")));
-        let (unmatched, _) = self.drains();
-        lines[0] += &if_any(unmatched.len(), |_| {
-            format!("; the drain of {} matches no service", first_names(&unmatched))
-        });
-        lines.splice(1..1, self.run.iter().map(|note| escaped(&note.text)));
-        lines.extend(self.texts(|it| it == Concern::LastCopies));
-        lines.extend(plan.into_iter().flat_map(|plan| proof_lines(plan, self.bound)));
-        lines
+        let short = format!("after this plan, {state}");
+        let text = fitting(format!("after {plan}, {state}"), &short);
+        let rest = if text == short { self.plan_line() } else { proof_text(plan, self.bound) };
+        (text, rest)
     }
 
-    /// The drained names that match no service, and the others.
-    fn drains(&self) -> (Vec<&String>, Vec<&String>) {
-        let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
-        let obsolete = self.rule_args.obsolete(Naming { cluster, mapping: Some(mapping) });
-        self.rule_args.drain.iter().partition(|name| obsolete.contains(name))
+    /// The size of the plan, and what is proven about it.
+    pub(crate) fn plan_line(&self) -> Option<String> {
+        let plan = self.plan()?;
+        let size = if plan.is_empty() { self.why_empty(plan).to_owned() } else { plan.to_string() };
+        Some([size].into_iter().chain(proof_text(plan, self.bound)).collect::<Vec<_>>().join("; "))
     }
 
-    /// The note about removals, if they may come from a forgotten option.
-    fn unconfirmed(&self) -> Option<Note> {
-        self.notes_about(|it| it == Concern::Removals).pop().filter(|note| note.hint.is_some())
-    }
-
-    fn texts(&self, is_wanted: fn(Concern) -> bool) -> Vec<String> {
-        self.drawbacks.iter().filter(|it| is_wanted(it.concern)).map(ToString::to_string).collect()
-    }
-
-    /// Some drawbacks, each with its hint.
-    fn notes_about(&self, is_wanted: impl Fn(Concern) -> bool) -> Vec<Note> {
-        let wording =
-            Wording { cluster: self.checks().topology, rules: self.rules, max_loads: &[] };
-        let advice = self.review.map_or(&[][..], |review| &review.advice);
-        let wanted = self.drawbacks.iter().filter(|it| is_wanted(it.concern));
-        wanted.map(|it| drawback_note(it, advice, wording)).collect()
-    }
-
-    fn meta0_notes(&self) -> impl Iterator<Item = Note> {
-        stale_meta0_note(self.stale_meta0).into_iter().chain(down_meta0_note(self.down_meta0))
-    }
-
-    /// Commands and options that would help.
-    pub(crate) fn hints(&self) -> Vec<String> {
-        let notes = self.run.iter().chain(&self.proxies);
-        let mut hints: Vec<_> = notes.filter_map(|it| it.hint.as_deref().map(escaped)).collect();
-        hints.extend(self.meta0_notes().filter_map(|note| note.hint));
-        hints.extend(self.outage().map(|outage| outage.hint(self.checks().state, self.warnings)));
-        let urgent = self.drawbacks.iter().filter(|it| is_urgent(it.concern));
-        for (Drawback { concern, obstacle, .. }, note) in urgent.zip(self.notes_about(is_urgent)) {
-            let none = if *concern == Concern::Crowding {
-                "--spread can't prevent"
-            } else {
-                "no --at-most prevents"
-            };
-            hints.extend(obstacle.iter().map(|obstacle| format!("{none} this: {obstacle}")));
-            hints.extend(note.hint.as_deref().map(escaped));
+    fn why_empty(&self, plan: &Plan) -> &'static str {
+        match plan.shortfall() {
+            _ if self.subject.check.is_clean() => "no change is needed",
+            Some(left) if left.moves() > 0 => "the limits allow no change",
+            None if self.held_bases().is_empty() => "the services have no replica to move",
+            _ => "no change is possible",
         }
-        hints.dedup();
-        hints
     }
 
-    /// The problems of a mapping, at least one line: bases without a quorum or with too few
-    /// replicas, other invalid bases, and loads.
-    pub(crate) fn problems(&self) -> Vec<String> {
-        let state = self.checks().state;
-        let stopped = stopped_phrases(state);
-        let has_quorum = stopped.is_empty();
-        let reduced = ReducedBases::new(self.subject.placement, self.rules.replicas(), state);
-        let running: Vec<_> = stopped.into_iter().chain(reduced.phrases()).collect();
-        let loads = state.unsatisfiable().map_or_else(
-            || uneven_loads(state),
-            |proof| {
-                let meanwhile = if self.review.is_some() { " while services are away" } else { "" };
-                Some(format!("the rules can't be satisfied{meanwhile}: {proof}"))
-            },
-        );
-        let groups = [running, self.invalid(state), loads.into_iter().collect()];
-        let lines = groups.iter().filter(|group| !group.is_empty()).map(|group| group.join(", "));
-        let mut lines: Vec<_> = lines.collect();
-        // Bases without a quorum are worse than a meta0 service that is down.
-        let place = usize::from(!has_quorum && self.stale_meta0.is_empty());
-        lines.splice(place..place, self.meta0_notes().map(|note| escaped(&note.text)));
-        lines.splice(0..0, self.proxies.iter().map(|note| escaped(&note.text)));
-        if lines.is_empty() {
-            lines.push(plural(state.breaches(), "problem"));
+    /// All findings except the mistakes of the input, the most important first.
+    pub(crate) fn findings(&self) -> Vec<Note> {
+        let mut warnings = Vec::new();
+        let mut notes = Vec::new();
+        for drawback in &self.review.drawbacks {
+            match drawback.concern {
+                // These are the hints of the first problem.
+                Concern::Unfinished | Concern::OtherRules | Concern::Limit => {}
+                // Whoever has chosen a degradation knows about it.
+                Concern::Degradation if self.rule_args.degradation.is_some() => {}
+                _ if drawback.is_warning => warnings.push(self.note(drawback)),
+                _ => notes.push(self.note(drawback)),
+            }
         }
-        if has_quorum {
-            let rest = if state.is_valid() { "is valid" } else { "has a quorum" };
-            lines[0] += &["; every base ", rest].concat();
+        let has_run = self.review.find(Concern::Running).is_some();
+        notes.splice(..0, self.run.clone().filter(|_| !has_run));
+        let problems = self.problem_notes();
+        // Bases that have stopped are worse than those that can, but lost data is the worst.
+        let loses_data =
+            self.review.drawbacks.iter().any(|first| first.concern < Concern::DataLoss);
+        let has_stopped = self.subject.check.without_quorum() > 0 && !loses_data;
+        let leads = warnings.first().is_some_and(|worst| self.is_headline(worst)) && !has_stopped;
+        let [first, second] = if leads { [warnings, problems] } else { [problems, warnings] };
+        let (mistakes, others): (Vec<_>, Vec<_>) =
+            self.notes.iter().cloned().partition(Note::is_warning);
+        [first, second, mistakes, notes, others].concat()
+    }
+
+    fn note(&self, drawback: &Drawback) -> Note {
+        match &self.run {
+            // The note about a run names the command that finishes it.
+            Some(run) if drawback.concern == Concern::Running => run.clone().warning(),
+            _ => drawback_note(drawback, &self.review.advice, self.wording()),
         }
+    }
+
+    fn wording(&self) -> Wording<'a> {
+        Wording { cluster: self.checks().topology, options: &self.review.options, max_loads: &[] }
+    }
+
+    fn advice(&self, concern: Concern) -> Option<&'a Advice> {
+        self.review.advice.iter().find(|advice| advice.concern == concern)
+    }
+
+    pub(crate) fn problems(&self) -> Problems {
+        let meta0 = stale_meta0_note(self.stale_meta0).into_iter();
+        let meta0 = meta0.chain(down_meta0_note(self.down_meta0));
+        Problems::new(self.subject, self.rules(), self.plan().is_some())
+            .with_namespace(self.proxies.clone(), meta0.collect())
+    }
+
+    /// The problems, with the hints for the mapping below the first one that is about it.
+    fn problem_notes(&self) -> Vec<Note> {
+        let outage = self.outage();
+        let causes = outage.iter().flat_map(Outage::sentences).collect();
+        self.problems().into_notes(causes, self.repair_hints())
+    }
+
+    /// The services that are down or missing from the list. Only `check` names them: the other
+    /// commands report on a new mapping.
+    pub(super) fn outage(&self) -> Option<Outage> {
+        (self.command == "check").then(|| Outage::new(self.checks())).flatten()
+    }
+
+    /// The lines for monitors: the problems, with the services that are down before the first one.
+    pub(crate) fn monitor_lines(&self) -> Vec<String> {
+        let mut lines = self.problems().lines();
         if let Some(outage) = self.outage() {
             lines[0].insert_str(0, &format!("{outage}: "));
         }
         lines
     }
 
-    /// The services that are down or missing from the list. Only `check` names them: the other
-    /// commands report on a new mapping.
-    fn outage(&self) -> Option<Outage> {
-        (self.command == "check").then(|| Outage::new(self.checks())).flatten()
-    }
-
-    /// The problems of bases that have enough replicas.
-    fn invalid(&self, state: &CheckReport) -> Vec<String> {
-        let (level, lost) = (self.rules.get_level(), self.rules.get_degradation());
-        let lost = plural(lost, level);
-        let kinds = [
-            (BreachKind::Excess, "too many replicas".to_owned()),
-            (BreachKind::Duplicate, "a service twice".to_owned()),
-            (BreachKind::TooClose, "replicas too close together".to_owned()),
-            (BreachKind::Crowded, "too many replicas in one domain".to_owned()),
-            (BreachKind::Degradation, format!("no quorum after some loss of {lost}")),
-        ];
-        let kinds = kinds.into_iter().filter(|(kind, _)| state.count(*kind) > 0);
-        let mut phrases: Vec<_> =
-            kinds.map(|(kind, what)| format!("{} {what}", have(state.count(kind)))).collect();
-        // Replicas on services that are down are counted as missing.
-        let is_emptied = |load: &&ServiceLoad| load.is_up() && !load.is_available();
-        let emptied: u64 = state.loads().iter().filter(is_emptied).map(ServiceLoad::load).sum();
-        if emptied > 0 {
-            let are = agree(emptied, "replica is", "replicas are");
-            phrases.push(are + " on services that are up, but unavailable");
+    /// What repairs the mapping, or why the plan doesn't.
+    fn repair_hints(&self) -> Vec<Hint> {
+        let repair = self.advice(Concern::Unfinished);
+        if let Some(outage) = self.outage() {
+            return outage.hints(self.subject.check, self.warnings, repair);
         }
-        phrases
-    }
-
-    fn facts(&self) -> Vec<Fact> {
-        let (rule_args, Checks { topology, before, state }) = (self.rule_args, self.checks());
-        let survived = |state| survived_losses(state, topology);
-        let data = kept_data(self.spread, state, topology);
-        let safety = self.review.map(|review| &review.safety);
-        let data_before = safety.map(|it| kept_data(&it.spread_before, &it.check_before, topology));
-        let copies = self.copies.filter(Copies::are_any);
-        let facts = [
-            ("cluster", self.cluster()),
-            ("mapping", self.mapping()),
-            ("rules", rules_text(self.rules, topology, rule_args.tolerance())),
-            ("file", rule_args.loaded.as_ref().map(ToString::to_string).unwrap_or_default()),
-            ("drained", first_names(self.drains().1)),
-            ("held", self.held()),
-            ("weights", weights_text(topology, rule_args).unwrap_or_default()),
-            ("survives", survived(state)),
-            ("  before", before.map(survived).unwrap_or_default()),
-            ("data", data.clone()),
-            ("  before", data_before.filter(|it| *it != data).unwrap_or_default()),
-            ("spread", self.crowded().unwrap_or_default()),
-            ("traffic", copies.map(|it| it.to_string()).unwrap_or_default()),
-        ];
-        let facts = facts.into_iter().filter(|(_, text)| !text.is_empty());
-        let facts = facts.map(|(title, text)| match title {
-            // The readers of a page can't open the rules file.
-            "file" => Fact::new(title, text).only(Medium::Text),
-            _ => Fact::new(title, text),
-        });
-        let notes = [self.notes.clone(), self.notes_about(|it| !is_urgent(it))].concat();
-        facts.chain(Fact::from_notes(&notes)).collect()
-    }
-
-    fn cluster(&self) -> String {
-        let topology = self.checks().topology;
-        let services = topology.services().len();
-        let count = plural(services, "service");
-        match services - topology.available() {
-            0 => count,
-            down => format!("{count}, {} unavailable", grouped(down)),
+        let wording = self.wording();
+        let mut hints = Vec::new();
+        for concern in [Concern::Limit, Concern::OtherRules] {
+            let Some(advice) = self.advice(concern) else { continue };
+            let Hint { text, caveats } = wording.hint(advice);
+            let drawback = advice.drawback.iter().map(|drawback| format!("{drawback}: "));
+            hints.push(Hint { text: drawback.chain([text]).collect(), caveats });
         }
-    }
-
-    fn mapping(&self) -> String {
-        let digits = self.rule_args.digits();
-        let bases = plural(digits.count(), "base");
-        format!("{bases} ({})", plural(digits.get(), "digit"))
-    }
-
-    /// The number of crowded bases. `None` if the rules can't be satisfied, since crowding is not
-    /// defined then.
-    fn crowded(&self) -> Option<String> {
-        let now =
-            self.checks().state.unsatisfiable().is_none().then_some(self.spread.crowded().len())?;
-        let mut text = match now {
-            0 => "no base is crowded".to_owned(),
-            bases => agree(bases, "base is crowded", "bases are crowded"),
-        };
-        let safety = self.review.map(|review| &review.safety);
-        let worse = safety.map_or(0, |it| it.crowded);
-        text += &if_any(worse, |bases| format!(" ({} of them by this plan)", grouped(bases)));
-        let before = safety.filter(|it| it.check_before.unsatisfiable().is_none());
-        let before = before.map(|it| it.spread_before.crowded().len());
-        text.extend(before.filter(|&it| it != now).map(|it| format!(", {} before", grouped(it))));
-        let is_free = self.held().is_empty() && self.checks().topology.put_locked().count() == 0;
-        if now > 0 && is_free && !self.rules.is_spread() {
-            text += "; a rebalance with --spread repairs this";
+        if !hints.is_empty() && self.plan().is_none() {
+            hints.push(match self.rule_args.loaded {
+                Some(_) => "if these are your rules, store them in the rules file with `meta0 rules`",
+                None => "every command needs the rules of the bootstrap: `meta0 rules` stores them for --rules FILE",
+            }.into());
         }
-        Some(text)
+        hints.extend(repair.map(|advice| wording.hint(advice)));
+        hints.extend(self.restrictions().into_iter().map(Hint::from));
+        hints
     }
 
-    /// The held services, as the user named them, and the held bases.
-    fn held(&self) -> String {
-        let bases = if_any(self.held_bases().len(), |count| {
-            format!("{}: {}", plural(count, "base"), first_bases(self.held_bases()))
-        });
-        let mut held = vec![first_names(&self.rule_args.hold), bases];
-        held.retain(|names| !names.is_empty());
-        held.join("; ")
+    /// The limits and holds that leave work undone.
+    fn restrictions(&self) -> Vec<String> {
+        let Some(plan) = self.plan() else { return Vec::new() };
+        let Some(left) = plan.shortfall() else { return Vec::new() };
+        let mut lines = Vec::new();
+        if left.moves() > 0 && !plan.is_empty() {
+            let more = agree(left.moves(), "more move is", "more moves are");
+            lines.push(format!("carry out this plan, and plan again: at least {more} needed"));
+        }
+        if !left.held().is_empty() {
+            let services = plural(left.held().len(), "held or put-locked service");
+            lines.push(format!(
+                "no replica can leave or join {services} ({})",
+                first_n(3, left.held().iter())
+            ));
+        }
+        if !left.held_bases().is_empty() {
+            let bases = left.held_bases().iter().map(|base| base.first_prefix());
+            let some = plural(left.held_bases().len(), "held base");
+            lines.push(format!("{some} can't change ({})", first_names(bases)));
+        }
+        lines
+    }
+
+    fn drains(&self) -> Drains<'a> {
+        let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
+        let obsolete = self.rule_args.obsolete(Naming { cluster, mapping: Some(mapping) });
+        let drained = self.rule_args.drain.iter();
+        let (unmatched, matched) = drained.partition(|name| obsolete.contains(name));
+        Drains { matched, unmatched }
     }
 }
 
-/// Whether a drawback turns `OK` into `OK, BUT`.
-const fn is_unsafe(concern: Concern) -> bool {
-    matches!(
-        concern,
-        Concern::DataLoss | Concern::QuorumLoss | Concern::Waiting | Concern::Crowding
-    )
-}
-
-/// Whether a drawback and its hint are in the head of the text, and not among its notes.
-fn is_urgent(concern: Concern) -> bool {
-    use Concern::{Limit, Missing, Unfinished, Waves, WithoutQuorum};
-    concern <= Unfinished && !matches!(concern, WithoutQuorum | Missing | Waves | Limit)
+/// The drained names, by whether they match a service.
+struct Drains<'a> {
+    matched: Vec<&'a String>,
+    unmatched: Vec<&'a String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -464,7 +409,7 @@ struct Json<'a> {
     #[serde(flatten)]
     copies: Option<Copies>,
     #[serde(flatten)]
-    review: Option<ReviewKeys<'a>>,
+    review: ReviewKeys<'a>,
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     stale_meta0: &'a [String],
     #[serde(skip_serializing_if = "<[String]>::is_empty")]

@@ -11,10 +11,7 @@ use crate::report::sentences::counted;
 use crate::report::table::{Cell, Table};
 use crate::report::{Checks, Section, distinct_levels};
 use crate::system::terminal::{BAD, STRONG};
-use crate::text::words::{grouped, if_any, natural_key, plural};
-
-/// The maximum number of pairs of domains in the text, without --all.
-const PAIRS: usize = 4;
+use crate::text::words::{grouped, if_any, natural_key};
 
 /// The cluster at one time.
 #[derive(Debug, Clone, Copy)]
@@ -53,7 +50,7 @@ pub(crate) struct ClusterView<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Details<'a> {
     pub(super) plan: Option<&'a Plan>,
-    /// The finest level whose loads the text shows.
+    /// The finest level whose loads and moves `--all` shows.
     pub(super) level: Level,
     /// Whether the text has all rows of the tables.
     pub(super) all: bool,
@@ -70,15 +67,22 @@ impl<'a> ClusterView<'a> {
         self.latest.checks_since(self.earlier.first().copied())
     }
 
-    /// The paragraphs of the text.
+    /// The paragraphs of the text: one table, or with `--all` every breach, move and load.
     pub(super) fn text(&self) -> Vec<String> {
         let Some(Details { level, all, .. }) = self.details else { return Vec::new() };
         let checks = self.checks();
-        let mut parts: Vec<_> = breach_texts(checks).collect();
-        parts.extend(self.moves().map(|(_, level, pairs)| moves_text(&pairs, level, all)));
-        let levels = distinct_levels(checks.state).filter(|&other| other <= level);
-        parts.extend(levels.map(|level| Loads::for_domains(checks, level).text(all)));
-        parts.push(Loads::for_services(checks).text(all));
+        let mut parts = Vec::new();
+        if all {
+            parts.extend(breach_texts(checks));
+            parts.extend(
+                self.moves().map(|(_, level, pairs)| moves_table(&pairs, level).to_string()),
+            );
+            let levels = distinct_levels(checks.state).filter(|&other| other <= level);
+            parts.extend(levels.map(|level| Loads::for_domains(checks, level).whole_text()));
+            parts.push(Loads::for_services(checks).whole_text());
+        } else {
+            parts.push(short_loads(checks));
+        }
         if parts.iter().any(|part| part.contains(['░', '▓'])) {
             parts.push("█ in the band  ░ missing  ▓ too many\n".to_owned());
         }
@@ -118,6 +122,23 @@ impl<'a> ClusterView<'a> {
     }
 }
 
+/// The one table that shows best what is wrong or what changes, and a line about the services.
+fn short_loads(checks: Checks<'_>) -> String {
+    let services = Loads::for_services(checks);
+    if services.has_misplaced() || services.is_short() && !services.is_plain() {
+        return services.short_text();
+    }
+    let mut levels: Vec<_> = distinct_levels(checks.state).collect();
+    levels.reverse();
+    let domains: Vec<_> =
+        levels.into_iter().map(|level| Loads::for_domains(checks, level)).collect();
+    let shown = domains.iter().find(|loads| loads.has_misplaced());
+    let shown =
+        shown.or_else(|| domains.iter().find(|loads| loads.is_short() && !loads.is_plain()));
+    let shown = shown.or_else(|| domains.last().filter(|loads| loads.is_short()));
+    shown.map(Loads::short_text).unwrap_or_default() + &services.summary(0)
+}
+
 /// The pairs of domains that replicas move between, those with most replicas first.
 fn move_pairs<'a>(plan: &Plan, topology: &'a Topology, level: Level) -> Vec<Moved<'a>> {
     let domain_of = |service: &str| topology.domain_of(level, topology.find(service)?);
@@ -141,15 +162,6 @@ fn moves_table(pairs: &[Moved<'_>], level: Level) -> Table {
     let rows =
         pairs.iter().map(|((from, to), count)| [Cell::new(from), Cell::new(to), Cell::new(count)]);
     Table::new([&*format!("from {level}"), "to", ">replicas"]).rows(rows)
-}
-
-fn moves_text(pairs: &[Moved<'_>], level: Level, all: bool) -> String {
-    let (shown, rest) = pairs.split_at(if all { pairs.len() } else { PAIRS.min(pairs.len()) });
-    let replicas = plural(rest.iter().map(|(_, count)| count).sum::<usize>(), "replica");
-    let rest = if_any(rest.len(), |rest| {
-        format!("and {replicas} between {} (--all shows them)\n", plural(rest, "more pair"))
-    });
-    format!("{}{rest}", moves_table(shown, level))
 }
 
 fn moves_section(pairs: &[Moved<'_>], level: Level) -> Section {

@@ -1,6 +1,6 @@
 //! Tables of loads, for the domains of a level or for all services.
 //!
-//! In a large cluster, a report shows only the worst rows and a summary.
+//! Of a long table, a report shows only the worst rows and a summary.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -13,8 +13,8 @@ use crate::report::{Checks, WIDE};
 use crate::system::terminal::{BAD, GOOD, PLAIN};
 use crate::text::words::{agree, grouped, natural_key, plural};
 
-/// In a large cluster, a table with more rows is shortened.
-const SHORT: usize = 8;
+/// The maximum number of lines of a table without `--all`.
+const SHORT: usize = 12;
 
 /// The maximum number of rows of a shortened table. It has only rows with problems.
 const WORST: usize = 5;
@@ -204,43 +204,56 @@ impl<'a> Loads<'a> {
         Table::new(names.into_iter().chain(judgements)).rows(rows)
     }
 
-    /// The table as text with bars. A long table is shortened to its worst rows and a summary,
-    /// and equal rows to one line, unless `all` is set.
-    pub(crate) fn text(&self, all: bool) -> String {
+    /// Whether a load is outside its band, or on a service that has to be emptied.
+    pub(crate) fn has_misplaced(&self) -> bool {
+        self.rows.iter().any(|row| row.misplaced() > 0)
+    }
+
+    /// Whether one line says as much as the table.
+    pub(crate) fn is_plain(&self) -> bool {
         let band = self.rows.first().and_then(|row| row.band);
-        let are_plain = band.is_some_and(|it| self.rows.iter().all(|row| row.is_plain_in(it)));
-        if !all && are_plain && self.rows.len() >= EQUAL {
-            return self.summary(0);
+        band.is_some_and(|band| self.rows.iter().all(|row| row.is_plain_in(band)))
+    }
+
+    /// Whether all rows fit into a report, if equal ones share a line.
+    pub(crate) fn is_short(&self) -> bool {
+        self.rows.len() <= WIDE && merged(&self.rows).len() <= SHORT
+    }
+
+    /// All rows as text with bars.
+    pub(crate) fn whole_text(&self) -> String {
+        self.text(&self.rows.iter().map(|row| (row, 1)).collect::<Vec<_>>())
+    }
+
+    /// The table with one line for equal rows. Of a long table, the worst rows and a summary.
+    pub(crate) fn short_text(&self) -> String {
+        if self.is_short() {
+            return self.text(&merged(&self.rows));
         }
-        let most = match self.checks.topology.services().len() {
-            _ if all => usize::MAX,
-            services if services > WIDE => SHORT,
-            _ => WIDE,
-        };
-        let is_short = self.rows.len() <= most;
-        let mut shown: Vec<_> =
-            self.rows.iter().filter(|row| is_short || row.misplaced() > 0).collect();
-        if !is_short {
-            shown.sort_by_key(|row| Reverse(row.misplaced()));
-            shown.truncate(WORST);
-        }
-        let lengths = shown.iter().map(|row| row.load.max(row.band.map_or(0, |band| band.floor)));
-        let longest = lengths.max().unwrap_or(0);
-        let lines = merged(&shown, if all || !is_short { usize::MAX } else { EQUAL });
+        let mut worst: Vec<_> = self.rows.iter().filter(|row| row.misplaced() > 0).collect();
+        worst.sort_by_key(|row| Reverse(row.misplaced()));
+        let lines: Vec<_> = worst.into_iter().take(WORST).map(|row| (row, 1)).collect();
+        self.text(&lines) + &self.summary(lines.len())
+    }
+
+    /// Some rows with bars. Each stands for a number of equal rows.
+    fn text(&self, lines: &[(&Row<'_>, usize)]) -> String {
+        let length = |row: &Row<'_>| row.load.max(row.band.map_or(0, |band| band.floor));
+        let longest = lines.iter().map(|(row, _)| length(row)).max().unwrap_or(0);
         let mut table = self.table_with(lines.iter().map(|&(row, count)| {
             let mut cells = row.cells();
             if count > 1 {
-                (cells[0], cells[1]) = (Cell::new(plural(count, &self.noun)), Cell::new("each"));
+                cells[0] = Cell::new(plural(count, &self.noun));
+                cells[1] = Cell::new("each");
             }
             cells
         }));
         table.push_bars(|place, length| lines[place].0.bar(longest, length));
-        let table = if shown.is_empty() { String::new() } else { table.to_string() };
-        if shown.len() < self.rows.len() { table + &self.summary(shown.len()) } else { table }
+        table.to_string()
     }
 
     /// A line that sums up all rows.
-    fn summary(&self, shown: usize) -> String {
+    pub(crate) fn summary(&self, shown: usize) -> String {
         let rows = &self.rows;
         let worst = if shown > 0 { format!("the worst {shown} of ") } else { String::new() };
         let all = plural(rows.len(), &self.noun);
@@ -275,15 +288,16 @@ impl<'a> Loads<'a> {
     }
 }
 
-/// Merges groups of at least `least` equal services into one line each, below the other rows.
-/// Returns each line with its number of rows. Services with a note are never merged.
-fn merged<'a, 'b>(rows: &[&'a Row<'b>], least: usize) -> Vec<(&'a Row<'b>, usize)> {
-    let (mut single, mut groups) = (Vec::new(), Vec::<(&Row<'_>, usize)>::new());
-    for &row in rows {
-        let can_merge = rows.len() >= least && row.location.is_some() && row.note.is_empty();
+/// Merges each large group of equal services into one line, below the other rows. Returns each line
+/// with its number of rows. Services with a note are never merged.
+fn merged<'a, 'b>(rows: &'a [Row<'b>]) -> Vec<(&'a Row<'b>, usize)> {
+    let mut single = Vec::new();
+    let mut groups = Vec::<(&Row<'_>, usize)>::new();
+    for row in rows {
+        let can_merge = row.location.is_some() && row.note.is_empty();
         let count =
             if can_merge { rows.iter().filter(|other| row.equals(other)).count() } else { 1 };
-        if count < least {
+        if count < EQUAL {
             single.push((row, 1));
         } else if !groups.iter().any(|(other, _)| row.equals(other)) {
             groups.push((row, count));

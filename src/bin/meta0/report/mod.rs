@@ -4,10 +4,12 @@
 mod assessment;
 mod cluster;
 mod copies;
+mod facts;
 mod html;
 mod loads;
 mod outage;
 mod price;
+mod problems;
 mod purpose;
 mod review;
 mod sentences;
@@ -28,45 +30,46 @@ use self::html::{Page, Picture};
 pub(crate) use self::price::load_change;
 pub(crate) use self::review::ReviewKeys;
 pub(crate) use self::sentences::{
-    Risk, max_load_text, minimum, rules_text, survived_losses, weights_text,
+    Risk, max_load_text, minimum, rules_lines, survived_losses, weights_text,
 };
 pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::verdict::Verdict;
-pub(crate) use self::worst::{Worst, losses_table};
+pub(crate) use self::worst::{Worst, losses_table, outlive_hint};
 use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
 use crate::output::{SOURCE, Staged, is_quiet, print_text};
 use crate::system::terminal::{STRONG, wrap};
-use crate::text::note::{Note, to_text};
-use crate::text::words::{escaped, if_any};
+use crate::text::note::{Note, Severity, to_text};
 
 /// The number of services above which a report shortens its tables.
 pub(crate) const WIDE: usize = 32;
+
+/// The number of characters that the first line of a report should have at most.
+const HEADLINE: usize = 105;
 
 /// The result of a command. The text has its parts in the order of the fields.
 #[derive(Debug)]
 pub(crate) struct Report<'a> {
     command: &'static str,
     verdict: Verdict,
-    /// What looks like a mistake in the input. It is printed even with `--quiet`.
-    pub(crate) warnings: &'a [Note],
-    /// The first lines, each with its newline. A short report has nothing else.
+    /// The first lines, each with its newline: the verdict with the fact that matters most, and what
+    /// the command has done. A short report has nothing else.
     pub(crate) head: String,
     /// The first lines of the page, if they differ.
     pub(crate) page_head: Option<String>,
-    /// Hints and the names of written files. A page leaves them out.
-    pub(crate) advice: Vec<String>,
+    /// The findings with their hints, the most important first.
+    pub(crate) notes: Vec<Note>,
+    /// The lines about written files and the next command. A page leaves them out.
+    pub(crate) outcome: Vec<String>,
     /// The risks that a page draws, each after the words that say when it applies.
     pub(crate) risks: Vec<(&'static str, Risk)>,
     pub(crate) facts: Vec<Fact>,
     pub(crate) sections: Vec<Section>,
     pub(crate) cluster: Option<ClusterView<'a>>,
-    /// The last lines of the text.
-    footer: String,
-    /// The notes for the JSON. The other fields already contain their text.
-    pub(crate) notes: Vec<Note>,
-    /// Further lines that are printed with `--quiet`.
-    pub(crate) if_quiet: String,
+    /// The notes that only the JSON has, since a run has printed them before it began.
+    pub(crate) earlier_notes: Vec<Note>,
+    /// Whether `--quiet` prints the problems too, as for a run. It always prints the warnings.
+    pub(crate) insists: bool,
 }
 
 impl<'a> Report<'a> {
@@ -74,37 +77,43 @@ impl<'a> Report<'a> {
         Self {
             command,
             verdict,
-            warnings: &[],
             head,
             page_head: None,
-            advice: Vec::new(),
+            notes: Vec::new(),
+            outcome: Vec::new(),
             risks: Vec::new(),
             facts: Vec::new(),
             sections: Vec::new(),
             cluster: None,
-            footer: String::new(),
-            notes: Vec::new(),
-            if_quiet: String::new(),
+            earlier_notes: Vec::new(),
+            insists: false,
         }
     }
 
-    pub(crate) fn warnings(self, warnings: &'a [Note]) -> Self {
-        Self { warnings, ..self }
+    /// Adds what looks like a mistake in the input. It comes first, since it may be the cause of all
+    /// other findings.
+    pub(crate) fn warnings(mut self, warnings: &[Note]) -> Self {
+        self.notes.splice(..0, warnings.iter().cloned().map(Note::warning));
+        self
     }
 
-    pub(crate) fn notes(self, notes: Vec<Note>) -> Self {
-        Self { notes, ..self }
+    pub(crate) fn notes(mut self, notes: impl IntoIterator<Item = Note>) -> Self {
+        self.notes.extend(notes);
+        self
     }
 
-    /// The report as text, without its warnings.
+    /// The report as text.
     pub(crate) fn text(&self) -> String {
-        let mut head = self.head.clone();
-        head.extend(self.advice.iter().filter(|it| !it.is_empty()).map(|it| format!("{it}\n")));
-        let facts = self.facts_for(Medium::Text).map(|fact| format!("{fact}\n"));
-        let mut parts = vec![head, facts.collect()];
+        let outcome = self.outcome.iter().filter(|lines| !lines.is_empty());
+        let outcome: String = outcome.flat_map(|lines| [lines, "\n"]).collect();
+        let mut parts = if self.notes.is_empty() {
+            vec![self.head.clone() + &outcome]
+        } else {
+            vec![self.head.clone(), to_text(&self.notes) + &outcome]
+        };
+        parts.push(self.facts_for(Medium::Text).map(|fact| fact.to_string() + "\n").collect());
         parts.extend(self.sections.iter().map(Section::to_text));
         parts.extend(self.cluster.iter().flat_map(ClusterView::text));
-        parts.push(self.footer.clone());
         parts.retain(|part| !part.is_empty());
         parts.join("\n")
     }
@@ -125,10 +134,10 @@ impl<'a> Report<'a> {
             #[serde(skip_serializing_if = "Option::is_none")]
             input: Option<&'a String>,
             #[serde(skip_serializing_if = "Vec::is_empty")]
-            notes: Vec<Note>,
+            notes: Vec<&'a Note>,
         }
         let Self { command, verdict, .. } = *self;
-        let notes = [self.warnings, &self.notes].concat();
+        let notes = self.earlier_notes.iter().chain(&self.notes).collect();
         to_line(&Json { command, verdict, keys, input: SOURCE.get(), notes })
     }
 
@@ -140,12 +149,14 @@ impl<'a> Report<'a> {
         to_stderr: bool,
     ) -> Result<Verdict, Failure> {
         if is_quiet() {
-            let text = self.if_quiet.clone() + &to_text(self.warnings);
-            print_text(&wrap(text, true), true)?;
+            let is_printed = |note: &&Note| {
+                note.is_warning() || self.insists && note.severity == Severity::Problem
+            };
+            print_text(&wrap(to_text(self.notes.iter().filter(is_printed)), true), true)?;
         } else if format == Format::Json {
             print_text(&self.json(keys), to_stderr)?;
         } else {
-            let mut text = to_text(self.warnings) + &self.text();
+            let mut text = self.text();
             text.extend(SOURCE.get().map(|source| format!("\ninput: {source}\n")));
             print_text(&wrap(text, to_stderr), to_stderr)?;
         }
@@ -182,7 +193,7 @@ impl<'a> Report<'a> {
     ) -> Result<Verdict, Failure> {
         let mut files = Staged::default();
         self.stage_page(page, &mut files)?;
-        self.footer = if_any(files.files().count(), |_| files.describe("") + "\n");
+        self.outcome.push(files.describe(""));
         self.print_and_commit(keys, format, files)
     }
 
@@ -193,10 +204,15 @@ impl<'a> Report<'a> {
         format: Format,
         files: Staged<'_>,
     ) -> Result<Verdict, Failure> {
-        self.notes.extend(files.notes.iter().map(|line| Note::new("plan", line)));
+        self.notes.extend_from_slice(&files.notes);
         self.print(keys, format, files.use_stdout())?;
         files.commit().map(|()| self.verdict)
     }
+}
+
+/// The first of two texts if it fits into the first line of a report, and else the shorter one.
+pub(crate) fn fitting(long: String, short: impl Into<String>) -> String {
+    if long.chars().count() <= HEADLINE - "PARTLY: ".len() { long } else { short.into() }
 }
 
 /// An object as one line of JSON.
@@ -216,14 +232,12 @@ pub(crate) struct Fact {
     /// Empty if the title is that of the line above.
     title: String,
     text: String,
-    /// An option or a command that would help. A page leaves it out.
-    hint: Option<String>,
     only: Option<Medium>,
 }
 
 impl Fact {
     pub(crate) fn new(title: impl Into<String>, text: impl fmt::Display) -> Self {
-        Self { title: title.into(), text: text.to_string(), hint: None, only: None }
+        Self { title: title.into(), text: text.to_string(), only: None }
     }
 
     /// A line for each text. Only the first has the title.
@@ -232,13 +246,8 @@ impl Fact {
         titles.zip(texts).map(|(title, text)| Self::new(title, text)).collect()
     }
 
-    /// A line for each note that the head of the report doesn't have.
-    pub(crate) fn from_notes(notes: &[Note]) -> impl Iterator<Item = Self> {
-        let titles = iter::once("notes").chain(iter::repeat(""));
-        titles.zip(notes.iter().filter(|note| !note.is_urgent())).map(|(title, note)| Self {
-            hint: note.hint.as_deref().map(escaped),
-            ..Self::new(title, escaped(&note.text))
-        })
+    pub(crate) fn title(&self) -> &str {
+        &self.title
     }
 
     /// Shows the fact only in the text, or only on the page.
@@ -251,10 +260,9 @@ impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         /// The width of the column of titles.
         const TITLES: usize = 9;
-        let Self { title, text, hint, .. } = self;
+        let Self { title, text, .. } = self;
         let gap = TITLES.saturating_sub(title.len());
-        write!(f, "{STRONG}{title}{STRONG:#}{:gap$} {text}", "")?;
-        hint.iter().try_for_each(|hint| write!(f, " ({hint})"))
+        write!(f, "{STRONG}{title}{STRONG:#}{:gap$} {text}", "")
     }
 }
 

@@ -6,12 +6,14 @@ use std::net::SocketAddr;
 use std::{env, fmt};
 
 use clap::{Arg, Args, Command};
+use meta0::review::{Advice, Setting};
 use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad, Topology};
 
 use crate::args::InputArgs;
+use crate::failure::advice::risk_text;
 use crate::report::Checks;
-use crate::text::note::Note;
-use crate::text::words::{first_names, natural_key, quoted, sorted_names};
+use crate::text::note::{Hint, Note};
+use crate::text::words::{first_names, joined_caps, natural_key, plural, quoted, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
@@ -59,47 +61,67 @@ impl Outage {
         Some(Self { names, unlisted })
     }
 
-    /// The hint with the command that repairs the mapping. A rebalance rejects input with
-    /// `warnings`, so the hint deals with these first.
-    pub(super) fn hint(&self, state: &CheckReport, warnings: &[Note]) -> String {
+    /// The hints with the command that repairs the mapping. A rebalance rejects input with
+    /// `warnings`, so the hint deals with these first. `repair` is the advice to rebalance.
+    pub(super) fn hints(
+        &self,
+        state: &CheckReport,
+        warnings: &[Note],
+        repair: Option<&Advice>,
+    ) -> Vec<Hint> {
         let is_one = self.names.len() + self.unlisted.len() == 1;
         let (them, they_stay) = if is_one { ("it", "it stays") } else { ("them", "they stay") };
-        let down = if self.unlisted.is_empty() { "down" } else { "away" };
         if state.unsatisfiable().is_some() {
-            let others = if is_one {
-                ""
-            } else {
-                ". Until then, `meta0 decommission HOST` empties a dead host, if the others have room"
-            };
-            return format!(
-                "bring {them} back or add services: no plan can keep the rules{others}"
-            );
+            let mut hints = vec![
+                format!("bring {them} back or add services: no plan can keep the rules").into(),
+            ];
+            let meanwhile = "until then, `meta0 decommission HOST` empties a dead host, if the others have room";
+            hints.extend((!is_one).then(|| meanwhile.into()));
+            return hints;
         }
-        let mut input = input_options();
+        let Some(repair) = repair else {
+            return vec![
+                format!("bring {them} back: no plan repairs anything without {them}").into(),
+            ];
+        };
+        let mut words = vec!["meta0 rebalance".to_owned()];
+        words.extend(input_options());
         let is_unknown = |note: &Note| note.about == "unknown";
-        // The option can't be given twice.
-        let confirms = warnings.iter().any(is_unknown)
-            && !input.iter().any(|word| is_option(word, "--unknown"));
-        input.extend(confirms.then(|| "--unknown evacuate".to_owned()));
-        let is_settled = warnings.iter().all(|note| confirms && is_unknown(note));
+        words.extend(warnings.iter().any(is_unknown).then(|| "--unknown evacuate".to_owned()));
+        for setting in &repair.proposal.settings {
+            if let Setting::AtMost(levels, domains) = setting {
+                words.push(format!("--at-most {}", joined_caps(levels, domains)));
+            }
+        }
         // Planned services have no addresses for a plan file.
-        let is_planned = input.iter().any(|word| is_option(word, "--add"));
-        let plan = if is_planned { "" } else { " --plan repair.json" };
-        let first = if is_settled { "" } else { "follow the hints above. Then " };
-        let command = [vec!["meta0 rebalance".to_owned()], input].concat().join(" ");
-        format!("if {they_stay} {down}, {first}`{command}{plan}` plans the repair")
+        if !words.iter().any(|word| is_option(word, "--add")) {
+            words.push("--plan repair.json".to_owned());
+        }
+        let down = if self.unlisted.is_empty() { "down" } else { "away" };
+        let first =
+            if warnings.iter().all(is_unknown) { "" } else { "follow the hints above. Then " };
+        let moves = plural(repair.review.plan.moves(), "move");
+        let command = words.join(" ");
+        let text =
+            format!("if {they_stay} {down}, {first}`{command}` plans the repair, with {moves}");
+        vec![Hint { text, caveats: repair.risks.iter().map(risk_text).collect() }]
+    }
+
+    /// A sentence for the parts that are down, and one for those that are missing.
+    pub(super) fn sentences(&self) -> Vec<String> {
+        let groups = [(&self.names, "down"), (&self.unlisted, "missing from the list")];
+        let groups = groups.into_iter().filter(|(names, _)| !names.is_empty());
+        let sentence = |(names, state): (&Vec<String>, _)| {
+            let are = if names.len() == 1 { "is" } else { "are" };
+            format!("{} {are} {state}", first_names(names))
+        };
+        groups.map(sentence).collect()
     }
 }
 
 impl fmt::Display for Outage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let groups = [(&self.names, "down"), (&self.unlisted, "missing from the list")];
-        let groups = groups.into_iter().filter(|(names, _)| !names.is_empty());
-        let phrases = groups.map(|(names, state)| {
-            let are = if names.len() == 1 { "is" } else { "are" };
-            format!("{} {are} {state}", first_names(names))
-        });
-        f.write_str(&phrases.collect::<Vec<_>>().join("; "))
+        f.write_str(&self.sentences().join("; "))
     }
 }
 

@@ -13,7 +13,7 @@ pub(crate) struct ReviewKeys<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     crowding: Option<Value>,
     drawbacks: &'a [Drawback],
-    advice: Vec<Value>,
+    advice: &'a [Advice],
 }
 
 impl<'a> ReviewKeys<'a> {
@@ -35,12 +35,6 @@ impl<'a> ReviewKeys<'a> {
                 let confined = safety.confined.last();
                 json!({"bases": safety.crowded, "confined": confined, "moves_without": moves})
             });
-        let advice = advice.iter().map(|Advice { concern, proposal, risks, review, .. }| {
-            json!({
-                "concern": concern, "settings": proposal.settings, "risks": risks,
-                "moves": review.plan.moves(), "verdict": review.verdict,
-            })
-        });
-        Self { losses, crowding, drawbacks, advice: advice.collect() }
+        Self { losses, crowding, drawbacks, advice }
     }
 }

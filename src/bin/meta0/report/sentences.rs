@@ -18,8 +18,11 @@ use crate::text::words::{agree, escaped, grouped, if_any, plural};
 /// The maximum number of named domains whose caps the rules list.
 const NAMED_CAPS: usize = 6;
 
-/// The rules in words, with those that a cluster has.
-pub(crate) fn rules_text(rules: Rules, cluster: &Topology, tolerance: Tolerance) -> String {
+/// The number of characters of a fact after which a list continues on the next line.
+const FACT: usize = 110;
+
+/// The rules in words, with those that a cluster has. Many rules take several lines.
+pub(crate) fn rules_lines(rules: Rules, cluster: &Topology, tolerance: Tolerance) -> Vec<String> {
     let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
     let replicas = match rules.replicas() {
         1 => "1 replica".to_owned(),
@@ -53,7 +56,20 @@ pub(crate) fn rules_text(rules: Rules, cluster: &Topology, tolerance: Tolerance)
     if tolerance != Tolerance::ZERO {
         phrases.push(format!("loads up to {} outside the fair share", percentage(tolerance)));
     }
-    phrases.join(", ")
+    let mut lines: Vec<String> = Vec::new();
+    for phrase in phrases {
+        match lines.last_mut() {
+            Some(line) if line.len() + phrase.len() < FACT => *line = format!("{line}, {phrase}"),
+            _ => lines.push(phrase),
+        }
+    }
+    lines
+}
+
+/// The levels whose losses are worth a word. Each base is in the only site of a cluster anyway.
+fn divided_levels(topology: &Topology) -> impl Iterator<Item = Level> {
+    named_levels(topology)
+        .filter(|&level| level == Level::Volume || topology.domains(level).len() > 1)
 }
 
 /// The maximum loads, if there are any: `140 bases`, or `100 to 140 bases on 3 services`.
@@ -95,7 +111,7 @@ fn either(names: &[String]) -> String {
 /// The losses that a cluster survives, at the levels that its locations have.
 pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> String {
     let (mut survived, mut fatal) = (Vec::new(), Vec::new());
-    for level in named_levels(topology) {
+    for level in divided_levels(topology) {
         match state.tolerated(level) {
             None => {
                 let missing = state.count(BreachKind::Missing);
@@ -120,10 +136,10 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
     }
 }
 
-/// Says which losses leave every base a replica, and how many bases the other losses can destroy.
-pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> String {
+/// How many bases losses can destroy, and which losses leave every base a replica: a line for each.
+pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> Vec<String> {
     let (safe, fatal): (Vec<_>, Vec<_>) =
-        named_levels(topology).partition(|&it| spread.confined(it) == 0);
+        divided_levels(topology).partition(|&it| spread.confined(it) == 0);
     let running =
         if state.loads().iter().all(|it| it.is_up() || it.load() == 0) { "" } else { " running" };
     let fatal =
@@ -141,7 +157,7 @@ pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topolog
     let safe: Vec<_> = safe.iter().map(Level::to_string).collect();
     let safe = (!safe.is_empty()).then(|| format!("{which} after the loss of a {}", either(&safe)));
     let fatal = Some(fatal.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty());
-    fatal.into_iter().chain(safe).collect::<Vec<_>>().join("; ")
+    fatal.into_iter().chain(safe).collect()
 }
 
 /// The numbers of bases without a quorum.
@@ -203,15 +219,10 @@ fn bound_text(plan: &Plan, bound: usize) -> String {
     }
 }
 
-/// What is proven about a plan, and which problems it leaves.
-pub(crate) fn proof_lines(plan: &Plan, bound: Option<usize>) -> Vec<String> {
-    let minimum = bound.map(|bound| bound_text(plan, bound)).filter(|_| !plan.is_empty());
-    let mut lines: Vec<_> = minimum.iter().map(|minimum| format!("proven: {minimum}")).collect();
-    if let Some(left) = plan.shortfall() {
-        lines.extend(left.budget().map(|budget| format!("proven: {budget}")));
-        lines.push(left.to_string());
-    }
-    lines
+/// What is proven about the moves of a plan. `None` without a proof, or if there is no move.
+pub(crate) fn proof_text(plan: &Plan, bound: Option<usize>) -> Option<String> {
+    let is_needless = plan.is_empty() && bound == Some(0);
+    bound.filter(|_| !is_needless).map(|bound| format!("proven: {}", bound_text(plan, bound)))
 }
 
 /// The bases with a quorum, but too few replicas on services that are up.

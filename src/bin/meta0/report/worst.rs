@@ -1,13 +1,14 @@
 //! The report about all losses of some domains: the worst ones, and how many of them hurt a base.
 
-use meta0::{DomainsLost, Harm, WorstLosses, WorstOptions};
+use meta0::{DomainsLost, Harm, Level, WorstLosses, WorstOptions};
 use serde::Serialize;
 
 use crate::input::Placement;
 use crate::report::table::{Cell, Table};
 use crate::report::verdict::Verdict;
-use crate::report::{Report, Section};
-use crate::text::words::{agree, grouped, if_any, natural_key, plural, sorted_names};
+use crate::report::{Fact, Report, Section};
+use crate::text::note::Note;
+use crate::text::words::{agree, grouped, natural_key, plural, sorted_names};
 
 /// The answer of `lose --any`.
 #[derive(Debug, Serialize)]
@@ -39,9 +40,15 @@ impl Worst {
         let losses = &self.losses;
         let verdict = Verdict::ok_if(losses.at_most() == 0);
         let shares = self.counts.and_then(|counts| counts.sentence(losses));
-        let lines = shares.into_iter().chain(percentiles(losses)).map(|line| line + "\n");
-        let head = worst_head(verdict, losses) + &lines.collect::<String>();
-        let mut report = Report::new("lose", verdict, head);
+        let worst = worst_text(losses);
+        let mut report = Report::new("lose", verdict, format!("{verdict}: {worst}\n"));
+        report.head.extend(shares.map(|line| line + "\n"));
+        if losses.at_most() > 0 {
+            let hint = outlive_hint(losses.count(), losses.level());
+            report.notes.push(Note::with_hint("loss", worst, hint).problem());
+        }
+        report.notes.extend(not_counted(losses));
+        report.facts = Fact::list("losses", percentiles(losses));
         report.sections.extend((losses.at_most() > 0).then(|| tables(losses)));
         report
     }
@@ -84,30 +91,43 @@ fn percent(part: u64, whole: u64) -> String {
     }
 }
 
-/// The lines about the worst loss.
-fn worst_head(verdict: Verdict, losses: &WorstLosses) -> String {
+/// The hint for a loss of some domains that stops bases.
+pub(crate) fn outlive_hint(count: usize, level: Level) -> String {
+    format!(
+        "`meta0 outlive {count} {level}` looks for changes with which no such loss stops a base"
+    )
+}
+
+/// The sentence about the worst loss.
+fn worst_text(losses: &WorstLosses) -> String {
     let lost = plural(losses.count(), losses.level());
-    let (harm, harmed) = match losses.harm() {
-        Harm::Dead => ("destroy all replicas of", "dead"),
-        Harm::WithoutQuorum => ("stop", "stopped"),
+    let harm = match losses.harm() {
+        Harm::Dead => "destroy all replicas of",
+        Harm::WithoutQuorum => "stop",
     };
     let Some(worst) = losses.worst().first() else {
-        return format!("the cluster has fewer than {lost}\n");
+        return format!("the cluster has fewer than {lost}");
     };
     let at_most = plural(losses.at_most(), "base");
-    let head = match losses.at_most() {
-        0 => format!("{verdict}: no loss of {lost} can {harm} a base"),
-        _ if losses.is_exact() => format!("{verdict}: the loss of {lost} can {harm} {at_most}"),
+    match losses.at_most() {
+        0 => format!("no loss of {lost} can {harm} a base"),
+        _ if losses.is_exact() => format!("the loss of {lost} can {harm} {at_most}"),
         _ => format!(
-            "{verdict}: the loss of {lost} can {harm} {}; proven: at most {at_most}",
+            "the loss of {lost} can {harm} {}; proven: at most {at_most}",
             plural(worst.hurt(), "base")
         ),
+    }
+}
+
+/// A note about the bases that are harmed without any loss.
+fn not_counted(losses: &WorstLosses) -> Option<Note> {
+    let harmed = match losses.harm() {
+        Harm::Dead => "dead",
+        Harm::WithoutQuorum => "stopped",
     };
-    let already = if_any(losses.hurt_already(), |bases| {
-        let are = agree(bases, "base that is", "bases that are");
-        format!("; not counted: {are} {harmed} already")
-    });
-    head + &already + "\n"
+    let are = agree(losses.hurt_already(), "base that is", "bases that are");
+    let text = format!("not counted: {are} {harmed} already");
+    (losses.hurt_already() > 0).then(|| Note::new("not_counted", text))
 }
 
 /// Percentiles of the bases that a loss hurts, each value once and without the maximum. `None` if

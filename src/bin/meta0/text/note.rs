@@ -1,6 +1,6 @@
-//! A note: a line of a report or an error, with an optional hint.
+//! A note: one finding of a report or an error, with its hints. This file lays out all of them.
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use crate::system::terminal::{BAD, STRONG};
 use crate::text::words::escaped;
@@ -8,43 +8,153 @@ use crate::text::words::escaped;
 /// The subject of a note about bases whose newest data may be on services that are down.
 pub(crate) const LAST_COPIES: &str = "last_copies";
 
-#[derive(Debug, Clone, Serialize)]
+/// The maximum number of characters of a text with its reason. A longer reason gets its own line.
+const LINE: usize = 125;
+
+/// Prints as a line with a label, and a line for each hint below it.
+#[derive(Debug, Clone)]
 pub(crate) struct Note {
+    pub(crate) severity: Severity,
     /// The subject, for programs. A note about breaches has the name of their kind.
     pub(crate) about: &'static str,
+    /// One fact.
     pub(crate) text: String,
-    /// How to correct or confirm what looks like a mistake.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) hint: Option<String>,
+    /// Why the fact is so.
+    pub(crate) reason: Option<String>,
+    /// What to do: alternatives, or steps in their order.
+    pub(crate) hints: Vec<Hint>,
+}
+
+/// The label of a note.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Severity {
+    /// The command has failed.
+    Error,
+    /// Something is wrong now, or after the plan.
+    Problem,
+    /// Something can do harm. This is printed even with `--quiet`.
+    Warning,
+    Note,
+}
+
+impl Severity {
+    pub(crate) const fn label(self) -> &'static str {
+        match self {
+            Self::Error => "error",
+            Self::Problem => "problem",
+            Self::Warning => "warning",
+            Self::Note => "note",
+        }
+    }
+}
+
+/// One thing to do.
+#[derive(Debug, Clone)]
+pub(crate) struct Hint {
+    pub(crate) text: String,
+    /// What else happens then, such as `less safe: …`.
+    pub(crate) caveats: Vec<String>,
+}
+
+impl<T: Into<String>> From<T> for Hint {
+    fn from(text: T) -> Self {
+        Self { text: text.into(), caveats: Vec::new() }
+    }
 }
 
 impl Note {
     pub(crate) fn new(about: &'static str, text: impl Into<String>) -> Self {
-        Self { about, text: text.into(), hint: None }
+        Self { severity: Severity::Note, about, text: text.into(), reason: None, hints: Vec::new() }
     }
 
     pub(crate) fn with_hint(
         about: &'static str,
         text: impl Into<String>,
-        hint: impl Into<String>,
+        hint: impl Into<Hint>,
     ) -> Self {
-        Self { hint: Some(hint.into()), ..Self::new(about, text) }
+        Self::new(about, text).hint(hint)
     }
 
-    /// Whether the note is about a risk for data. The text has such notes in its head.
-    pub(crate) fn is_urgent(&self) -> bool {
-        self.about == LAST_COPIES
+    /// Adds a hint below the others.
+    pub(crate) fn hint(self, hint: impl Into<Hint>) -> Self {
+        self.hints([hint])
     }
 
-    /// The note as a line that begins with a label, such as `error`, and the hint below it.
-    pub(crate) fn labelled(&self, label: &str) -> String {
-        let hint = self.hint.iter();
-        let hint = hint.map(|hint| format!("{STRONG}hint:{STRONG:#} {}\n", escaped(hint)));
-        format!("{BAD}{label}:{BAD:#} {}\n{}", escaped(&self.text), hint.collect::<String>())
+    pub(crate) fn hints(mut self, hints: impl IntoIterator<Item: Into<Hint>>) -> Self {
+        self.hints.extend(hints.into_iter().map(Into::into));
+        self
+    }
+
+    pub(crate) fn because(self, reason: impl Into<String>) -> Self {
+        Self { reason: Some(reason.into()), ..self }
+    }
+
+    pub(crate) fn problem(self) -> Self {
+        Self { severity: Severity::Problem, ..self }
+    }
+
+    pub(crate) fn warning(self) -> Self {
+        Self { severity: Severity::Warning, ..self }
+    }
+
+    pub(crate) fn is_warning(&self) -> bool {
+        self.severity == Severity::Warning
+    }
+
+    /// The fact with its reason.
+    pub(crate) fn sentence(&self) -> String {
+        match &self.reason {
+            Some(reason) => format!("{}: {reason}", self.text),
+            None => self.text.clone(),
+        }
+    }
+
+    /// The hints and their caveats, one on each line. `None` if there is no hint.
+    pub(crate) fn hint_lines(&self) -> Option<String> {
+        let lines =
+            self.hints.iter().flat_map(|hint| [&hint.text].into_iter().chain(&hint.caveats));
+        let lines: Vec<_> = lines.map(String::as_str).collect();
+        (!lines.is_empty()).then(|| lines.join("\n"))
+    }
+
+    fn to_text(&self) -> String {
+        let label = self.severity.label();
+        let style = if self.severity == Severity::Note { STRONG } else { BAD };
+        let mut lines = match &self.reason {
+            Some(reason) if self.sentence().chars().count() > LINE => {
+                vec![escaped(&self.text), format!("  {STRONG}cause:{STRONG:#} {}", escaped(reason))]
+            }
+            _ => vec![escaped(&self.sentence())],
+        };
+        for Hint { text, caveats } in &self.hints {
+            lines.push(format!("  {STRONG}hint:{STRONG:#} {}", escaped(text)));
+            lines.extend(caveats.iter().map(|caveat| format!("    {}", escaped(caveat))));
+        }
+        format!("{style}{label}:{style:#} {}\n", lines.join("\n"))
+    }
+}
+
+impl Serialize for Note {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        struct Json {
+            severity: &'static str,
+            about: &'static str,
+            text: String,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            hint: Option<String>,
+        }
+        let json = Json {
+            severity: self.severity.label(),
+            about: self.about,
+            text: self.sentence(),
+            hint: self.hint_lines(),
+        };
+        json.serialize(serializer)
     }
 }
 
 /// The notes as lines of text.
 pub(crate) fn to_text<'a>(notes: impl IntoIterator<Item = &'a Note>) -> String {
-    notes.into_iter().map(|note| note.labelled("note")).collect()
+    notes.into_iter().map(Note::to_text).collect()
 }

@@ -66,7 +66,7 @@ fn strategy() -> impl TypedValueParser<Value = Strategy> {
 
 pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
-    let context = PlanContext::new(&args.input, &args.plan)?;
+    let mut context = PlanContext::new(&args.input, &args.plan)?;
     let wish = Wish::decommission(&args.leavers).strategy(args.strategy);
     let review = match &args.base {
         Some(names) => {

@@ -107,8 +107,9 @@ fn report_curve(
     };
     let full_head = format!("{STRONG}{head}{STRONG:#}\n{claim}\n");
     let head = if moves == 0 { head + "\n" } else { full_head.clone() };
-    let mut report =
-        Report::new("rebalance", Verdict::DONE, head).warnings(context.cluster.obsolete.as_slice());
+    let mut report = Report::new("rebalance", Verdict::DONE, head)
+        .warnings(context.cluster.obsolete.as_slice())
+        .warnings(&context.warnings);
     report.page_head = Some(full_head);
     report.sections.push(curve_section(curve));
     report.publish(&Json { moves, curve }, args.report.format, &args.page)

@@ -64,27 +64,26 @@ pub(crate) struct ReplaceArgs {
 }
 
 pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
-    args.input.rules.replaced = args.pairs()?;
+    let pairs = args.pairs()?;
     args.input.open()?;
     if args.no_copy {
-        return readdress(&args);
+        return readdress(&args, &pairs);
     }
-    let rule_args = &args.input.rules;
-    let old: Vec<_> = rule_args.replaced.iter().map(|[old, _]| old.clone()).collect();
+    let old: Vec<_> = pairs.iter().map(|[old, _]| old.clone()).collect();
     let mut context = PlanContext::new(&args.input, &args.plan)?;
     let naming = Naming { cluster: &context.setup.topology, mapping: Some(&context.setup.mapping) };
     naming.all("", &old)?;
-    for [_, new] in &rule_args.replaced {
+    for [_, new] in &pairs {
         if naming.find(new)?.is_empty() {
             let rejected = RejectedName::Service { option: String::new(), name: new.clone() };
             return Err(Failure::new(format!("no service or location is named {new:?}"))
                 .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
                 .caused_by(rejected));
         }
-        context.notes.extend(weight_note(new, rule_args, naming)?);
     }
-    let wish = Wish::replace(rule_args.replaced.clone(), args.only);
-    context.deliver("replace", context.review(wish, &old)?)
+    let review = context.review(Wish::replace(pairs, args.only), &old)?;
+    context.notes.extend(weight_note(&context.setup, &review));
+    context.deliver("replace", review)
 }
 
 impl ReplaceArgs {
@@ -100,10 +99,10 @@ impl ReplaceArgs {
 
 /// Plans the change of addresses for `--no-copy`. The input isn't checked for dead bases and
 /// unknown services, since all old addresses are unknown.
-fn readdress(args: &ReplaceArgs) -> Result<Verdict, Failure> {
+fn readdress(args: &ReplaceArgs, pairs: &[[String; 2]]) -> Result<Verdict, Failure> {
     let files = PlanFiles::from_args(&args.plan, &args.input)?;
     let (cluster, before) = args.input.read()?;
-    let pairs = args.input.rules.replaced.iter().map(|[old, new]| addresses(&before, old, new));
+    let pairs = pairs.iter().map(|[old, new]| addresses(&before, old, new));
     let pairs = pairs.collect::<Result<Vec<_>, _>>()?.concat();
     reject_absent(&pairs, &cluster.topology)?;
     let warnings = still_up(&pairs, &cluster.topology).into_iter().chain(cluster.obsolete);

@@ -16,7 +16,7 @@ use crate::live::{
     unix_time,
 };
 use crate::output::{is_quiet, print_text};
-use crate::report::{Report, Verdict};
+use crate::report::{Report, Verdict, fitting};
 use crate::system::terminal::{self, wrap};
 use crate::text::note::{Note, to_text};
 use crate::text::words::{
@@ -136,8 +136,8 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     // A base that moves has a file outside the mapping before its first link and after its second.
     findings.retain(|note| !(is_running && note.about == "stray"));
     let (summary, run) = (summary(&audit, &namespace.name), mark.as_ref().map(mark_note));
-    let problems: String = findings.iter().map(|note| note.labelled("problem")).collect();
-    let problems = problems + &to_text(&run);
+    let problems = findings.iter().cloned().map(Note::problem);
+    let notes: Vec<_> = problems.chain(run.clone()).collect();
     let json = Json {
         namespace: &namespace.name,
         down: &down,
@@ -148,30 +148,30 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     };
     if !args.repair || changes == 0 && stale_meta0.is_empty() && !is_running {
         let verdict = Verdict::ok_if(findings.is_empty());
-        let next = (changes > audit.stranded.len() + audit.damaged.len() && run.is_none())
-            .then_some("next: --repair fetches the missing files, and removes the stray ones\n");
-        let text = format!(
-            "{verdict}: {}{summary}\n{problems}{}",
-            worst(&findings, &down),
-            next.unwrap_or_default()
-        );
-        let notes: Vec<_> = findings.into_iter().chain(run).collect();
+        let next =
+            (changes > audit.stranded.len() + audit.damaged.len() && run.is_none()).then(|| {
+                "next: --repair fetches the missing files, and removes the stray ones".to_owned()
+            });
+        let head = match worst(&findings, &down) {
+            Some(worst) => format!("{verdict}: {worst}\n{summary}\n"),
+            None => format!("{verdict}: {summary}\n"),
+        };
         return match args.format {
             MonitorFormat::Nagios => plugin_status(&audit, verdict, summary, &notes).print(false),
             MonitorFormat::Prometheus => metrics(&json, verdict).print(verdict, false),
             _ if args.cron && verdict.is_ok() => Ok(verdict),
             format => {
-                Report::new("audit", verdict, text).notes(notes).print(&json, format.plain(), false)
+                let mut report = Report::new("audit", verdict, head).notes(notes);
+                report.outcome.extend(next);
+                report.print(&json, format.plain(), false)
             }
         };
     }
-    if let Some(Note { text, hint, .. }) = run.filter(|_| is_running) {
-        return Err(
-            Failure::new(format!("{text}. Nothing was changed")).hint(hint.unwrap_or_default())
-        );
+    if let Some(note) = run.filter(|_| is_running) {
+        return Err(Failure::before_any_change(note));
     }
     confirm(args.yes, |asks| {
-        let text = format!("{summary}\n{problems}{}", effects(&json, args.remove_kept));
+        let text = format!("{summary}\n{}{}", to_text(&notes), effects(&json, args.remove_kept));
         if asks || !is_quiet() { print_text(&wrap(text, true), true) } else { Ok(()) }
     })?;
     let report = driver.carry_out(None).map_err(|error| refusal(&error, &namespace))?;
@@ -206,14 +206,15 @@ fn print_repair(
         () if report.stopped && !report.has_problems() => Verdict::OPEN,
         () => Verdict::NOT_OK,
     };
-    let failure = report.failure.iter().map(|it| Note::new("failure", format!("gave up: {it}")));
+    let failure = report.failure.iter().map(|cause| Note::new("failure", "gave up").because(cause));
     let notes = failure.chain(destroyed_note(audit)).chain(stuck_notes(&report.stuck));
     let unseen = findings(audit, json.down).into_iter().filter(|note| note.about == "unseen");
-    let notes: Vec<_> = notes.chain(unseen).chain(leftover_notes(report)).collect();
+    let notes: Vec<_> =
+        notes.chain(unseen).map(Note::problem).chain(leftover_notes(report)).collect();
     let (done, all) = (grouped(report.done), plural(changes, "base"));
     let is_updated = !stale_meta0.is_empty() && report.failure.is_none() && !report.stopped;
     let updated = if is_updated { "; meta0 is up to date" } else { "" };
-    let text = format!("{verdict}: {done} of {all} repaired{updated}\n{}", to_text(&notes));
+    let text = format!("{verdict}: {done} of {all} repaired{updated}\n");
     Report::new("audit", verdict, text).notes(notes).print(json, format, false)
 }
 
@@ -239,7 +240,7 @@ fn plugin_status(audit: &Audit, verdict: Verdict, summary: String, notes: &[Note
     PluginStatus {
         verdict,
         is_critical: !audit.damaged.is_empty() || lost.iter().any(|bases| !bases.is_empty()),
-        lines: notes.iter().map(|note| escaped(&note.text)).chain([summary]).collect(),
+        lines: notes.iter().map(|note| escaped(&note.sentence())).chain([summary]).collect(),
         figures: figures.collect::<Vec<_>>().join(" "),
     }
 }
@@ -279,21 +280,22 @@ fn refusal(error: &RunError, namespace: &Namespace) -> Failure {
     }
 }
 
-/// The start of the first line, if the numbers of files don't show the worst problem.
-fn worst(findings: &[Note], down: &[String]) -> String {
-    match findings
-        .iter()
-        .find(|note| !["missing", "stray", "endangered", "stranded"].contains(&note.about))
-    {
-        Some(note) if note.about == "unseen" && !down.is_empty() => format!(
-            "{} down ({}); the others have ",
-            agree(down.len(), "service is", "services are"),
-            first_names(down)
-        ),
-        Some(note) if note.about == "destroyed" => "bases are destroyed; ".to_owned(),
-        Some(note) => format!("{}; ", escaped(&note.text)),
-        None => String::new(),
-    }
+/// The worst problem, unless the numbers of files show it.
+fn worst(findings: &[Note], down: &[String]) -> Option<String> {
+    let is_counted =
+        |note: &&Note| ["missing", "stray", "endangered", "stranded"].contains(&note.about);
+    let note = findings.iter().find(|note| !is_counted(note))?;
+    Some(match note.about {
+        "unseen" if !down.is_empty() => {
+            format!(
+                "{} down ({})",
+                agree(down.len(), "service is", "services are"),
+                first_names(down)
+            )
+        }
+        "destroyed" => "bases are destroyed".to_owned(),
+        _ => escaped(&fitting(note.sentence(), &note.text)),
+    })
 }
 
 fn summary(audit: &Audit, namespace: &str) -> String {
@@ -317,20 +319,18 @@ fn failing_note(preview: &Preview) -> Option<Note> {
 
 fn destroyed_note(audit: &Audit) -> Option<Note> {
     let bases = some_bases(&audit.destroyed, "base has no file", "bases have no file")?;
-    let text =
-        format!("{bases}, although the other bases have too many containers for any to be unused");
+    let reason =
+        "they are destroyed, since the other bases have too many containers for any to be unused";
     let hint = "restore the files from a backup, before a client creates such a base anew";
-    Some(Note::with_hint("destroyed", text, hint))
+    Some(Note::with_hint("destroyed", bases, hint).because(reason))
 }
 
 /// The problems, the worst first.
 fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
     let mut notes = Vec::from_iter(destroyed_note(audit));
-    notes.extend(stuck_notes(&audit.damaged).into_iter().map(|note| Note {
-        about: "damaged",
-        hint: note.hint.map(|hint| hint + ". An audit needs --repair too"),
-        ..note
-    }));
+    let damaged =
+        stuck_notes(&audit.damaged).into_iter().map(|note| Note { about: "damaged", ..note });
+    notes.extend(damaged.map(|note| note.hint("an audit needs --repair too")));
     let (one, several) =
         ("base has files only outside the mapping", "bases have files only outside the mapping");
     let hint = "save these files: clients don't reach their data. A repair leaves them alone";

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use meta0::review::Drawback;
+use meta0::review::{Review, Wish};
 use meta0::{
     Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, PrefixMapping, ServiceLoad,
-    Topology,
+    Setup, Topology,
 };
 use serde::Serialize;
 
@@ -22,11 +22,8 @@ use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Staged, print_text, reject_overwrites};
 use crate::report::{Assessment, Report, Snapshot, Verdict, to_line};
-use crate::text::note::to_text;
+use crate::text::note::{Severity, to_text};
 use crate::text::words::escaped;
-
-/// The number of examples that a report shows for each kind of breach.
-const EXAMPLES: usize = 3;
 
 const HELP: &str = "\
 Example: can the cluster lose any site?
@@ -169,19 +166,26 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     let meta0 = args.input.rules.live.compare_meta0();
     let proxies = args.input.rules.live.contacted().map(proxy_notes).unwrap_or_default();
-    // These rules have no effect on a check, so the report leaves them out.
-    (args.input.rules.hold, args.input.rules.hold_base) = (Vec::new(), Vec::new());
+    // Holds have no effect on a check, so the report leaves them out.
+    let with_holds = args.input.rules.clone();
+    args.input.rules.hold.clear();
+    args.input.rules.hold_base.clear();
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let rule_args = &args.input.rules;
-    let (cluster, setup) = args.input.setup()?;
-    let (warnings, mapping) = (args.input.confirm.inspect(rule_args, &setup), setup.mapping);
-    let topology = &rule_args.restrict(&cluster.topology, Some(&mapping))?;
-    let rules = rule_args.to_rules()?;
-    let options = CheckOptions::new(rules).tolerance(rule_args.tolerance()).examples(EXAMPLES);
-    let state = mapping.check(topology, &options);
+    let (cluster, mut setup) = args.input.setup()?;
+    if let Some(mark) = &meta0.mark {
+        setup = setup.with_mark(mark.clone(), unix_time());
+    }
+    let warnings = args.input.confirm.inspect(&setup);
+    let topology = &rule_args.restrict(&cluster.topology, Some(&setup.mapping))?;
+    let review = &review(setup, &with_holds)?;
+    let Review { after: mapping, safety, options, .. } = review;
+    let state = &safety.check_after;
+    let rules = options.get_rules();
+    let options = CheckOptions::new(rules).tolerance(rule_args.tolerance());
     let all = || mapping.check(topology, &options.examples(usize::MAX));
     let is_running = meta0.mark.as_ref().is_some_and(|mark| mark.is_running(unix_time()));
-    let mut found = findings(&state, is_running && are_moving(&all(), &mapping, rules.replicas()));
+    let mut found = findings(state, is_running && are_moving(&all(), mapping, rules.replicas()));
     let is_current = meta0.stale_meta0.is_empty() && meta0.down_meta0.is_empty();
     found.extend((!is_current).then_some(Finding::StaleMeta0));
     found.extend((!proxies.is_empty()).then_some(Finding::Proxy));
@@ -189,37 +193,35 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         false if !args.is_failed(&found) => Verdict::OK_BUT,
         is_clean => Verdict::ok_if(is_clean),
     };
-    let subject = Snapshot::new("now", &state, (&mapping, topology));
+    let mut notes = service_notes(&cluster, rule_args.at_most.as_ref(), rules);
     let is_asked = args.input.confirm.unknown == Unknown::Evacuate
         || warnings.iter().any(|note| note.about == "unknown");
-    let naming = Naming { cluster: topology, mapping: Some(&mapping) };
-    let unknown = unknown_services_note(&state, &rule_args.drained(naming)?).filter(|_| !is_asked);
-    let spread = &mapping.spread(topology, rules);
+    if !is_asked {
+        notes.extend(unknown_services_note(state, review.options.get_drain()));
+    }
+    notes.extend(ignored_note("a check", &typed));
+    notes.extend(unseen_meta0_note(&meta0));
+    let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {
-        drawbacks: Drawback::of_rules(topology, mapping.digits(), rules, &state, spread),
+        verdict,
         warnings: &warnings,
-        notes: service_notes(&cluster, rule_args.at_most.as_ref(), rules)
-            .into_iter()
-            .chain(unknown)
-            .chain(ignored_note("a check", &typed))
-            .chain(unseen_meta0_note(&meta0))
-            .collect(),
+        notes,
         stale_meta0: &meta0.stale_meta0,
         down_meta0: &meta0.down_meta0,
         proxies,
-        run: run_note(meta0.mark.as_ref(), &mapping, rules.replicas()),
-        ..Assessment::new("check", verdict, subject, rule_args, rules, spread)
+        run: run_note(meta0.mark.as_ref(), mapping, rules.replicas()),
+        ..Assessment::of_mapping("check", review, subject, rule_args)
     };
     let (mut report, mut files) = (assessment.report(args.all), Staged::default());
     report.stage_page(&args.page, &mut files)?;
-    report.advice.push(files.describe(""));
+    report.outcome.push(files.describe(""));
     let kinds = args.listed_kinds();
     let to_stderr = !kinds.is_empty() || files.use_stdout();
     let verdict = match args.format {
         MonitorFormat::Prometheus => metrics(&assessment, is_running).print(verdict, to_stderr)?,
         MonitorFormat::Nagios => plugin_status(&assessment).print(to_stderr)?,
         _ if args.cron && verdict.is_ok() => verdict,
-        _ if args.cron => cron_report(&assessment).print(&assessment.json(), format, to_stderr)?,
+        _ if args.cron && format == Format::Text => print_for_cron(&assessment, to_stderr)?,
         _ => report.print(&assessment.json(), format, to_stderr)?,
     };
     files.commit()?;
@@ -234,6 +236,16 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         print_text(&lines.collect::<String>(), false)?;
     }
     Ok(verdict)
+}
+
+/// The review of the mapping. Its advice is for a rebalance, to which the holds of the rules apply.
+fn review(mut setup: Setup, rules: &RuleArgs) -> Result<Review, Failure> {
+    let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
+    // A wrong name is an error only in the commands that use it.
+    let held = rules.held(naming).unwrap_or_default();
+    let bases = rules.held_bases(rules.digits()).unwrap_or_default();
+    setup.options = setup.options.hold(held).hold_bases(bases);
+    setup.review(&Wish::check()).map_err(|refusal| Failure::refused(&refusal, &setup, &[], &[]))
 }
 
 /// A line of `--list`: a breach and its domains.
@@ -273,21 +285,26 @@ impl<'a> Line<'a> {
     }
 }
 
-/// The short report of `--cron`.
-fn cron_report<'a>(assessment: &Assessment<'_>) -> Report<'a> {
+/// Prints the short report of `--cron`: the problems, the mistakes of the input, and the hints.
+fn print_for_cron(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
     // The problems already include the breaches, so warnings about them are left out.
     let is_found = |kind| assessment.subject.check.count(kind) > 0;
-    let others = assessment.warnings.iter().filter(|it| !it.about.parse().is_ok_and(is_found));
-    let mut text = lines(assessment).join("\n") + "\n" + &to_text(others);
-    text.extend(assessment.hints().iter().map(|hint| format!("hint: {hint}\n")));
-    let notes = [assessment.warnings, &assessment.all_notes()].concat();
-    Report::new("check", assessment.verdict, text).notes(notes)
+    let mistakes =
+        assessment.warnings.iter().filter(|note| !note.about.parse().is_ok_and(is_found));
+    let mut text = lines(assessment).join("\n") + "\n" + &to_text(mistakes);
+    let problems = assessment.findings().into_iter();
+    let problems = problems.filter(|note| note.severity == Severity::Problem);
+    for hint in assessment.run.clone().into_iter().chain(problems).flat_map(|note| note.hints) {
+        let caveats = hint.caveats.iter().map(|caveat| format!("  {}\n", escaped(caveat)));
+        text.extend([format!("hint: {}\n", escaped(&hint.text))].into_iter().chain(caveats));
+    }
+    Report::new("check", assessment.verdict, text).print(&(), Format::Text, to_stderr)
 }
 
 /// The problems, and the run that may explain them.
 fn lines(assessment: &Assessment<'_>) -> Vec<String> {
-    let run = assessment.run.iter().map(|note| escaped(&note.text));
-    assessment.problems().into_iter().chain(run).collect()
+    let run = assessment.run.iter().map(|note| escaped(&note.sentence()));
+    assessment.monitor_lines().into_iter().chain(run).collect()
 }
 
 fn plugin_status(assessment: &Assessment<'_>) -> PluginStatus {
@@ -300,7 +317,8 @@ fn plugin_status(assessment: &Assessment<'_>) -> PluginStatus {
         state.outside_band().unwrap_or(0),
     );
     let mut lines = lines(assessment);
-    lines.extend(assessment.run.iter().filter_map(|note| note.hint.as_deref().map(escaped)));
+    let hints = assessment.run.iter().flat_map(|note| &note.hints);
+    lines.extend(hints.map(|hint| escaped(&hint.text)));
     PluginStatus { verdict: assessment.verdict, is_critical: stopped > 0, lines, figures }
 }
 
@@ -312,7 +330,7 @@ fn metrics<'a>(assessment: &Assessment<'a>, is_running: bool) -> Metrics<'a> {
     metrics.gauge(OK).sample(&[], u8::from(assessment.verdict.is_ok()));
     metrics.gauge(Gauge("bases", "Bases of the namespace.")).sample(&[], mapping.digits().count());
     metrics.gauge(Gauge("crowded_bases", "Bases that are less spread than possible."));
-    metrics.sample(&[], assessment.spread.crowded().len());
+    metrics.sample(&[], assessment.review.safety.spread_after.crowded().len());
     metrics.gauge(Gauge("replicas_outside_band", "Replicas above or below fair loads."));
     metrics.sample(&[], check.outside_band().map_or("NaN".to_owned(), |it| it.to_string()));
     metrics.gauge(Gauge("breaches", "Breaches of the rules, by kind."));

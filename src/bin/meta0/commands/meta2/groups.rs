@@ -8,7 +8,7 @@ use meta0::Retention;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, IndexFault};
 
 use crate::input::volume::Volume;
-use crate::live::{Namespace, RENAMED, Stuck, stuck_hint};
+use crate::live::{Namespace, RENAMED, Stuck, stuck_hints};
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
 
@@ -37,14 +37,16 @@ impl Group {
             .extend((self.count <= IN_COMMAND).then(|| name.unwrap_or(&handled.container).clone()));
     }
 
-    fn text(&self, fact: impl Display) -> String {
+    /// A note that names the containers, and says a fact about them.
+    fn note(&self, about: &'static str, fact: impl Display) -> Note {
         let named = &self.first[..self.count.min(IN_TEXT)];
         let more = if_any(self.count - named.len(), |more| format!(" and {} more", grouped(more)));
-        format!("{} ({}{more}): {fact}", plural(self.count, "container"), named.join(", "))
+        let text = format!("{} ({}{more})", plural(self.count, "container"), named.join(", "));
+        Note::new(about, text).because(fact.to_string())
     }
 
     /// The hint for containers that the directory lacks. It names only the mistakes that fit a name.
-    fn unknown_hint(&self) -> String {
+    fn unknown_hints(&self) -> Vec<String> {
         let any = |fits: fn(&str) -> bool| self.first.iter().any(|it| it.contains('/') && fits(it));
         let guesses = [
             (any(|it| it != it.trim()), "spaces before and after a name count"),
@@ -55,10 +57,9 @@ impl Group {
                 "a comment or a further column becomes a part of a name",
             ),
         ];
-        let guesses: Vec<_> =
-            guesses.into_iter().filter_map(|(fits, it)| fits.then_some(it)).collect();
-        let check = |_| format!(". Otherwise check the names: {}", guesses.join("; "));
-        format!("if they were deleted, leave them out{}", if_any(guesses.len(), check))
+        let guesses = guesses.into_iter().filter(|(fits, _)| *fits);
+        let guesses = guesses.map(|(_, guess)| format!("otherwise check the names: {guess}"));
+        ["if they were deleted, leave them out".to_owned()].into_iter().chain(guesses).collect()
     }
 
     fn arguments(&self) -> String {
@@ -136,49 +137,58 @@ impl Groups {
     pub(super) fn problem_notes(&self) -> Vec<Note> {
         let mut notes = Vec::new();
         for (problem, group) in self.problems.iter().rev() {
-            let (text, hint) = match problem {
+            notes.push(match problem {
                 Problem::Other => {
-                    (group.text("other problems"), "--format json lists all".to_owned())
+                    group.note("containers", "other problems").hint("--format json lists all")
                 }
-                Problem::Stray { volume, service } => {
-                    (group.text(Outcome::Stray), self.stray_hint(volume, service, group))
+                Problem::Stray { volume, service } => group
+                    .note("containers", Outcome::Stray)
+                    .hints(self.stray_hints(volume, service, group)),
+                Problem::Outcome(outcome) => {
+                    group.note("containers", outcome).hints(self.hints(outcome, group))
                 }
-                Problem::Outcome(outcome) => (group.text(outcome), self.hint(outcome, group)),
-            };
-            notes.push(Note::with_hint("containers", text, hint));
+            });
         }
         if self.half_changed.count > 0 {
-            let text = self.half_changed.text("may be half changed");
-            notes.push(Note::with_hint("half_changed", text, "the same command finishes them"));
+            let note = self.half_changed.note("half_changed", "may be half changed");
+            notes.push(note.hint("the same command finishes them"));
         }
         if let Some((failure, group)) = &self.unindexed {
-            let text = group.text(format!("an index was not corrected: {failure}"));
-            notes.push(Note::with_hint("index", text, index_hint(&self.index_faults)));
+            let note = group.note("index", format!("an index was not corrected: {failure}"));
+            notes.push(note.hints(index_hints(&self.index_faults)));
         }
         notes
     }
 
     pub(super) fn renamed_notes(&self) -> impl Iterator<Item = Note> {
         self.renamed.iter().map(|(service, group)| {
-            let text = group.text(format!("{service} has renamed a damaged file to *.corrupted"));
-            Note::with_hint("renamed", text, RENAMED)
+            let fact = format!("{service} has renamed a damaged file to *.corrupted");
+            group.note("renamed", fact).hint(RENAMED)
         })
     }
 
     pub(super) fn old_copy_notes(&self) -> impl Iterator<Item = Note> {
         self.old_copies.iter().take(PROBLEMS).map(|((service, reason, is_deleted), group)| {
-            let hint = if *is_deleted {
-                "these containers are deleted. If a name is used again on this service, the deleted \
-                 objects return. So delete the files: `meta0 meta2 index VOLUME` prints their paths"
+            let hints = if *is_deleted {
+                [
+                    "these containers are deleted. If a name is used again on this service, the \
+                     deleted objects return",
+                    "so delete the files: `meta0 meta2 index VOLUME` prints their paths",
+                ]
             } else if *reason == Retention::Kept {
-                "the files may have data that exists nowhere else, so save them before you delete \
-                 them. `meta0 meta2 index VOLUME` prints their paths"
+                [
+                    "the files may have data that exists nowhere else, so save them before you \
+                     delete them",
+                    "`meta0 meta2 index VOLUME` prints their paths",
+                ]
             } else {
-                "a disk that is gone needs nothing more. Otherwise run `meta0 meta2 index VOLUME` when \
-                 all services are up: it prints the command that removes the files"
+                [
+                    "a disk that is gone needs nothing more",
+                    "otherwise run `meta0 meta2 index VOLUME` when all services are up: it prints \
+                     the command that removes the files",
+                ]
             };
-            let text = group.text(format!("{service} may still have an old file"));
-            Note::with_hint("old_copies", text, hint)
+            group.note("old_copies", format!("{service} may still have an old file")).hints(hints)
         })
     }
 
@@ -186,7 +196,7 @@ impl Groups {
         format!("meta0 meta2 move {} {} {containers}", self.target, quoted_option("--from", from))
     }
 
-    fn stray_hint(&self, volume: &str, service: &str, group: &Group) -> String {
+    fn stray_hints(&self, volume: &str, service: &str, group: &Group) -> [String; 2] {
         let command = if group.count <= IN_COMMAND {
             self.move_command(service, &group.arguments())
         } else {
@@ -194,55 +204,58 @@ impl Groups {
                 (quoted_path(Path::new(volume)), self.move_command(service, "--list -"));
             format!("meta0 meta2 index {} --dry-run {volume} | {moving}", self.target)
         };
-        format!(
-            "unless they are moving there, `{command}` removes the files. If it says \"not on the \
-             service\", the service doesn't read their paths: save or delete them yourself"
-        )
+        [
+            format!("unless they are moving there, `{command}` removes the files"),
+            "if it says \"not on the service\", the service doesn't read their paths: save or delete \
+             them yourself"
+                .to_owned(),
+        ]
     }
 
-    fn hint(&self, outcome: &Outcome, group: &Group) -> String {
-        let hint = match outcome {
-            Outcome::Unknown => return group.unknown_hint(),
-            Outcome::Orphan => {
-                "the files may be the only data. If the containers were deleted, a new container with such \
-                 a name can get the deleted objects. Delete the files, or move them to the folder \
-                 orphans of their volume. `meta0 meta2 index VOLUME` prints their paths"
-            }
-            Outcome::Lost => "restore the files from a backup. --format json lists all",
-            Outcome::Sharded => "repeat the command later, when the sharding has ended",
-            Outcome::ShardingStalled => {
-                "run `openio container-sharding abort --cid ID` for each, and `clean` if it says so. \
-                 Then repeat the command. --format json lists the IDs"
-            }
-            Outcome::OtherSequence => "use the tools of OpenIO for these",
+    fn hints(&self, outcome: &Outcome, group: &Group) -> Vec<String> {
+        let hints: &[&str] = match outcome {
+            Outcome::Unknown => return group.unknown_hints(),
+            Outcome::Orphan => &[
+                "the files may be the only data. `meta0 meta2 index VOLUME` prints their paths",
+                "if the containers were deleted, a new container with such a name can get the \
+                 deleted objects",
+                "in that case, delete the files, or move them to the folder orphans of their volume",
+            ],
+            Outcome::Lost => &["restore the files from a backup. --format json lists all"],
+            Outcome::Sharded => &["repeat the command later, when the sharding has ended"],
+            Outcome::ShardingStalled => &[
+                "run `openio container-sharding abort --cid ID` for each, and `clean` if it says so",
+                "then repeat the command. --format json lists the IDs",
+            ],
+            Outcome::OtherSequence => &["use the tools of OpenIO for these"],
             Outcome::Uninitialized => {
-                "repeat the command. If the result is the same, the container has no data"
+                &["repeat the command. If the result is the same, the container has no data"]
             }
             Outcome::OnReceiver | Outcome::SharedHost { .. } => {
-                "repeat the command with a --to on another host, or without --to"
+                &["repeat the command with a --to on another host, or without --to"]
             }
-            Outcome::LinkTooLong => {
+            Outcome::LinkTooLong => &[
                 "a move links the old and the new service together. Name a receiver with a shorter \
-                 ID with --to, or use the mover of OpenIO"
-            }
-            Outcome::NoReceiver { .. } => "add or unlock a meta2 service, or name one with --to",
+                 ID with --to, or use the mover of OpenIO",
+            ],
+            Outcome::NoReceiver { .. } => &["add or unlock a meta2 service, or name one with --to"],
             Outcome::Busy { from } => {
                 let command = self.move_command(from, &group.arguments());
-                return format!(
+                return vec![format!(
                     "if that move is not running, finish it with `{command}`. Then repeat the command"
-                );
+                )];
             }
             Outcome::Stuck { reason, .. } => {
-                return stuck_hint(Stuck::Containers, reason, &group.restart);
+                return stuck_hints(Stuck::Containers, reason, &group.restart);
             }
-            _ => "repeat the command",
+            _ => &["repeat the command"],
         };
-        hint.to_owned()
+        hints.iter().map(|&hint| hint.to_owned()).collect()
     }
 }
 
-/// The remedies for the faults of indexes that a run has met.
-pub(super) fn index_hint(faults: &BTreeSet<IndexFault>) -> String {
+/// The remedies for the faults of indexes that a run has met, and then the command itself.
+pub(super) fn index_hints(faults: &BTreeSet<IndexFault>) -> Vec<&'static str> {
     let remedies = faults.iter().filter_map(|fault| match fault {
         IndexFault::Failing => Some(
             "start or repair the rdir service, or replace it with `openio rdir reassign meta2 RDIR`",
@@ -254,5 +267,7 @@ pub(super) fn index_hint(faults: &BTreeSet<IndexFault>) -> String {
         IndexFault::Lost => Some("create the lost index with `meta0 meta2 index VOLUME`"),
         _ => None,
     });
-    remedies.chain(["repeat the command"]).collect::<Vec<_>>().join(". Then ")
+    let mut hints: Vec<_> = remedies.collect();
+    hints.push(if hints.is_empty() { "repeat the command" } else { "then repeat the command" });
+    hints
 }

@@ -177,9 +177,12 @@ impl VolumeJson<'_> {
                     before you wipe the disk";
         let aside = aside.map(|text| Note::with_hint("set_aside", text, hint));
         let renamed = self.has(renamed, "damaged file", "damaged files");
-        let hint = "their containers count while the directory names this service. `meta0 meta2 rebuild` \
-                    fetches whole files. Save the damaged files of containers that it calls lost";
-        let renamed = renamed.map(|text| Note::with_hint("renamed", text, hint));
+        let hints = [
+            "their containers count while the directory names this service",
+            "`meta0 meta2 rebuild` fetches whole files. Save the damaged files of containers that it \
+             calls lost",
+        ];
+        let renamed = renamed.map(|text| Note::new("renamed", text).hints(hints));
         renamed.into_iter().chain(aside).chain(others.map(|text| Note::new("other_files", text)))
     }
 }

@@ -66,6 +66,16 @@ pub(crate) fn run(args: Meta2Args) -> Result<Verdict, Failure> {
     }
 }
 
+/// The hint if an index may lack containers, and their volume can't be read.
+const LIST_ALL: &str = "to be sure, repeat the command with `--list all.txt`. Its --help shows how \
+                        to list all containers";
+
+/// The end of the help of a move and a rebuild.
+fn list_help() -> String {
+    let first = "An index can be incomplete. If the volume can't be read, add `--list all.txt`:";
+    format!("{first}\n{ALL_CONTAINERS}")
+}
+
 /// The containers of a move or a rebuild.
 #[derive(Debug, Args)]
 struct NamedArgs {
@@ -183,7 +193,7 @@ impl CommonArgs {
         confirm(self.yes || self.dry_run, |asks| {
             let deletes = deletes.filter(|_| asks).map(|it| format!("the run will delete {it}\n"));
             let text = text + &deletes.unwrap_or_default();
-            let urgent = || to_text(risks.iter().filter(|note| note.is_urgent()));
+            let urgent = || to_text(risks.iter().filter(|note| note.is_warning()));
             print_text(&wrap(if is_quiet() && !asks { urgent() } else { text }, true), true)
         })
     }
@@ -192,7 +202,7 @@ impl CommonArgs {
 /// The notes that a person reads before the question.
 fn warnings(workload: &Workload) -> Vec<Note> {
     let note = |(about, text)| match about {
-        "only_file" => Note::with_hint(LAST_COPIES, text, ONLY_FILE),
+        "only_file" => Note::new(LAST_COPIES, text).hints(ONLY_FILE).warning(),
         "source" => {
             let service = quoted(workload.service.as_deref().unwrap_or_default());
             Note::with_hint(about, text, format!("run `openio cluster lock meta2 {service}` first"))
@@ -208,28 +218,24 @@ fn refusal(
     run: &Maintenance,
     Namespace { name, proxies, .. }: &Namespace,
 ) -> Failure {
-    let (text, hint) = match error {
-        RunError::Proxy { proxy, message } => (
-            format!("{}: {message}", proxies[*proxy]),
-            Some(format!("check that this is a proxy of the namespace {name}")),
-        ),
-        RunError::NoSuchService { .. } => {
-            let hint = format!(
-                "{SERVICES}. To empty a dead service that was removed from the conscience, add \
-                 `--list all.txt`: {ALL_CONTAINERS}"
-            );
-            (error.to_string(), Some(hint))
-        }
-        RunError::InvalidOperation { .. } => (error.to_string(), Some(SERVICES.to_owned())),
-        RunError::NoIndex { .. } => {
-            let hint = format!(
-                "{}. With `--list all.txt`, a move or a rebuild reads no index and no volume: \
-                 {ALL_CONTAINERS}",
-                groups::index_hint(&run.index_faults())
-            );
-            (error.to_string(), Some(hint))
-        }
-        _ => (error.to_string(), None),
+    let all_containers = |first: &str| -> Vec<String> {
+        [first].into_iter().chain(ALL_CONTAINERS.lines()).map(str::to_owned).collect()
     };
-    hint.into_iter().fold(Failure::new(format!("{text}. Nothing was changed")), Failure::hint)
+    let note = Note::new("", error.to_string());
+    Failure::before_any_change(match error {
+        RunError::Proxy { proxy, message } => {
+            let hint = format!("check that this is a proxy of the namespace {name}");
+            Note::with_hint("", format!("{}: {message}", proxies[*proxy]), hint)
+        }
+        RunError::NoSuchService { .. } => note.hint(SERVICES).hints(all_containers(
+            "to empty a dead service that was removed from the conscience, add `--list all.txt`",
+        )),
+        RunError::InvalidOperation { .. } => note.hint(SERVICES),
+        RunError::NoIndex { .. } => {
+            note.hints(groups::index_hints(&run.index_faults())).hints(all_containers(
+                "with `--list all.txt`, a move or a rebuild reads no index and no volume",
+            ))
+        }
+        _ => note,
+    })
 }

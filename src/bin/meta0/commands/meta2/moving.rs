@@ -1,13 +1,12 @@
 //! `meta0 meta2 move`: moves containers off a service.
 
 use clap::Args;
-use meta0::meta2::Operation;
+use meta0::meta2::{Operation, Workload};
 
 use super::tally::Tally;
-use super::{CommonArgs, NamedArgs, warnings};
+use super::{CommonArgs, LIST_ALL, NamedArgs, list_help, warnings};
 use crate::args::name;
 use crate::failure::Failure;
-use crate::input::containers::ALL_CONTAINERS;
 use crate::live::running::conf_note;
 use crate::report::Verdict;
 use crate::text::note::{LAST_COPIES, Note};
@@ -20,6 +19,7 @@ const COMMAND: &str = "meta2 move";
 /// Each container gets its new service before it loses the old service. After any stop, the same
 /// command continues. Ctrl-C stops at a clean point.
 #[derive(Debug, Args)]
+#[command(after_long_help = list_help())]
 pub(super) struct MoveArgs {
     /// Service to move containers from: its address or ID, or a location or IP address with no
     /// other meta2 service
@@ -64,7 +64,9 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
     let mut notes = warnings(&workload);
     notes.extend(
-        conf_note(&namespace).into_iter().chain(remove_kept.then(|| Note::new(LAST_COPIES, kept))),
+        conf_note(&namespace)
+            .into_iter()
+            .chain(remove_kept.then(|| Note::new(LAST_COPIES, kept).warning())),
     );
     let to = workload.receiver.iter().map(|to| format!(" to {}", escaped(to))).collect::<Vec<_>>();
     let what = format!(
@@ -77,24 +79,21 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     common.confirm(&what, Some(&files), &namespace, &notes)?;
     let mut tally = Tally::new(COMMAND, common, &namespace, notes);
     tally.carry_out(checked, None)?;
-    tally.advise(is_whole.then(|| incomplete_note(from, workload.down.contains(from))));
+    tally.advise(is_whole.then(|| incomplete_note(from, &workload)));
     tally.advise(named.empty_note(&workload));
     tally.finish(&workload)
 }
 
-fn incomplete_note(service: &str, is_down: bool) -> Note {
+fn incomplete_note(service: &String, workload: &Workload) -> Note {
     let text = format!(
         "the index of {service} can be incomplete, so the service may still hold containers"
     );
-    let hint = if is_down {
-        format!("to be sure, repeat the command with `--list all.txt`: {ALL_CONTAINERS}")
-    } else {
-        format!(
-            "before you wipe its disk, set its score to 0 with `openio cluster lock meta2 {}`. Then \
-             run `meta0 meta2 index VOLUME` on its machine and this command in turn, until the volume \
-             has 0 containers. If the disk can't be read, add `--list all.txt`: {ALL_CONTAINERS}",
-            quoted(service)
-        )
-    };
-    Note::with_hint("index", text, hint)
+    let note = Note::new("index", text);
+    if workload.down.contains(service) {
+        return note.hint(LIST_ALL);
+    }
+    let lock = format!("set its score to 0 with `openio cluster lock meta2 {}`", quoted(service));
+    let index = "before you wipe the disk, run `meta0 meta2 index VOLUME` there and this command in \
+                 turn, until the volume has 0 containers";
+    note.hints(workload.open_source.then_some(lock)).hint(index)
 }

@@ -4,10 +4,9 @@ use clap::{ArgGroup, Args};
 use meta0::meta2::Operation;
 
 use super::tally::Tally;
-use super::{CommonArgs, NamedArgs, warnings};
+use super::{CommonArgs, LIST_ALL, NamedArgs, list_help, warnings};
 use crate::args::name;
 use crate::failure::Failure;
-use crate::input::containers::ALL_CONTAINERS;
 use crate::report::Verdict;
 use crate::text::note::Note;
 use crate::text::words::plural;
@@ -21,6 +20,7 @@ const COMMAND: &str = "meta2 rebuild";
 /// moves that are half done.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["service", "containers", "list"]).required(true).multiple(true)))]
+#[command(after_long_help = list_help())]
 pub(super) struct RebuildArgs {
     /// Only the containers of the service with this address, ID or location
     #[arg(long, value_name = "SERVICE", value_parser = name())]
@@ -40,11 +40,9 @@ pub(super) fn run(
     let containers = named.read(&namespace)?;
     let operation = Operation::Rebuild { service: service.clone() };
     let run = common.maintenance(operation, &common.options(&namespace).repaired(named.repaired));
-    let incomplete = containers.is_none().then(|| {
-        let hint =
-            format!("to be sure, repeat the command with `--list all.txt`: {ALL_CONTAINERS}");
-        Note::with_hint("index", "an index can be incomplete", hint)
-    });
+    let incomplete = containers
+        .is_none()
+        .then(|| Note::with_hint("index", "an index can be incomplete", LIST_ALL));
     let checked = common.check(run, containers, &namespace)?;
     let (workload, notes) = (checked.workload.clone(), warnings(&checked.workload));
     common.confirm(

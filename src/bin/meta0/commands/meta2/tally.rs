@@ -20,7 +20,7 @@ use crate::live::{Namespace, rounded};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::system::signals::interrupt;
-use crate::text::note::{Note, to_text};
+use crate::text::note::Note;
 use crate::text::words::{agree, escaped, first_names, grouped, if_any};
 
 /// The number of bytes of a report that stay in memory.
@@ -187,7 +187,7 @@ impl<'a> Tally<'a> {
     fn problem_notes(&self) -> Vec<Note> {
         let failure = self.counts.failure.iter().map(|failure| {
             let hint = "correct this, and repeat the command";
-            Note::with_hint("failure", format!("the run gave up: {failure}"), hint)
+            Note::with_hint("failure", "the run gave up", hint).because(failure)
         });
         failure.chain(self.groups.problem_notes()).chain(self.troubles.clone()).collect()
     }
@@ -249,11 +249,11 @@ impl<'a> Tally<'a> {
         };
         let notes = self.groups.renamed_notes().chain(self.groups.old_copy_notes());
         let notes: Vec<_> = notes.chain(self.advice.clone()).collect();
-        let mut text = self.head(verdict);
-        text.extend(problems.iter().map(|note| note.labelled("problem")));
-        let mut report = Report::new(self.command, verdict, text + &to_text(&notes));
-        report.if_quiet = to_text(&problems);
-        report.notes = [self.risks, problems, notes].concat();
+        let problems = problems.into_iter().map(Note::problem);
+        let mut report =
+            Report::new(self.command, verdict, self.head(verdict)).notes(problems).notes(notes);
+        report.earlier_notes = self.risks;
+        report.insists = true;
         let keys = Json { counts: &self.counts, keys };
         let mut spool = self.spool;
         if format != Format::Json || is_quiet() {
@@ -289,9 +289,12 @@ pub(super) fn or_interrupted(verdict: Verdict) -> Result<Verdict, Failure> {
 
 fn skipped_note(failures: &BTreeMap<String, String>) -> Option<Note> {
     let (services, failure) = (first_names(failures.keys()), failures.values().next()?);
-    let text = format!("a replica of the index of {services} may be out of date: {failure}");
-    let hint = "a dead meta2 service needs no index. For the others, start the rdir service, and run \
-                `meta0 meta2 index VOLUME`. Just before that, create a lost replica with `curl -X POST \
-                'http://RDIR/v1/rdir/meta2/create?vol=SERVICE'`";
-    Some(Note::with_hint("index", text, hint))
+    let hints = [
+        "a dead meta2 service needs no index",
+        "for the others, start the rdir service, and run `meta0 meta2 index VOLUME`",
+        "just before that, create a lost replica with `curl -X POST \
+         'http://RDIR/v1/rdir/meta2/create?vol=SERVICE'`",
+    ];
+    let text = format!("a replica of the index of {services} may be out of date");
+    Some(Note::new("index", text).because(failure).hints(hints))
 }

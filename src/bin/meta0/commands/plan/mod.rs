@@ -229,6 +229,7 @@ pub(super) fn finish(
     });
     let files: Vec<_> = files.collect();
     let json = Json { plan: PlanCounts::new(plan), files: &files, foreign };
-    let text = format!("{title}: {plan}\n{}\n", staged.describe(NO_FILE_WRITTEN));
-    Report::new(command, Verdict::DONE, text).print_and_commit(&json, format, staged)
+    let mut report = Report::new(command, Verdict::DONE, format!("{title}: {plan}\n"));
+    report.outcome.push(staged.describe(NO_FILE_WRITTEN));
+    report.print_and_commit(&json, format, staged)
 }

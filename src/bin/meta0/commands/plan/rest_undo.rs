@@ -15,9 +15,10 @@ use crate::commands::plan::{
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Output, reject_shared_stdin};
-use crate::planning::{PlanFiles, assumed_cluster, interrupted_note, no_steps_notes};
+use crate::planning::{PLAN, PlanFiles, assumed_cluster, interrupted_note, no_steps_notes};
 use crate::report::Verdict;
-use crate::text::words::{agree, first_bases, first_names, some_bases};
+use crate::text::note::Note;
+use crate::text::words::{agree, first_names, some_bases};
 
 pub(super) const REST_HELP: &str = "\
 Example: continue an interrupted plan with the current services:
@@ -141,9 +142,10 @@ fn harmed_bases(rules: Rules, mappings: [&PrefixMapping; 2], cluster: &Topology)
 
 /// A note about bases that break a rule after an undo. Either they broke it before the plan, or
 /// somebody else changed them.
-fn harmed_note(bases: &[Base]) -> Option<String> {
+fn harmed_note(bases: &[Base]) -> Option<Note> {
     let one = "base keeps a rule now, but breaks it after the way back";
-    some_bases(bases, one, "bases keep a rule now, but break it after the way back")
+    let several = "bases keep a rule now, but break it after the way back";
+    Some(Note::new(PLAN, some_bases(bases, one, several)?))
 }
 
 impl RestUndoArgs {
@@ -162,22 +164,22 @@ impl RestUndoArgs {
         old: &Plan,
         progress: &Progress,
         mut left_out: Vec<Base>,
-    ) -> Result<Vec<String>, Failure> {
-        let (mut notes, foreign) = (Vec::new(), progress.foreign());
+    ) -> Result<Vec<Note>, Failure> {
+        let foreign = progress.foreign();
+        let mut notes = Vec::from_iter(interrupted_note(&self.file.plan));
         if self.file.rules.0.iter().any(|rules| !rules.drain.is_empty() || !rules.hold.is_empty()) {
-            let text = "--drain and --hold have no effect on a plan that is already made: make a new \
-                        one with them";
-            notes.push(text.to_owned());
+            let text = "--drain and --hold have no effect on a plan that is already made";
+            notes.push(Note::with_hint(PLAN, text, "make a new plan with them"));
         }
-        let interrupted = interrupted_note(&self.file.plan);
-        notes.extend(interrupted.map(|note| [note.text, note.hint.unwrap_or_default()].join(": ")));
         if progress.is_elsewhere_changed() != Some(false) {
             let changed = left_out_note(foreign, "somebody else made changes there")
-                .unwrap_or_else(|| "somebody else changed replicas outside the plan".to_owned());
-            let hint = diff_hint(old, self.file.mapping()?);
-            notes.push(format!("{changed}. Check the resulting mapping. {hint}"));
+                .unwrap_or_else(|| {
+                    Note::new(PLAN, "somebody else changed replicas outside the plan")
+                });
+            let diff = diff_hint(old, self.file.mapping()?);
+            notes.push(changed.hint("check the resulting mapping").hint(diff));
             let unchecked = "without --services, rules for racks and sites are not checked";
-            notes.extend(self.services.is_none().then(|| unchecked.to_owned()));
+            notes.extend(self.services.is_none().then(|| Note::new(PLAN, unchecked)));
         }
         // The other bases that are left out have started empty.
         left_out.retain(|base| foreign.binary_search(base).is_err());
@@ -188,13 +190,13 @@ impl RestUndoArgs {
 }
 
 /// A note about bases that the new plan leaves out.
-fn left_out_note(bases: &[Base], reason: &str) -> Option<String> {
-    let stay = agree(bases.len(), "base stays as it is", "bases stay as they are");
-    (!bases.is_empty()).then(|| format!("{stay}, since {reason} ({})", first_bases(bases)))
+fn left_out_note(bases: &[Base], reason: &str) -> Option<Note> {
+    let stay = some_bases(bases, "base stays as it is", "bases stay as they are")?;
+    Some(Note::new(PLAN, stay).because(reason))
 }
 
 /// Notes about the bases that the current services don't allow to change.
-fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<String>, Failure> {
+fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<Note>, Failure> {
     let all = plan.bases_without_steps(now, cluster)?;
     let intended: Vec<_> = plan.starting_empty().collect();
     let today = plan.clone().starting_on(now, cluster);
@@ -219,20 +221,18 @@ fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<Strin
 }
 
 /// A note about replicas that go to services that are locked or have score 0.
-fn locked_targets(plan: &Plan, cluster: &Topology) -> Option<String> {
+fn locked_targets(plan: &Plan, cluster: &Topology) -> Option<Note> {
     let is_locked = |name: &str| find_service(cluster, name).is_some_and(|it| !takes_replicas(it));
     let (go, names) = targets(plan, is_locked)?;
-    Some(format!(
-        "{go} to locked services or ones with score 0 ({names}). Unlock them, or make a new plan"
-    ))
+    let text = format!("{go} to locked services or ones with score 0 ({names})");
+    Some(Note::with_hint(PLAN, text, "unlock them, or make a new plan"))
 }
 
 /// A note about replicas that return to services without bases. They may be down.
-fn empty_targets(plan: &Plan, now: &PrefixMapping) -> Option<String> {
+fn empty_targets(plan: &Plan, now: &PrefixMapping) -> Option<Note> {
     let (go, names) = targets(plan, |name| !now.names().any(|other| other == name))?;
-    Some(format!(
-        "{go} to services without bases ({names}). Add --services FILE to see whether they are up"
-    ))
+    let text = format!("{go} to services without bases ({names})");
+    Some(Note::with_hint(PLAN, text, "add --services FILE to see whether they are up"))
 }
 
 /// Counts the replicas that go to the services that `counts` accepts. Returns a phrase such as `2

@@ -148,10 +148,8 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
             return result.map_err(|error| subject.refusal(&error)).map(|_| Verdict::DONE);
         }
     };
-    if let Some(Note { text, hint, .. }) = unseen_meta0_note(&preview) {
-        return Err(
-            Failure::new(format!("{text}. Nothing was changed")).hint(hint.unwrap_or_default())
-        );
+    if let Some(note) = unseen_meta0_note(&preview) {
+        return Err(Failure::before_any_change(note));
     }
     if args.dry_run {
         return subject.print_dry_run(&preview, driver.run.steps());
@@ -303,31 +301,31 @@ impl Reporter<'_> {
     /// The failure for a run that did not begin.
     fn refusal(&self, error: &RunError) -> Failure {
         let failure = |text: &dyn Display| Failure::new(format!("{text}. Nothing was changed"));
-        let anew = "run it with --settle if it was interrupted. Then `meta0 plan rest` plans what is \
-                    left, and `meta0 plan undo` the way back";
+        let anew = [
+            "if the run of this plan was interrupted, run it with --settle",
+            "then `meta0 plan rest` plans what is left, and `meta0 plan undo` the way back",
+        ];
         let Namespace { name, proxies, .. } = self.namespace;
         match error {
             RunError::Proxy { proxy, message } => {
-                let without = if_any(proxies.len() - 1, |_| {
-                    ". To go on without it, name only the others with --proxy. Restart the \
-                     omitted proxy before clients use it again"
-                        .to_owned()
-                });
-                failure(&format!("{}: {message}", proxies[*proxy]))
-                    .hint(format!("check that this is a proxy of the namespace {name}{without}"))
+                let mut hints = vec![format!("check that this is a proxy of the namespace {name}")];
+                let without = "to go on without it, name only the others with --proxy. Restart the \
+                               omitted proxy before clients use it again";
+                hints.extend((proxies.len() > 1).then(|| without.to_owned()));
+                failure(&format!("{}: {message}", proxies[*proxy])).hints(hints)
             }
-            RunError::Running { mark } => failure(error).hint(format!(
-                "{}. The mark of a killed run expires after 5 minutes",
-                mark_note(mark).hint.unwrap_or_default()
-            )),
+            RunError::Running { mark } => {
+                let expires = "the mark of a killed run expires after 5 minutes";
+                failure(error).hints(mark_note(mark).hint(expires).hints)
+            }
             RunError::OtherDigits { namespace, .. } => {
                 failure(error).hint(format!("make a new plan with --digits {namespace}"))
             }
             RunError::OtherMapping { foreign } if foreign.is_empty() => failure(error)
-                .hint(format!("--allow-changed goes on with this plan. Otherwise, {anew}")),
-            RunError::OtherMapping { .. } => failure(error).hint(anew),
+                .hints(["--allow-changed goes on with this plan"].into_iter().chain(anew)),
+            RunError::OtherMapping { .. } => failure(error).hints(anew),
             RunError::StaleMeta0 { services } => failure(error)
-                .hint(stale_meta0_note(services).and_then(|it| it.hint).unwrap_or_default()),
+                .hints(stale_meta0_note(services).into_iter().flat_map(|note| note.hints)),
             RunError::WaveOrder { wave } => {
                 let text = format!("wave {} has to come first", grouped(wave + 1));
                 failure(&text).hint(format!("use --wave {}", wave + 1))
@@ -357,15 +355,14 @@ impl Reporter<'_> {
 
     fn risks(&self, preview: &Preview) -> Vec<Note> {
         let note = |(field, text)| match field {
-            "returning" | "single" if !self.args.clients_stopped => Some(Note::with_hint(
-                LAST_COPIES,
-                text,
-                "these bases change only with --clients-stopped",
-            )),
-            "restored" | "starting_empty" | "returning" | "single" => {
-                Some(Note::new(LAST_COPIES, text))
+            "returning" | "single" if !self.args.clients_stopped => {
+                let hint = "these bases change only with --clients-stopped";
+                Some(Note::with_hint(LAST_COPIES, text, hint).warning())
             }
-            "only_file" => Some(Note::with_hint(LAST_COPIES, text, ONLY_FILE)),
+            "restored" | "starting_empty" | "returning" | "single" => {
+                Some(Note::new(LAST_COPIES, text).warning())
+            }
+            "only_file" => Some(Note::new(LAST_COPIES, text).hints(ONLY_FILE).warning()),
             "hanging" => Some(Note::with_hint(
                 field,
                 text,
@@ -382,7 +379,7 @@ impl Reporter<'_> {
             "the list of services can't be read, so lost replicas are copied from any site";
         notes.extend((!self.has_sites).then(|| Note::new("sites", no_sites)));
         let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
-        notes.extend(self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept)));
+        notes.extend(self.args.remove_kept.then(|| Note::new(LAST_COPIES, kept).warning()));
         notes
     }
 
@@ -390,7 +387,7 @@ impl Reporter<'_> {
     /// the risks for data.
     fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
         let text = if is_quiet() && !asks {
-            to_text(self.risks(preview).iter().filter(|note| note.is_urgent()))
+            to_text(self.risks(preview).iter().filter(|note| note.is_warning()))
         } else if asks {
             self.preview(preview)
                 + "the run will delete the files of the services that leave a base\n"
@@ -411,8 +408,8 @@ impl Reporter<'_> {
         };
         if self.args.report.format == Format::Json || is_quiet() {
             let requests = Some(steps.map(|step| proxies(&step).len()).sum());
-            let report =
-                Report::new(COMMAND, Verdict::OK, String::new()).notes(self.risks(preview));
+            let mut report = Report::new(COMMAND, Verdict::OK, String::new());
+            report.earlier_notes = self.risks(preview);
             return report.print(
                 &Json { requests, ..self.json(preview, None) },
                 Format::Json,
@@ -467,19 +464,19 @@ impl Reporter<'_> {
             format!("; {} stuck", agree(stuck, "base is", "bases are"))
         });
         let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
-        let (problems, leftovers) = (self.problems(report), leftover_notes(report));
-        let mut text = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
-        text.extend(problems.iter().map(|note| note.labelled("problem")));
-        let mut result = Report::new(COMMAND, verdict, text + &to_text(&leftovers));
-        result.if_quiet = to_text(&problems);
-        result.notes = [self.risks(preview), problems, leftovers].concat();
+        let head = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
+        let problems = self.problems(report).into_iter().map(Note::problem);
+        let mut result =
+            Report::new(COMMAND, verdict, head).notes(problems).notes(leftover_notes(report));
+        result.earlier_notes = self.risks(preview);
+        result.insists = true;
         result.print(&self.json(preview, Some(report)), self.args.report.format, false)
     }
 
     fn problems(&self, report: &RunReport) -> Vec<Note> {
-        let failure = report.failure.as_ref().map(|it| format!("the run gave up: {it}"));
-        let hint = "correct this, and repeat the command";
-        let mut notes = Vec::from_iter(failure.map(|text| Note::with_hint("failure", text, hint)));
+        let gave_up =
+            Note::with_hint("failure", "the run gave up", "correct this, and repeat the command");
+        let mut notes = Vec::from_iter(report.failure.as_ref().map(|cause| gave_up.because(cause)));
         notes.extend(stuck_notes(&report.stuck));
         let half: Vec<_> =
             report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();

@@ -7,6 +7,7 @@ use crate::commands::plan::{PlanFileArgs, diff_hint};
 use crate::failure::Failure;
 use crate::planning::interrupted_note;
 use crate::report::{Report, Verdict};
+use crate::text::note::Note;
 
 const HELP: &str = "\
 Example:
@@ -40,7 +41,8 @@ pub(super) fn run(mut args: StatusArgs) -> Result<Verdict, Failure> {
     let verdict = Verdict::for_progress(&progress);
     let mut report = Report::new("plan status", verdict, format!("{verdict}: {progress}\n"));
     if !progress.is_on_the_way() {
-        report.advice.push(diff_hint(&plan, args.file.mapping()?));
+        let text = "somebody else has changed the mapping";
+        report.notes.push(Note::with_hint("foreign", text, diff_hint(&plan, args.file.mapping()?)));
     }
     let warning = interrupted_note(&args.file.plan);
     report.warnings(warning.as_slice()).print(&progress, args.report.format, false)

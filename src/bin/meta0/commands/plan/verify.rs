@@ -1,6 +1,7 @@
 //! `meta0 plan verify`: whether the claims of a plan are true.
 
 use clap::{Arg, Args};
+use meta0::review::Drawback;
 use meta0::{Goal, Naming, RebalanceOptions, ToleranceDrop, Verified, VerifyError};
 use serde::Serialize;
 
@@ -9,7 +10,8 @@ use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
-use crate::text::words::grouped;
+use crate::text::note::Note;
+use crate::text::words::{grouped, if_any};
 
 const HELP: &str = "\
 Example:
@@ -49,10 +51,11 @@ fn reject_added(_: &str) -> Result<Locations, &'static str> {
     Err("a plan is verified with real services only")
 }
 
-/// The message about steps of an earlier release.
-const OUTDATED: &str = "outdated, they can lose writes. `meta0 plan run` doesn't use them, and \
-                        `meta0 plan rest PLAN --mapping FILE --services FILE --plan NEW --steps` \
-                        writes new ones";
+/// The hints for the steps of an earlier release.
+const OUTDATED: [&str; 2] = [
+    "`meta0 plan run` doesn't use them",
+    "`meta0 plan rest PLAN --mapping FILE --services FILE --plan NEW --steps` writes new ones",
+];
 
 pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     args.file.fetch(Some(args.cluster.services_mut()))?;
@@ -95,15 +98,17 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     };
     let options = RebalanceOptions::new(plan.goal().map(Goal::rules).unwrap_or_default());
     let losses = plan.safety(&mapping, cluster, &options)?.losses;
-    let verdict = if losses.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
-    let steps_line = match steps {
-        Some(0) => String::new(),
-        Some(steps) => format!("steps: all {} belong to the plan\n", grouped(steps)),
-        None => format!("steps: {OUTDATED}\n"),
-    };
+    let warnings = plan.warnings(&mapping, cluster)?;
+    let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
+    let steps_line = if_any(steps.unwrap_or(0), |steps| {
+        format!("steps: all {} belong to the plan\n", grouped(steps))
+    });
     let mut report = Report::new("plan verify", verdict, format!("{verified}\n{steps_line}"));
-    report.if_quiet.extend(losses.iter().map(|loss| format!("losses: {loss}\n")));
-    report.head += &report.if_quiet;
+    let warning =
+        |drawback: &Drawback| Note::new(drawback.concern.name(), &drawback.text).warning();
+    report.notes.extend(warnings.iter().map(warning));
+    let outdated = "the steps in the file are outdated, and can lose writes";
+    report.notes.extend(steps.is_none().then(|| Note::new("steps", outdated).hints(OUTDATED)));
     let json =
         Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
     report.warnings(obsolete.as_slice()).print(&json, args.report.format, false)

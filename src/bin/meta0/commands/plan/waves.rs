@@ -10,6 +10,7 @@ use crate::failure::Failure;
 use crate::output::write_folder;
 use crate::planning::{WrittenFile, emptied_note};
 use crate::report::{PlanCounts, Report, Verdict};
+use crate::text::note::Note;
 use crate::text::words::escaped;
 
 const HELP: &str = "\
@@ -58,10 +59,13 @@ pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
         }
     }
     write_folder("--dir", &args.dir, &texts)?;
-    let note =
-        |file: &WrittenFile| Some(format!("{}: {}\n", file.path, emptied_note(&file.emptied)?));
-    let notes: String = files.iter().filter_map(note).collect();
-    let text = format!("{plan}\n{notes}{} files written to {dir}\n", files.len());
+    let note = |file: &WrittenFile| {
+        let note = emptied_note(&file.emptied)?;
+        Some(Note { text: format!("{}: {}", file.path, note.text), ..note })
+    };
+    let text = format!("{plan}\n{} files written to {dir}\n", files.len());
+    let report =
+        Report::new("plan waves", Verdict::DONE, text).notes(files.iter().filter_map(note));
     let json = Json { plan: PlanCounts::new(&plan), files: &files, foreign: &[] };
-    Report::new("plan waves", Verdict::DONE, text).print(&json, args.report.format, false)
+    report.print(&json, args.report.format, false)
 }

@@ -1,7 +1,7 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
 use clap::{Args, ValueHint};
-use meta0::review::{Concern, Review};
+use meta0::review::Review;
 use meta0::{
     Band, CheckReport, Comparison, Level, Naming, Outlook, Plan, Rules, ServiceLoad, Topology,
 };
@@ -10,11 +10,13 @@ use serde::Serialize;
 use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, order};
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
+use crate::failure::advice::Wording;
 use crate::input::{Input, Placement};
+use crate::notes::plan::drawback_note;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, max_load_text, rules_text,
-    weights_text,
+    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, max_load_text,
+    rules_lines, weights_text,
 };
 use crate::text::note::Note;
 use crate::text::words::{caps_text, if_any, plural, quoted_path};
@@ -87,7 +89,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let (old, new) = (setup(&from)?, setup(&to)?);
     let (old_cluster, new_cluster) = (&old.topology, &new.topology);
     let review = &args.input.rebalance(&new)?;
-    let mut warnings = confirm.warnings(&to, &new, &review.mistakes);
+    let mut warnings = confirm.warnings(&new, &review.mistakes);
     warnings.extend(from.obsolete_note(naming).into_iter().chain(cluster.obsolete.clone()));
     // Both sets of rules can be from one file.
     warnings.dedup_by(|one, other| one.text == other.text);
@@ -117,11 +119,12 @@ struct Side<'a> {
 
 impl Side<'_> {
     /// The rules and the weights in words.
-    fn text(self) -> String {
-        let weights =
-            weights_text(self.cluster, self.rule_args).map(|it| format!(", weights {it}"));
-        rules_text(self.rules, self.cluster, self.rule_args.tolerance())
-            + &weights.unwrap_or_default()
+    fn lines(self) -> Vec<String> {
+        let mut lines = rules_lines(self.rules, self.cluster, self.rule_args.tolerance());
+        lines.extend(
+            weights_text(self.cluster, self.rule_args).map(|text| format!("weights {text}")),
+        );
+        lines
     }
 
     /// The name of each rule, whether it is given, and its value.
@@ -195,31 +198,38 @@ impl Compared<'_> {
         if is_ok { Verdict::OK } else { Verdict::OK_BUT }
     }
 
-    /// The first line of the report.
+    /// The first lines of the report: what the cluster survives with the new rules, and their price.
     fn head(&self) -> String {
-        let (verdict, new, changes) = (self.verdict(), self.comparison.to(), self.changes());
+        let verdict = self.verdict();
+        let new = self.comparison.to();
+        let changes = self.changes();
+        let warning = self.review.drawbacks.iter().find(|drawback| drawback.is_warning);
+        let change = changes.iter().find(|change| change.is_worse).or(changes.first());
+        let first = match (warning, change) {
+            (Some(warning), _) => format!("{verdict} {warning}"),
+            (_, Some(Survival { text, subject, is_worse: true })) => {
+                format!("{verdict} {subject} less: {text}")
+            }
+            _ if !new.report().is_clean() => format!("{verdict} problems remain"),
+            (_, Some(Survival { text, subject, .. })) => {
+                format!("{verdict}: {subject} more: {text}")
+            }
+            (_, None) => format!("{verdict}: the cluster survives the same losses"),
+        };
         let plan = new.plan();
         let moves =
             if plan.is_empty() { "no move".to_owned() } else { plural(plan.moves(), "move") };
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
-        let needs = format!("the change costs {moves}{removals}");
-        let worst = self.review.drawbacks.iter().find(|it| it.concern <= Concern::Crowding);
-        if let Some(worst) = worst.filter(|it| {
-            verdict != Verdict::OK && (it.concern.is_grave() || new.report().is_clean())
-        }) {
-            return format!("{verdict} {worst}; {needs}");
-        }
-        match changes.iter().find(|change| change.is_worse).or(changes.first()) {
-            Some(Survival { text, subject, is_worse: true }) => {
-                format!("{verdict} {subject} less: {text}; {needs}")
-            }
-            _ if !new.report().is_clean() => format!("{verdict} problems remain; {needs}"),
-            Some(Survival { text, subject, .. }) => {
-                format!("{verdict}: {subject} more: {text}; {needs}")
-            }
-            None => format!("{verdict}: the cluster survives the same losses; {needs}"),
-        }
+        format!("{first}\nthe change costs {moves}{removals}\n")
+    }
+
+    /// The warnings of the plan for the new rules, with their hints.
+    fn warnings(&self) -> impl Iterator<Item = Note> {
+        let Review { drawbacks, advice, topology, options, .. } = self.review;
+        let wording = Wording { cluster: topology, options, max_loads: &[] };
+        let warnings = drawbacks.iter().filter(|drawback| drawback.is_warning);
+        warnings.map(move |warning| drawback_note(warning, advice, wording))
     }
 
     /// A note about the old rules that fall back to their defaults, since the new ones omit them.
@@ -231,20 +241,21 @@ impl Compared<'_> {
         });
         let omitted: Vec<_> = omitted.collect();
         let them = if omitted.len() == 1 { "it" } else { "them" };
-        let text = format!("{}, since the new rules don't repeat {them}", omitted.join(", "));
+        let reason = format!("the new rules don't repeat {them}");
         let hint = match (from_file, &self.to.rule_args.file) {
             (Input::File(path), None) => {
                 Some(format!("--rules {} starts from the old rules", quoted_path(path)))
             }
             _ => None,
         };
-        (!omitted.is_empty()).then(|| Note { hint, ..Note::new("rules", text) })
+        let note = Note::new("rules", omitted.join(", ")).because(reason).hints(hint);
+        (!omitted.is_empty()).then_some(note)
     }
 
     /// The report. `from_file` has the old rules.
     fn report<'a>(&self, from_file: &Input) -> Report<'a> {
-        let mut report = Report::new("compare", self.verdict().as_finding(), self.head() + "\n");
-        report.notes.extend(self.omissions_note(from_file));
+        let mut report = Report::new("compare", self.verdict().as_finding(), self.head());
+        report.notes.extend(self.warnings().chain(self.omissions_note(from_file)));
         report.risks = vec![("now, ", self.risk.now), ("with the new rules, ", self.risk.to)];
         let mut survived: Vec<_> = self.changes().into_iter().map(|change| change.text).collect();
         if survived.is_empty() {
@@ -252,9 +263,8 @@ impl Compared<'_> {
         }
         let risks = report.risks.iter().map(|(when, risk)| format!("{when}{risk}"));
         let facts = &mut report.facts;
-        facts.push(Fact::new("old rules", self.from.text()));
-        facts.push(Fact::new("new rules", self.to.text()));
-        facts.extend(Fact::from_notes(&report.notes));
+        facts.extend(Fact::list("old rules", self.from.lines()));
+        facts.extend(Fact::list("new rules", self.to.lines()));
         facts.extend(Fact::list("costs", costs(self.comparison)));
         facts.extend(Fact::list("survives", survived));
         facts.extend(Fact::list("risk", risks).into_iter().map(|it| it.only(Medium::Text)));

@@ -16,9 +16,9 @@ use crate::input::Placement;
 use crate::output::reject_overwrites;
 use crate::report::{
     Assessment, Cell, ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section,
-    Snapshot, Table, Verdict, Worst, losses_table, survived_losses,
+    Snapshot, Table, Verdict, Worst, fitting, losses_table, outlive_hint, survived_losses,
 };
-use crate::system::terminal::{BAD, STRONG};
+use crate::system::terminal::BAD;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names, if_any, plural, sorted_names};
 
@@ -179,19 +179,19 @@ impl LoseArgs {
                         &safety.check_after,
                         (after, topology),
                     ),
-                    ..Assessment::of_review("lose", review, mapping, rules)
+                    ..Assessment::of_plan("lose", review, mapping, rules)
                 };
                 (json.plan, json.copies) = (Some(PlanCounts::new(plan)), assessment.copies);
                 (json.review, json.repair) = (Some(ReviewKeys::new(review)), Some(review.verdict));
-                add_repair(&mut report, assessment.report(self.report.all));
+                add_repair(&mut report, &assessment, self.report.all);
             }
             Err(reason) if loss.meanwhile().unsatisfiable().is_none() => {
                 return Err(Failure::impossible("no repair is possible", reason));
             }
             Err(reason) => {
-                let text = format!("{BAD}no repair is possible{BAD:#}: {reason}\n");
-                report.sections.push(Section::plain(text));
-                report.facts.extend(no_repair(&loss));
+                let hints = Failure::refused(reason, &setup, &[], &rules.max_load).into_hints();
+                let note = Note::new("repair", "no repair is possible").because(reason.to_string());
+                report.notes.push(note.hints(hints).problem());
             }
         }
         let repaired = repair.as_ref().ok().map(|review| loss.clone().repaired_by(review));
@@ -212,13 +212,20 @@ impl LoseArgs {
             [0, 0] if down > 0 && !loss.bases().is_empty() => Verdict::AT_RISK,
             hurt => Verdict::ok_if(hurt == [0, 0]),
         };
+        let effects = effects(loss);
+        let lost = fitting_names(&self.what, loss.services().len());
+        let text = format!("without {lost}, {}", effects[0]);
         let already =
-            if_any(down, |it| agree(it, "service is", "services are") + " down already; ");
-        let mut report = Report::new(
-            "lose",
-            verdict,
-            format!("{verdict}: {already}without {}, {}\n", first_names(&self.what), effect(loss)),
-        );
+            if_any(down, |down| agree(down, "service is", "services are") + " down already; ");
+        let head = format!("{verdict}: {}\n", fitting(already + &text, text));
+        let mut report = Report::new("lose", verdict, head);
+        if !verdict.is_ok() {
+            let mut problems = effects.into_iter().map(|text| Note::new("loss", text).problem());
+            let level = lost_level(clusters[0], loss);
+            let hint = level.map(|level| outlive_hint(1, level));
+            report.notes.extend(problems.next().map(|worst| worst.hints(hint)));
+            report.notes.extend(problems);
+        }
         self.add_loss(&mut report, loss, down, mapping, clusters);
         for (lacking, bases) in loss.short() {
             let lack = agree(bases, "base lacks", "bases lack");
@@ -285,7 +292,7 @@ impl LoseArgs {
         );
         if let Some(loss) = &loss {
             self.add_loss(&mut report, loss, 0, mapping, [topology, &rest]);
-            report.facts.push(Fact::new("at once", effect(loss)));
+            report.facts.extend(Fact::list("at once", effects(loss)));
             report.facts.extend(no_repair(loss));
         }
         report.sections.push(restart_section(&restart, self.report.all));
@@ -305,17 +312,41 @@ impl LoseArgs {
     }
 }
 
-/// Adds the report of a repair to that of its loss. A page sums it up in one fact.
-fn add_repair<'a>(report: &mut Report<'a>, mut repair: Report<'a>) {
-    let summary: Vec<_> = repair.head.lines().collect();
-    report.facts.push(Fact::new("repair", summary.join("; ")).only(Medium::Page));
-    if let (Some(lost), Some(repaired)) = (&mut report.cluster, repair.cluster.take()) {
-        lost.earlier.push(lost.latest);
-        (lost.latest, lost.details) = (repaired.latest, repaired.details);
+/// Sums up the repair in the report of its loss: its size, its findings, and its table.
+fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, all: bool) {
+    report.head.extend(repair.plan_line().map(|line| format!("repair: {line}\n")));
+    let mut whole = repair.report(all);
+    let prefixed = |note: Note| Note { text: format!("with the repair, {}", note.text), ..note };
+    report.notes.extend(whole.notes.into_iter().map(prefixed));
+    report.facts.extend(Fact::list("traffic", repair.copies.filter(Copies::are_any)));
+    if all {
+        // The loss has its own lines about what the cluster survives, and about the traffic.
+        whole.facts.retain(|fact| !["survives", "  before", "traffic"].contains(&fact.title()));
+        report.facts.extend(whole.facts.into_iter().map(|fact| fact.only(Medium::Text)));
     }
-    let text = format!("{STRONG}After the repair{STRONG:#}\n{}", repair.text());
-    report.sections.push(Section::plain(text));
-    report.notes = repair.notes;
+    if let (Some(lost), Some(repaired)) = (&mut report.cluster, whole.cluster) {
+        lost.earlier.push(lost.latest);
+        lost.latest = repaired.latest;
+        lost.details = repaired.details;
+    }
+}
+
+/// The names of the lost services, or their number if the names are too long for the first line.
+fn fitting_names(names: &[String], services: usize) -> String {
+    const ROOM: usize = 40;
+    let names = first_names(names);
+    if names.chars().count() <= ROOM { names } else { plural(services, "service") }
+}
+
+/// The finest level at which the lost services are all in one domain, unless this is the only one.
+fn lost_level(topology: &Topology, loss: &Loss) -> Option<Level> {
+    let services: Vec<_> = loss.services().filter_map(|name| topology.find(name)).collect();
+    let is_one = |&level: &Level| {
+        let domain = |service| topology.domain_of(level, service);
+        services.windows(2).all(|pair| domain(pair[0]) == domain(pair[1]))
+    };
+    let finest = Level::ALL.into_iter().rev().find(is_one)?;
+    (topology.domains(finest).len() > 1).then_some(finest)
 }
 
 /// The fact of a page that says why no repair is possible.
@@ -324,24 +355,29 @@ fn no_repair(loss: &Loss) -> Option<Fact> {
     Some(Fact::new("repair", format!("not possible: {proof}")).only(Medium::Page))
 }
 
-/// The number of bases that lose their quorum or all replicas.
-fn effect(loss: &Loss) -> String {
-    let [quorum, dead] = [Harm::WithoutQuorum, Harm::Dead].map(|harm| loss.hurt(harm));
-    let stopped = agree(quorum, "base loses its quorum", "bases lose their quorum");
-    match (quorum, dead, loss.before().without_quorum()) {
-        (0, 1.., _) => agree(
-            dead,
-            "base that had no quorum already loses all replicas",
-            "bases that had no quorum already lose all replicas",
-        ),
-        (0, _, 0) => "every base keeps its quorum".to_owned(),
-        (0, _, already) => {
-            let have = agree(already, "base has", "bases have");
-            format!("no base loses its quorum; {have} none already")
-        }
-        (_, 0, _) => stopped + "; each still has a replica to copy",
-        _ => format!("{stopped}; {} all replicas", agree(dead, "base loses", "bases lose")),
+/// The numbers of bases that lose all replicas or their quorum: at least one sentence, the worst
+/// first.
+fn effects(loss: &Loss) -> Vec<String> {
+    let stopped = loss.hurt(Harm::WithoutQuorum);
+    let dead = loss.hurt(Harm::Dead);
+    let mut effects = Vec::new();
+    if dead > 0 {
+        effects.push(agree(dead, "base loses", "bases lose") + " all replicas");
     }
+    if stopped > 0 {
+        let text = agree(stopped, "base loses its quorum", "bases lose their quorum");
+        effects.push(if dead == 0 { text + "; each keeps a replica" } else { text });
+    }
+    if effects.is_empty() {
+        effects.push(match loss.before().without_quorum() {
+            0 => "every base keeps its quorum".to_owned(),
+            already => {
+                let have = agree(already, "base has", "bases have");
+                format!("no base loses its quorum; {have} none already")
+            }
+        });
+    }
+    effects
 }
 
 /// The number of rounds, and the proof of their minimum. `named` are the services that restart,
@@ -358,11 +394,11 @@ fn restart_head(restart: &RollingRestart, named: &[String], stopped: usize) -> S
         (0, _) => format!("{asked} {restarts}"),
         (1, 0) if !named.is_empty() => format!("the restart of {asked} stops bases"),
         (_, 0) => stops,
-        _ => format!("{stops}; the others can restart in {in_rounds}"),
+        _ => format!("{stops}\nthe others can restart in {in_rounds}"),
     };
     let head = head
-        + &if_any(stopped, |it| {
-            format!("; {} no quorum already", agree(it, "base has", "bases have"))
+        + &if_any(stopped, |stopped| {
+            format!("\n{} no quorum already", agree(stopped, "base has", "bases have"))
         });
     match restart.at_least() {
         _ if rounds == 0 => head,

@@ -7,11 +7,13 @@ use serde_json::{Value, json};
 
 use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level, up_to};
 use crate::failure::Failure;
+use crate::failure::advice::risk_text;
 use crate::output::reject_overwrites;
 use crate::report::{
     Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, load_change,
 };
-use crate::text::words::{caps_text, escaped, if_any, plural};
+use crate::text::note::{Hint, Note};
+use crate::text::words::{agree, caps_text, if_any, plural};
 
 const HELP: &str = "\
 Example: how can the cluster survive the loss of any site? Of any 2 racks?
@@ -96,38 +98,35 @@ impl Outlived<'_> {
         }
     }
 
-    /// The first line of the report.
-    fn risk_line(&self) -> String {
-        let Risk { level, losses, stopped: at_risk, without_quorum, .. } = self.risk;
+    /// The risk now, as a sentence.
+    fn risk_text(&self) -> String {
+        let Risk { level, losses, stopped, .. } = self.risk;
         let lost = plural(losses, level);
-        let risk = match at_risk {
-            0 if self.ways.is_empty() => format!(
-                "no loss of {lost} can stop a base now, but no rules were found to guarantee this"
-            ),
+        match stopped {
+            0 if self.ways.is_empty() => {
+                format!("no loss of {lost} can stop a base now, but no rules guarantee this")
+            }
             0 => format!("no loss of {lost} can stop a base now"),
             bases => {
-                let (bases, share) = (plural(bases, "base"), self.risk.share());
-                format!("the loss of {lost} can stop {bases} now, with {share}")
+                let share = self.risk.share();
+                format!("the loss of {lost} can stop {} now, with {share}", plural(bases, "base"))
             }
-        };
-        let stopped =
-            if_any(without_quorum, |bases| format!("; {} already stopped", plural(bases, "base")));
-        format!("{}: {risk}{stopped}\n", self.verdict())
+        }
     }
 
-    /// The first two lines of the text and of the page: the risk, and whether a change prevents it.
-    /// The page names a change, since its picture has no table.
+    /// The first lines of the text and of the page: the risk, and whether a change prevents it. The
+    /// page names a change, since it has no hints.
     fn heads(&self, rules: Rules) -> [String; 2] {
         let effect = if self.risk.stopped == 0 { "keeps it so" } else { "prevents this" };
         let none = format!("no change was found that {effect}: {}", self.obstacle);
         let lines = match self.ways.first() {
             None => [none.clone(), none],
             Some(first) => [
-                format!("each of these changes {effect}:"),
+                format!("each change below {effect}; proven: no plan for it has fewer moves"),
                 format!("the smallest change that {effect}: {}", changes_in_words(first, rules)),
             ],
         };
-        lines.map(|line| format!("{}{line}\n", self.risk_line()))
+        lines.map(|line| format!("{}: {}\n{line}\n", self.verdict(), self.risk_text()))
     }
 
     /// Two facts of the page for each way: the change, and its price in load.
@@ -142,13 +141,19 @@ impl Outlived<'_> {
         facts.map(|fact| fact.only(Medium::Page))
     }
 
-    /// A line of the text for the loads of each way.
-    fn load_lines(&self, rules: Rules, now: &CheckReport) -> String {
-        let line = |way: &Way| {
-            let loads = escaped(&load_change(now, way.outlook().report())?);
-            Some(format!("with {}: {loads}\n", changes(way, rules, self.cluster)))
-        };
-        self.ways.iter().filter_map(line).collect()
+    /// A way with its moves, its risks, and its price in load.
+    fn hint(&self, way: &Way, rules: Rules, now: &CheckReport) -> Hint {
+        let outlook = way.outlook();
+        let plan = outlook.plan();
+        let removals =
+            if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
+        let changes = changes(way, rules, self.cluster);
+        let mut caveats: Vec<_> = outlook.warnings().iter().map(risk_text).collect();
+        caveats.extend(load_change(now, outlook.report()));
+        Hint {
+            text: format!("{changes}, with {}{removals}", plural(plan.moves(), "move")),
+            caveats,
+        }
     }
 
     /// The report. `rules` are the current ones, and `now` is the check with them.
@@ -158,6 +163,14 @@ impl Outlived<'_> {
         report.page_head = Some(page_head);
         report.facts.extend(self.facts(rules, now));
         report.risks.push(("", self.risk));
+        let hints = self.ways.iter().map(|way| self.hint(way, rules, now));
+        let risk = Note::new("loss", self.risk_text()).hints(hints);
+        report.notes.push(if self.risk.stopped > 0 { risk.problem() } else { risk });
+        if self.risk.without_quorum > 0 {
+            let text =
+                agree(self.risk.without_quorum, "base has", "bases have") + " stopped already";
+            report.notes.push(Note::new("not_counted", text).problem());
+        }
         if !self.ways.is_empty() {
             let words = "After each of these changes, the loss stops no base. No plan for these \
                          changes has fewer moves.";
@@ -170,11 +183,9 @@ impl Outlived<'_> {
                         Cell::new(changes(way, rules, self.cluster)),
                     ]
                 }));
-            report.sections = vec![
-                Section::new("Changes", words).table("Rules and services", table),
-                Section::plain(self.load_lines(rules, now)),
-                Section::plain("proven: no plan for these changes has fewer moves\n"),
-            ];
+            let section = Section::new("Changes", words).table("Rules and services", table);
+            // The text has the same in its hints.
+            report.sections.push(section.text(String::new()));
         }
         report
     }

@@ -3,6 +3,7 @@
 pub(super) mod grow;
 pub(super) mod scenario;
 
+use std::fmt::Display;
 use std::iter;
 
 use meta0::review::Drawback;
@@ -16,8 +17,7 @@ use crate::args::{Dead, Format, PageArgs};
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::input::Cluster;
-use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict};
-use crate::system::terminal::BAD;
+use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict, fitting};
 use crate::text::note::Note;
 use crate::text::words::{escaped, plural};
 
@@ -94,11 +94,17 @@ impl PlayedRounds {
         format: Format,
     ) -> Result<Verdict, Failure> {
         let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
-        let (rounds, moves) = (plural(self.rounds.len(), "round"), plural(moves, "move"));
-        let mut head = format!("after {rounds} and {moves}{}\n", self.worst().unwrap_or_default());
-        let mut report = Report::new(command, self.verdict(), head.clone()).warnings(warnings);
-        head.extend(self.missed().map(|missed| format!("unexpected: {}\n", escaped(&missed))));
-        report.page_head = Some(head);
+        let size = format!("{} and {}", plural(self.rounds.len(), "round"), plural(moves, "move"));
+        let verdict = self.verdict();
+        let mut head = match self.rounds.last() {
+            Some(last) => format!("after {size}, {}\n", self.end(last)),
+            None => format!("after {size}\n"),
+        };
+        if let Some((name, warning)) = self.worst_warning().filter(|_| verdict.is_ok()) {
+            let first = fitting(format!("in the round \"{name}\", {warning}"), &warning.text);
+            head = format!("{first}\n{head}");
+        }
+        let mut report = Report::new(command, verdict, head).notes(self.notes()).warnings(warnings);
         report.sections.push(self.section());
         report.cluster = self.rounds.last().map(|last| {
             let placement = (end.mapping(), end.topology());
@@ -107,27 +113,40 @@ impl PlayedRounds {
         report.publish(self, format, page)
     }
 
-    /// What is most wrong, as the end of the first line. `None` without rounds.
-    fn worst(&self) -> Option<String> {
-        let unexpected = self.rounds.iter().filter(|it| !it.missed.is_empty()).count();
-        let worst = self.drawbacks().min_by_key(|(_, drawback)| drawback.concern);
-        let mut text = match self.rounds.last()?.outcome.report() {
-            _ if unexpected > 0 => format!(", {} ended unexpectedly", plural(unexpected, "round")),
+    /// What is most wrong after the `last` round.
+    fn end(&self, last: &PlayedRound) -> String {
+        let unexpected = self.rounds.iter().filter(|round| !round.missed.is_empty()).count();
+        match last.outcome.report() {
+            _ if unexpected > 0 => format!("{} ended unexpectedly", plural(unexpected, "round")),
             end if end.without_quorum() > 0 => {
-                format!(", {} can't reach a quorum", plural(end.without_quorum(), "base"))
+                format!("{} can't reach a quorum", plural(end.without_quorum(), "base"))
             }
-            end if !end.is_clean() => ", the mapping has problems".to_owned(),
-            _ => ", every base is valid, every load is in its band".to_owned(),
-        };
-        text.extend(worst.map(|(name, it)| format!("; but in the round \"{name}\", {it}")));
-        Some(text)
+            end if !end.is_clean() => "the mapping has problems".to_owned(),
+            _ => "every base is valid, every load is in its band".to_owned(),
+        }
     }
 
-    /// Each drawback with the name of its round.
-    fn drawbacks(&self) -> impl Iterator<Item = (String, &Drawback)> {
-        self.rounds
-            .iter()
-            .flat_map(|it| iter::repeat(escaped(&it.name)).zip(it.outcome.drawbacks()))
+    /// The worst warning of all rounds, with the name of its round.
+    fn worst_warning(&self) -> Option<(String, &Drawback)> {
+        let all = self.rounds.iter();
+        let all = all.flat_map(|round| iter::repeat(&round.name).zip(round.outcome.drawbacks()));
+        let (name, warning) = all.min_by_key(|(_, drawback)| drawback.concern)?;
+        Some((escaped(name), warning))
+    }
+
+    /// The differences from the expected results, the warnings, and the work that is left.
+    fn notes(&self) -> Vec<Note> {
+        let mut missed = Vec::new();
+        let mut others = Vec::new();
+        for PlayedRound { name, outcome, missed: differences } in &self.rounds {
+            let note = |about, text: &dyn Display| Note::new(about, name).because(text.to_string());
+            missed.extend(differences.iter().map(|text| note("unexpected", text).problem()));
+            let warnings = outcome.drawbacks().iter();
+            others.extend(warnings.map(|warning| note(warning.concern.name(), warning).warning()));
+            let left = shortfall(outcome).filter(|_| !outcome.report().is_clean());
+            others.extend(left.map(|left| note("unfinished", left)));
+        }
+        [missed, others].concat()
     }
 
     /// A row for each round.
@@ -152,30 +171,16 @@ impl PlayedRounds {
         }))
     }
 
-    /// The differences from the expected results: `round 2: 5 moves, expected at most 3`.
-    fn missed(&self) -> impl Iterator<Item = String> {
-        self.rounds.iter().flat_map(|PlayedRound { name, missed, .. }| {
-            missed.iter().map(move |missed| format!("{name}: {missed}"))
-        })
-    }
-
     fn text(&self) -> String {
         if self.rounds.is_empty() {
             return "no rounds\n".to_owned();
         }
         let levels: Vec<_> = self.levels.iter().map(|level| format!("{level}s")).collect();
-        let left = self.rounds.iter().filter_map(|PlayedRound { name, outcome, .. }| {
-            let left = shortfall(outcome).filter(|_| !outcome.report().is_clean())?;
-            Some(format!("{name}: {left}\n"))
-        });
-        let weaker = self.drawbacks().map(|(name, it)| format!("{name}: {it}\n"));
-        let missed = self.missed().map(|missed| format!("{BAD}unexpected{BAD:#}: {missed}\n"));
         format!(
             "{}\nminimum  a complete plan has at least this many moves\n\
-             {}  how many can fail after the round without stopping a base\n{}",
+             {}  how many can fail after the round without stopping a base\n",
             self.table(),
             levels.join(", "),
-            left.chain(weaker).chain(missed).collect::<String>()
         )
     }
 

@@ -155,7 +155,6 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
             .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
     let setup =
         has_mapping.then(|| rules.setup(scenario.topology().clone(), scenario.mapping().clone()));
-    let warnings =
-        setup.transpose()?.map(|it| args.confirm.inspect(&rules, &it)).unwrap_or_default();
+    let warnings = setup.transpose()?.map(|it| args.confirm.inspect(&it)).unwrap_or_default();
     Ok(Story { scenario, rounds, rules, warnings })
 }

@@ -26,6 +26,7 @@ use crate::report::table::{Cell, Table};
 use crate::report::verdict::Verdict;
 use crate::report::{Medium, Report, Section};
 use crate::system::terminal::BAD;
+use crate::text::note::Note;
 use crate::text::words::escaped;
 
 #[derive(Debug, Template)]
@@ -50,12 +51,14 @@ impl<'a> Page<'a> {
         Self { report, args, head, title, cluster }
     }
 
-    /// The titles and texts of the warnings and the facts. Their hints are left out, since the
+    /// The titles and texts of the findings and the facts. Their hints are left out, since the
     /// readers of a page can't run commands.
     fn facts(&self) -> Vec<(&str, String)> {
-        let warnings = self.report.warnings.iter().map(|note| ("note", note.text.clone()));
+        let is_in_head = |note: &&Note| self.head.iter().any(|line| line.contains(&note.text));
+        let notes = self.report.notes.iter().filter(|note| !is_in_head(note));
+        let notes = notes.map(|note| (note.severity.label(), note.sentence()));
         let facts = self.report.facts_for(Medium::Page);
-        warnings.chain(facts.map(|it| (&*it.title, strip_str(&it.text).to_string()))).collect()
+        notes.chain(facts.map(|fact| (&*fact.title, strip_str(&fact.text).to_string()))).collect()
     }
 
     fn sections(&self) -> impl Iterator<Item = &Section> {
