@@ -47,7 +47,7 @@ use std::process::ExitCode;
 
 use crate::commands::Cli;
 use crate::commands::health::monitor;
-use crate::commands::usage::hints::{name_hint, usage_hint};
+use crate::commands::usage::hints::{last_value, name_hint, usage_hint};
 use crate::failure::Failure;
 use crate::output::{Output, be_quiet, is_stdout_used, print_text};
 use crate::report::{Verdict, to_line};
@@ -89,10 +89,7 @@ fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
         print_as_json(&Failure::from_usage(error, hint.as_deref()), arguments);
     }
     // For a plugin of Nagios, status 2 would mean that data is at risk.
-    let is_plugin = |word: &OsString| {
-        word.eq_ignore_ascii_case("nagios") || word.eq_ignore_ascii_case("--format=nagios")
-    };
-    if error.use_stderr() && !is_stdout_used() && arguments.iter().any(is_plugin) {
+    if error.use_stderr() && !is_stdout_used() && is_plugin(arguments) {
         let text = error.to_string();
         let reason = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
         let verdict = monitor::print_unknown(&escaped(reason));
@@ -101,27 +98,25 @@ fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
     u8::try_from(error.exit_code()).map_or(ExitCode::FAILURE, ExitCode::from)
 }
 
+/// Whether the arguments ask for the format of Nagios. They may misspell `--format`.
+fn is_plugin(arguments: &[OsString]) -> bool {
+    match last_value(arguments, &["--format"]) {
+        Some(format) => format.eq_ignore_ascii_case("nagios"),
+        None => arguments.iter().any(|word| word.eq_ignore_ascii_case("nagios")),
+    }
+}
+
 /// With `--format json`, prints a failure on standard output, unless this has other content.
 fn print_as_json(failure: &Failure, arguments: &[OsString]) {
-    let is_json = values(arguments, &["--format"]).any(|it| it.eq_ignore_ascii_case("json"));
+    let format = last_value(arguments, &["--format"]);
+    let is_json = format.is_some_and(|format| format.eq_ignore_ascii_case("json"));
     // A pipe may lead to the meta0 service, which takes a wrong key for the prefix 0000.
-    let is_for_mapping = values(arguments, &["--output", "-o", "-qo"])
-        .any(|path| Output::from(OsString::from(path)) == Output::Stdout);
+    let is_for_mapping = last_value(arguments, &["--output", "-o", "-qo"])
+        .is_some_and(|path| Output::from(OsString::from(path)) == Output::Stdout);
     if is_json && !is_for_mapping && !is_stdout_used() {
         // If this fails, standard error still has the message.
         let _ = print_text(&to_line(&failure.json()), false);
     }
-}
-
-/// The values of the option with these names. Unlike clap, this finds them among invalid arguments.
-fn values<'a>(arguments: &'a [OsString], names: &[&str]) -> impl Iterator<Item = &'a str> {
-    let options = arguments.iter().take_while(|word| *word != "--");
-    options.enumerate().filter_map(move |(place, word)| {
-        match names.iter().find_map(|name| word.to_str()?.strip_prefix(name))? {
-            "" => arguments.get(place + 1)?.to_str(),
-            attached => Some(attached.trim_start_matches('=')),
-        }
-    })
 }
 
 /// The arguments, without --help after `help`: clap would reject it there.

@@ -2,6 +2,7 @@
 
 mod files;
 mod help;
+mod repeated;
 mod statuses;
 #[cfg(unix)]
 mod terminal;

@@ -74,7 +74,7 @@ pub(crate) struct RuleArgs {
     pub(crate) degradation: Option<Degradation>,
 
     /// Maximum number of replicas of a base in a domain: site=2,host=1, or 2.2.1.1 from site to
-    /// volume, or main=2,backup=1 for named domains
+    /// volume, or main=2,backup=1 for named domains. A later --at-most replaces all earlier caps
     #[arg(long, value_name = "CAPS", value_parser = at_most, allow_hyphen_values = true)]
     pub(crate) at_most: Option<Caps>,
 

@@ -53,6 +53,8 @@ Names of services:
   *.d2           all locations with this suffix
   meta1-ssd      all services in this slot
 
+A later option replaces an earlier one, unless its help says that it can be repeated.
+
 Input files are JSON in UTF-8 or UTF-16. Maximum sizes:
   services 100 MB, mapping 200 MB, rules 10 MB, scenario 300 MB, plan 1000 MB
 
@@ -69,6 +71,8 @@ Exit status:
 #[derive(Debug, Parser)]
 #[command(name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
+// Users append the options of a hint to their command, which may have them already.
+#[command(args_override_self = true)]
 pub(crate) struct Cli {
     /// Print no report, only set the exit status
     #[arg(short, long, global = true, help_heading = "Output", hide_short_help = true)]

@@ -116,11 +116,12 @@ pub(crate) fn name_hint(rejected: &RejectedName, arguments: &[OsString]) -> Opti
 
 fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option<String> {
     const NAMES: &str = "the list of services has the addresses, IDs and locations";
-    let (command, digits) =
-        (command(arguments), arguments.iter().skip_while(|it| *it != "--digits").nth(1));
-    let digits = digits.and_then(|it| it.to_str()?.parse().ok());
-    let is_base =
-        digits.map_or(name.len() <= 4 && is_hex(name), |it| Base::parse(name, it).is_ok());
+    let command = command(arguments);
+    let digits = last_value(arguments, &["--digits"]).and_then(|text| text.parse().ok());
+    let is_base = match digits {
+        Some(digits) => Base::parse(name, digits).is_ok(),
+        None => name.len() <= 4 && is_hex(name),
+    };
     let is_count = name.len() <= 2 && name.parse::<u8>().is_ok();
     let is_loss = option == "--down" || (command, option) == ("lose", "");
     Some(match option {
@@ -154,6 +155,18 @@ fn apart(level: Level) -> String {
 
 fn is_hex(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// The value of the option with these names. Unlike clap, this finds it among invalid arguments.
+pub(crate) fn last_value<'a>(arguments: &'a [OsString], names: &[&str]) -> Option<&'a str> {
+    let options = arguments.iter().take_while(|word| *word != "--");
+    let values = options.enumerate().filter_map(|(place, word)| {
+        match names.iter().find_map(|name| word.to_str()?.strip_prefix(name))? {
+            "" => arguments.get(place + 1)?.to_str(),
+            attached => Some(attached.trim_start_matches('=')),
+        }
+    });
+    values.last()
 }
 
 /// The name of the command. It is the first word without a dash, since no option before it takes a
