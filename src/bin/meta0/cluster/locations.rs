@@ -177,18 +177,26 @@ fn misspelled_site(cluster: &Topology) -> Option<Note> {
 }
 
 /// Whether two names differ only in letter case, in one character, or in the order of two. Names
-/// that differ only in a counter, like `dc1` and `dc2` or `dc-a` and `dc-b`, are no misspelling.
+/// that differ only in a counter are no misspelling.
 fn is_misspelled(name: &str, other: &str) -> bool {
     let [name, other] = [name, other].map(str::to_lowercase);
-    let letters = |name: &str| {
-        let stem =
-            name.rsplit_once(['-', '_']).filter(|it| it.1.len() == 1).map_or(name, |it| it.0);
-        stem.replace(|letter: char| letter.is_ascii_digit(), "")
-    };
     name == other
         || name.len().min(other.len()) >= LONG_NAME
-            && letters(&name) != letters(&other)
+            && without_counters(&name) != without_counters(&other)
             && strsim::damerau_levenshtein(&name, &other) == 1
+}
+
+/// A name without its digits, and without a last letter that counts, as in `dc-a` or `us-west-1a`.
+fn without_counters(name: &str) -> String {
+    let mut letters = name.chars();
+    letters.next_back();
+    let start = letters.as_str();
+    let stem = match start.strip_suffix(['-', '_']) {
+        Some(stem) => stem,
+        None if start.ends_with(|letter: char| letter.is_ascii_digit()) => start,
+        None => name,
+    };
+    stem.replace(|letter: char| letter.is_ascii_digit(), "")
 }
 
 /// The index of the domain and the IP address of each service that has one. Loopback addresses are
@@ -314,6 +322,15 @@ mod tests {
         }
         let numbered = large.replace("lille", "dc1");
         assert_eq!(mistakes(&cluster(&format!("{numbered} 4:1=dc2.r.h4.0"))), [""; 0]);
+    }
+
+    #[test]
+    fn the_letter_of_a_zone_is_no_misspelling() {
+        assert!(!is_misspelled("us-west-1b", "us-west-1a"));
+        assert!(!is_misspelled("dc1", "dc1a"));
+        assert!(!is_misspelled("dc-b", "dc-a"));
+        assert!(is_misspelled("us-wset-1a", "us-west-1a"));
+        assert!(is_misspelled("us-west-1A", "us-west-1a"));
     }
 
     #[test]
