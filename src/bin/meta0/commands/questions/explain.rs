@@ -7,7 +7,7 @@ use clap::Args;
 use hmac_sha256::Hash;
 use meta0::{
     Alternative, Band, Base, Change, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle,
-    Partner, Plan, Prefix, RebalanceError, Setup, Topology,
+    Partner, Plan, Prefix, PrefixMapping, RebalanceError, Setup, Topology,
 };
 use serde::Serialize;
 
@@ -39,7 +39,7 @@ Give the rules of the namespace: the answers depend on them.";
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "container INPUT all format")))]
 pub(crate) struct ExplainArgs {
-    /// Base, prefix, container ID, service or location
+    /// Base, prefix, file of a base (5000.meta1), container ID (also as ID.1), service or location
     #[arg(value_name = "WHAT", required_unless_present = "container", value_parser = name())]
     what: Option<String>,
 
@@ -78,12 +78,8 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     };
     let container = args.container.as_deref();
     let what = container.or(args.what.as_deref()).unwrap_or_default();
-    if let Some(base) = parse_base(what, mapping.digits()) {
-        // A site can have the name of a base, such as `cafe`.
-        if !topology.select(what).is_empty() || mapping.names().any(|other| other == what) {
-            return Err(Failure::new(format!("{what:?} is both a base and a service or location"))
-                .hint("name the base by a whole container ID, or the service by its address"));
-        }
+    let naming = Naming { cluster: topology, mapping: Some(mapping) };
+    if let Some(base) = find_base(what, naming, mapping.digits())? {
         let refused = |error| {
             let services = mapping.services_of(base).collect::<Vec<_>>();
             let on = if services.is_empty() {
@@ -105,7 +101,6 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
         let found = FoundBase { container, explained: &explained, changes };
         base_report(&found, topology, all).warnings(warnings).print(&found, format, false)
     } else {
-        let naming = Naming { cluster: topology, mapping: Some(mapping) };
         let what = &naming.one(what)?;
         let explained = mapping.explain_load(topology, what, options);
         let explained = explained.map_err(|error| match error {
@@ -116,6 +111,32 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
         })?;
         load_report(&explained, topology, all).warnings(warnings).print(&explained, format, false)
     }
+}
+
+/// The base that a name stands for. `None` for the name of a service or location.
+fn find_base(name: &str, naming: Naming<'_>, digits: Digits) -> Result<Option<Base>, Failure> {
+    if let Some(stem) = database_stem(name) {
+        // A location can have this form too, such as the volume `cafe.meta1`.
+        let is_unknown = naming.find(name)?.is_empty();
+        return Ok(parse_base(stem, digits).filter(|_| is_unknown));
+    }
+    let Some(base) = parse_base(name, digits) else { return Ok(None) };
+    // A site can have the name of a base, such as `cafe`.
+    let mut mapped = naming.mapping.into_iter().flat_map(PrefixMapping::names);
+    if !naming.cluster.select(name).is_empty() || mapped.any(|other| other == name) {
+        let file = format!("{}.meta1", base.first_prefix());
+        return Err(Failure::new(format!("{name:?} is both a base and a service or location"))
+            .hint(format!("name the base as {file}, or the service by its address")));
+    }
+    Ok(Some(base))
+}
+
+/// The hex digits in the name of a database: `5000.meta1`, `ID.1` or `ID.1.meta2`.
+fn database_stem(name: &str) -> Option<&str> {
+    let (stem, suffix) = name.split_once('.')?;
+    let sequence = suffix.strip_suffix(".meta2").unwrap_or(suffix);
+    let is_container = stem.len() == ID_DIGITS && sequence.parse::<u64>().is_ok();
+    (is_container || suffix == "meta1").then_some(stem)
 }
 
 /// Parses a base from its digits, one of its prefixes, or a container ID.
