@@ -11,7 +11,10 @@ use serde_json::{Map, Value};
 use super::{RulesFile, RulesFileError};
 use crate::cluster::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
 use crate::mapping::Naming;
-use crate::util::{first_few, grouped, plural};
+use crate::util::{Shown, first_few, grouped, plural};
+
+/// The hint for services without a number in the list.
+const OWN_WEIGHTS: &str = "give these services a weight of their own, in the unit of the list";
 
 impl Naming<'_> {
     /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
@@ -57,7 +60,7 @@ impl Naming<'_> {
         if file.weights().is_empty() && tag.is_none() && !topology.has_weights() {
             return Ok(topology.clone());
         }
-        let (listed, names) = tag.map(|tag| read_numbers(list, tag)).unwrap_or_default();
+        let listed = tag.map(|tag| read_numbers(list, tag)).unwrap_or_default();
         let number = |service: &Service| match tag {
             Some(_) => listed.get(service.address())?.as_ref().ok().copied(),
             None if service.is_imagined() => None,
@@ -80,11 +83,8 @@ impl Naming<'_> {
             .map_err(|it| it.under("weight"))?;
         match tag {
             Some(tag) => check_complete(tag, topology, &numbers, &listed).map_err(|error| {
-                error.with_hint(if names.is_empty() || !listed.is_empty() {
-                    "give these services a weight of their own, in the unit of the list".to_owned()
-                } else {
-                    format!("the list has these numbers: {}", names.join(", "))
-                })
+                let unlisted = listed.is_empty().then(|| unlisted_tag_hint(list, tag)).flatten();
+                error.with_hint(unlisted.unwrap_or_else(|| OWN_WEIGHTS.to_owned()))
             })?,
             None => check_range(&numbers)?,
         }
@@ -233,25 +233,39 @@ fn check_complete(
 /// JSON.
 type ListedNumbers = BTreeMap<String, Result<DecimalWeight, String>>;
 
-/// Reads the numbers of all services for a tag, such as `tag.capacity`. If there are none, also
-/// returns the names of the numbers that the first service has.
+/// Reads the numbers of all services for a tag, such as `tag.capacity`.
 ///
 /// A list from the conscience has them in `tags`. `openio cluster list` has them in its columns
 /// `Tags` (`--tags`) and `Stats` (`--stats`), as `tag.capacity=4`.
-fn read_numbers(list: &str, name: &str) -> (ListedNumbers, Vec<String>) {
-    // `read_services` reports the errors of a list.
-    let entries: Vec<Map<String, Value>> =
-        serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default();
+fn read_numbers(list: &str, name: &str) -> ListedNumbers {
     let number = |entry: &Map<String, Value>| {
         let keys = ["addr", "Addr", "Id", "address"];
         let address = keys.iter().find_map(|key| entry.get(*key))?.as_str()?.trim().to_owned();
         let value = value_of(entry, name)?;
         Some((address, DecimalWeight::deserialize(&value).map_err(|_| value.to_string())))
     };
-    let numbers: ListedNumbers = entries.iter().filter_map(number).collect();
-    let first = entries.first().filter(|_| numbers.is_empty());
-    let names = first.map(numeric_tags).unwrap_or_default();
-    (numbers, names)
+    read_entries(list).iter().filter_map(number).collect()
+}
+
+fn read_entries(list: &str) -> Vec<Map<String, Value>> {
+    // `read_services` reports the errors of a list.
+    serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default()
+}
+
+/// The hint for a tag that no service has: the option that lists it, or else the numbers that the
+/// first service has.
+fn unlisted_tag_hint(list: &str, tag: &str) -> Option<String> {
+    let entries = read_entries(list);
+    let first = entries.first()?;
+    let is_from_command = first.contains_key("Addr") || first.contains_key("Id");
+    for (prefix, column, option) in [("tag.", "Tags", "--tags"), ("stat.", "Stats", "--stats")] {
+        if is_from_command && tag.starts_with(prefix) && !first.contains_key(column) {
+            let command = format!("openio cluster list meta1 {option} -f json");
+            return Some(format!("the list lacks the column {column}: `{command}` prints it"));
+        }
+    }
+    let names = numeric_tags(first).join(", ");
+    (!names.is_empty()).then(|| format!("the list has these numbers: {}", Shown(&names)))
 }
 
 /// The tags of an entry that could be weights.
@@ -298,7 +312,7 @@ mod tests {
             {"Addr": "a:1", "Tags": "tag.x=1 tag.size=4"}, {"Addr": "b:1", "Tags": "tag.size=8"},
             {"Addr": "c:1", "Tags": ""}, {"Addr": "d:1", "Tags": "tag.size=1.5"}]"#;
         for list in [conscience, listed] {
-            let (found, _) = read_numbers(list, "tag.size");
+            let found = read_numbers(list, "tag.size");
             let number = |address: &str| found.get(address).map(|it| it.clone().ok());
             assert_eq!(number("a:1"), Some("4".parse().ok()));
             assert_eq!(number("b:1"), Some("8".parse().ok()));

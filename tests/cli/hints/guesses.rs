@@ -49,3 +49,20 @@ fn a_tag_that_some_services_lack_is_not_taken_for_misspelled() {
         assert!(text.contains(hint), "{text}");
     }
 }
+
+#[test]
+fn a_list_without_the_column_of_a_weight_is_listed_again() {
+    let (folder, input) = cluster_files("a=h1.v", &filled(1, &["a"], ""));
+    let list = r#"[{"Addr": "a", "Score": 9, "Location": "h1.v", "Tags": "tag.size=1"}]"#;
+    let without_tags = list.replace("Tags", "Volume");
+    for (list, tag, options) in [
+        (&*without_tags, "tag.size", [true, false]),
+        (list, "stat.space", [false, true]),
+        (list, "tag.sise", [false, false]),
+    ] {
+        fs::write(folder.path().join("s.json"), list).unwrap();
+        let mut command = meta0(&format!("check {input} --weight-from {tag}"));
+        let text = complaint(command.current_dir(&folder), 2);
+        assert_eq!(["--tags", "--stats"].map(|option| text.contains(option)), options, "{text}");
+    }
+}

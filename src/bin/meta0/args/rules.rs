@@ -114,6 +114,8 @@ pub(crate) struct RuleArgs {
 
     /// Take the weights from a number in the list of services, such as tag.capacity. --weight
     /// overrides it
+    ///
+    /// `openio cluster list` prints tags only with --tags, and statistics only with --stats.
     #[arg(long, value_name = "TAG", value_parser = name())]
     pub(crate) weight_from: Option<String>,
 
