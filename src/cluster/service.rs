@@ -184,6 +184,10 @@ impl Service {
         Self { score: 0, listed_score: Uncompared(self.listed_score.0.or(score)), ..self }
     }
 
+    pub(crate) fn with_location(self, location: Location) -> Self {
+        Self { location, ..self }
+    }
+
     pub(crate) fn with_slots(self, slots: Option<&str>) -> Self {
         Self { slots: Uncompared(slots.map(Arc::from)), ..self }
     }

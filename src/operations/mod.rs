@@ -12,4 +12,4 @@ pub use bootstrap::{BootstrapError, BootstrapOptions};
 pub use decommission::{DecommissionError, Stuck};
 pub use rules_file::{Degradation, RulesFile, RulesFileError};
 
-pub(crate) use rules_file::{level_named, names, read_cluster, texts, truth, unquoted, whole};
+pub(crate) use rules_file::{level_named, names, texts, truth, unquoted, whole};

@@ -8,7 +8,7 @@ use super::{Refusal, Review, Wish};
 use crate::cluster::{InputError, Tolerance, Topology};
 use crate::guards::Mistake;
 use crate::mapping::{Naming, PrefixMapping};
-use crate::operations::{RulesFile, read_cluster};
+use crate::operations::RulesFile;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
@@ -94,7 +94,7 @@ impl RulesFile {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
-        let cluster = read_cluster(services)?;
+        let cluster = self.read_cluster(services)?;
         let mapping = self.read_mapping(mapping, &cluster)?;
         self.setup(&cluster, services, mapping)
     }
@@ -106,7 +106,7 @@ impl RulesFile {
     ///
     /// A [`Refusal`] if an input is invalid, or if the cluster can't satisfy the rules.
     pub fn bootstrap(&self, services: &str) -> Result<Review, Box<Refusal>> {
-        let cluster = read_cluster(services).map_err(Refusal::new)?;
+        let cluster = self.read_cluster(services).map_err(Refusal::new)?;
         let setup = self.setup(&cluster, services, PrefixMapping::new(self.digits()));
         setup.map_err(Refusal::new)?.review(&Wish::bootstrap(0))
     }

@@ -1,6 +1,7 @@
 //! The rules file, and how it is applied to a list of services and a mapping.
 
 mod gone;
+mod hosts;
 mod limits;
 mod naming;
 mod values;
@@ -77,6 +78,9 @@ pub struct RulesFile {
     pub held_bases: Vec<String>,
     /// The level whose domains get equal loads.
     pub level: Option<Level>,
+    /// Whether a service without a location is on the [host of its address](MissingLocation::UseHost),
+    /// and [bare host names](Topology::with_host_locations) are hosts.
+    pub location_from_address: bool,
     /// The [maximum load](crate::Service::with_max_load) of each service that a name stands for.
     /// The name `*` stands for all.
     pub max_load: BTreeMap<String, NonZeroU32>,
@@ -120,6 +124,8 @@ struct Keys {
     held_bases: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "load_level")]
     level: Option<LoadLevel>,
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
+    location_from_address: Option<bool>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[serde(deserialize_with = "read_max_loads", serialize_with = "write_max_loads")]
     max_load: BTreeMap<String, NonZeroU32>,
@@ -147,7 +153,9 @@ impl From<Keys> for RulesFile {
         let Keys {
             at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
             tolerance, weight_from, namespace, proxies, level, weight: mut decimal_weight, max_load,
+            location_from_address,
         } = keys;
+        let location_from_address = location_from_address.unwrap_or_default();
         let (at_most, at_most_in) = at_most.map(|caps| (caps.levels, caps.domains)).unzip();
         let at_most_in = at_most_in.unwrap_or_default();
         let whole = decimal_weight.iter().filter_map(|(name, it)| Some((name.clone(), it.whole()?)));
@@ -159,8 +167,8 @@ impl From<Keys> for RulesFile {
         };
         Self {
             at_most, at_most_in, cluster_level, decimal_weight, degradation, digits, drained, held,
-            held_bases, level, max_load, min_dist, namespace, proxies, replicas, spread, tolerance,
-            weight, weight_from,
+            held_bases, level, location_from_address, max_load, min_dist, namespace, proxies,
+            replicas, spread, tolerance, weight, weight_from,
         }
     }
 }
@@ -169,6 +177,7 @@ impl From<RulesFile> for Keys {
     #[rustfmt::skip]
     fn from(file: RulesFile) -> Self {
         let (level, weight) = (file.load_level(), file.weights());
+        let location_from_address = file.location_from_address.then_some(true);
         let RulesFile {
             at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
             tolerance, weight_from, namespace, proxies, max_load, at_most_in: domains, ..
@@ -176,8 +185,8 @@ impl From<RulesFile> for Keys {
         let levels = at_most.or_else(|| (!domains.is_empty()).then(BTreeMap::new));
         let at_most = levels.map(|levels| Caps { levels, domains });
         Self {
-            at_most, degradation, digits, drained, held, held_bases, level, max_load, min_dist,
-            namespace, proxies, replicas, spread, tolerance, weight, weight_from,
+            at_most, degradation, digits, drained, held, held_bases, level, location_from_address,
+            max_load, min_dist, namespace, proxies, replicas, spread, tolerance, weight, weight_from,
         }
     }
 }
@@ -237,6 +246,16 @@ impl RulesFile {
         Ok(options.drain(&self.drained).hold(&self.held).hold_bases(bases))
     }
 
+    pub(crate) fn read_cluster(&self, json: &str) -> Result<Topology, InputError> {
+        let uses_hosts = self.location_from_address;
+        let missing = if uses_hosts { MissingLocation::UseHost } else { MissingLocation::Refuse };
+        let services = read_services(json, missing).map_err(|error| InputError::of(&error));
+        let cluster = services.and_then(|list| Topology::new(list).map_err(InputError::new));
+        let cluster = cluster.map_err(|error| error.under("services"))?;
+        let hosts = uses_hosts.then(|| cluster.with_host_locations()).flatten();
+        Ok(hosts.unwrap_or(cluster))
+    }
+
     pub(crate) fn read_mapping(
         &self,
         json: &str,
@@ -254,6 +273,7 @@ impl RulesFile {
             replicas, min_dist, level, cluster_level, degradation, at_most, at_most_in, spread,
             max_load: _, digits: _, tolerance: _, drained: _, held: _, held_bases: _,
             weight: _, decimal_weight: _, weight_from: _, namespace: _, proxies: _,
+            location_from_address: _,
         } = other;
         self.replicas = replicas.or(self.replicas);
         self.min_dist = min_dist.or(self.min_dist);
@@ -357,10 +377,4 @@ pub enum RulesFileError {
     /// A cap or a maximum load is for an unknown service or location.
     #[error("at_most or max_load: {0}")]
     Limit(#[source] TopologyError),
-}
-
-pub(crate) fn read_cluster(json: &str) -> Result<Topology, InputError> {
-    let services = read_services(json, MissingLocation::Refuse).map_err(|it| InputError::of(&it));
-    let cluster = services.and_then(|list| Topology::new(list).map_err(InputError::new));
-    cluster.map_err(|error| error.under("services"))
 }

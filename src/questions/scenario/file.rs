@@ -13,7 +13,7 @@ use super::{Outcome, Round, Scenario};
 use crate::cluster::{Base, InputError, Level, Location, Service, Topology};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::{
-    BootstrapOptions, RulesFile, level_named, names, read_cluster, texts, truth, unquoted, whole,
+    BootstrapOptions, RulesFile, level_named, names, texts, truth, unquoted, whole,
 };
 use crate::util::{Shown, distinct, read_whole};
 
@@ -97,7 +97,7 @@ impl ScenarioFile {
         let rules = rules.map(|it| serde_json::from_str(it.trim_start_matches('\u{FEFF}')));
         let rules = rules.transpose().map_err(|error| InputError::new(error).under("rules"))?;
         let (rules, list): (RulesFile, _) = (rules.unwrap_or_default(), text(&self.services)?);
-        let cluster = read_cluster(&list)?;
+        let cluster = rules.read_cluster(&list)?;
         let mapping = self.mapping.as_ref().map(|it| rules.read_mapping(&text(it)?, &cluster));
         let (mut scenario, rounds) =
             Scenario::of_files(&rules, &self.rounds, &cluster, &list, mapping.transpose()?)?;

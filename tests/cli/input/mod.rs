@@ -3,5 +3,6 @@
 mod databases;
 mod encodings;
 mod file_values;
+mod host_names;
 mod names;
 mod short_forms;

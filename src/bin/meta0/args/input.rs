@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use clap::{Args, ValueHint};
 use meta0::review::{Review, Wish};
-use meta0::{Digits, Location, MissingLocation, Naming, PrefixMapping, Setup, Topology};
+use meta0::{Digits, Location, Naming, PrefixMapping, Setup, Topology};
 
 use crate::args::confirm::ConfirmArgs;
 use crate::args::name;
@@ -57,7 +57,8 @@ impl InputArgs {
 
     /// Reads the cluster with its weights, and the mapping. Service IDs become addresses.
     pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
-        let (cluster, mapping) = self.cluster.read_with(self.mapping()?, self.rules.digits())?;
+        let (cluster, mapping) =
+            self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())?;
         let topology = self.rules.weigh(&cluster, Some(&mapping))?;
         let obsolete =
             self.rules.obsolete_note(Naming { cluster: &topology, mapping: Some(&mapping) });
@@ -92,20 +93,10 @@ impl InputArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ClusterArgs {
     #[command(flatten)]
-    list: ListArgs,
+    list: ServicesArgs,
 
     #[command(flatten)]
     what_if: WhatIfArgs,
-}
-
-/// The list of services, and how to read it.
-#[derive(Debug, Args)]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    file: ServicesArgs,
-
-    #[command(flatten)]
-    location: LocationArgs,
 }
 
 #[derive(Debug, Args)]
@@ -117,33 +108,17 @@ pub(crate) struct ServicesArgs {
     pub(crate) services: Option<Input>,
 }
 
-#[derive(Debug, Args)]
-#[command(next_help_heading = "Input")]
-pub(crate) struct LocationArgs {
-    /// Use the host of the address (10.0.0.1 of 10.0.0.1:6001) for services without a location.
-    /// If every location is only a host name, read it as the host
-    #[arg(long)]
-    location_from_address: bool,
-}
-
-impl LocationArgs {
-    /// What to do with services without a location.
-    pub(crate) const fn missing(&self) -> MissingLocation {
-        if self.location_from_address { MissingLocation::UseHost } else { MissingLocation::Refuse }
-    }
-}
-
 impl ClusterArgs {
     pub(crate) const fn input(&self) -> Named<'_, Input> {
-        ("--services", self.list.file.services.as_ref())
+        ("--services", self.list.services.as_ref())
     }
 
     fn services(&self) -> Result<&Input, Failure> {
-        self.list.file.services.as_ref().ok_or_else(|| missing_input("--services"))
+        self.list.services.as_ref().ok_or_else(|| missing_input("--services"))
     }
 
     pub(crate) const fn services_mut(&mut self) -> &mut Option<Input> {
-        &mut self.list.file.services
+        &mut self.list.services
     }
 
     /// Whether there are planned services.
@@ -157,8 +132,8 @@ impl ClusterArgs {
     }
 
     /// Reads the cluster, changed by --add and --down.
-    pub(crate) fn read(&self) -> Result<Cluster, Failure> {
-        let cluster = self.services()?.read_cluster(self.list.location.missing())?;
+    pub(crate) fn read(&self, rules: &RuleArgs) -> Result<Cluster, Failure> {
+        let cluster = self.services()?.read_cluster(rules.missing_location())?;
         Ok(Cluster { topology: self.what_if.apply(cluster.topology)?, ..cluster })
     }
 
@@ -179,11 +154,12 @@ impl ClusterArgs {
 
     pub(crate) fn read_with(
         &self,
+        rules: &RuleArgs,
         mapping: &Input,
         digits: Digits,
     ) -> Result<(Cluster, PrefixMapping), Failure> {
         reject_shared_stdin(&[self.input(), ("--mapping", Some(mapping))])?;
-        let (plain, cluster) = both(|| mapping.read_plain_mapping(digits), || self.read());
+        let (plain, cluster) = both(|| mapping.read_plain_mapping(digits), || self.read(rules));
         let cluster = cluster?;
         let mapping = mapping.finish_mapping(plain?, digits, Some(&cluster.topology))?;
         Ok((cluster, mapping))

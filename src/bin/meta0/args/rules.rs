@@ -8,8 +8,8 @@ use std::{env, fmt};
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::{
-    Base, DecimalWeight, Degradation, Digits, Level, MinDist, Naming, PrefixMapping,
-    RebalanceError, RebalanceOptions, Rules, RulesFile, Setup, Tolerance, Topology,
+    Base, DecimalWeight, Degradation, Digits, Level, MinDist, MissingLocation, Naming,
+    PrefixMapping, RebalanceError, RebalanceOptions, Rules, RulesFile, Setup, Tolerance, Topology,
 };
 use serde::Serialize;
 
@@ -119,6 +119,13 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "TAG", value_parser = name())]
     pub(crate) weight_from: Option<String>,
 
+    /// Use the host of the address (10.0.0.1 of 10.0.0.1:6001) for services without a location.
+    /// If every location is only a host name, read it as the host
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", hide_possible_values = true)]
+    #[arg(value_parser = BoolishValueParser::new())]
+    pub(crate) location_from_address: Option<bool>,
+
     /// Whether other rules need the statistics in the list of services.
     #[arg(skip)]
     pub(crate) wants_stats: bool,
@@ -135,6 +142,14 @@ impl RuleArgs {
 
     pub(crate) fn tolerance(&self) -> Tolerance {
         self.tolerance.unwrap_or_default()
+    }
+
+    /// What to do with services without a location.
+    pub(crate) const fn missing_location(&self) -> MissingLocation {
+        match self.location_from_address {
+            Some(true) => MissingLocation::UseHost,
+            Some(false) | None => MissingLocation::Refuse,
+        }
     }
 
     /// Whether the weights are statistics, which the conscience lists only on request.
@@ -273,6 +288,7 @@ impl RuleArgs {
                 self.live.proxy.push(proxy.parse().map_err(invalid)?);
             }
         }
+        let uses_hosts = loaded.location_from_address.then_some(true);
         let overridden = [
             namespace,
             fill("replicas", &mut self.replicas, loaded.replicas),
@@ -284,6 +300,7 @@ impl RuleArgs {
             fill("spread", &mut self.spread, loaded.spread),
             fill("tolerance", &mut self.tolerance, loaded.tolerance),
             fill("weight_from", &mut self.weight_from, loaded.weight_from),
+            fill("location_from_address", &mut self.location_from_address, uses_hosts),
         ];
         let overridden = overridden.into_iter().flatten().collect();
         // If a name has several weights, the last one counts.
@@ -332,7 +349,7 @@ impl RuleArgs {
         let Self {
             replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
             spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _,
-            wants_stats: _, max_load,
+            wants_stats: _, max_load, location_from_address,
         } = self.clone();
         let mut file = RulesFile::default();
         (file.replicas, file.digits, file.min_dist, file.spread) =
@@ -350,6 +367,7 @@ impl RuleArgs {
         (file.weight, file.weight_from) = (whole.collect(), weight_from);
         file.decimal_weight.retain(|_, weight| weight.whole().is_none());
         (file.drained, file.held, file.held_bases) = (drain, hold, hold_base);
+        file.location_from_address = location_from_address.unwrap_or_default();
         file.namespace = live.namespace;
         file.proxies = live.proxy.iter().map(ToString::to_string).collect();
         file

@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use meta0::{Domain, Level, Location, Rules, Service, Topology};
 
-use crate::cluster::topology::{are_all_up, relocated, takes_replicas, with_host_locations};
+use crate::cluster::topology::{are_all_up, relocated, takes_replicas};
 use crate::text::note::Note;
 use crate::text::words::{first_names, if_any, plural};
 
@@ -33,7 +33,7 @@ pub(crate) fn location_note(text: String, remedy: impl Into<String>) -> Note {
 
 /// What gives a level to locations that lack it.
 pub(crate) fn level_remedy(cluster: &Topology, level: Level) -> String {
-    if level == Level::Host && with_host_locations(cluster).is_some() {
+    if level == Level::Host && cluster.with_host_locations().is_some() {
         return "the locations look like host names: --location-from-address takes them as hosts. \
                 Or write them as site.rack.host.volume"
             .to_owned();

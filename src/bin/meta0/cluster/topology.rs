@@ -1,6 +1,6 @@
 //! Queries on a cluster and changed copies of it, which several commands need.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::iter;
 
 use meta0::{Level, Location, Service, ServiceIndex, Topology};
@@ -84,22 +84,6 @@ pub(crate) fn take_domains<'a>(
         }
     }
     names
-}
-
-/// Converts the locations of old installations, which are bare host names. Each becomes a host,
-/// with the port as the volume. `None` if some location is not such a name.
-pub(crate) fn with_host_locations(cluster: &Topology) -> Option<Topology> {
-    let (mut hosts, mut names) = (BTreeMap::new(), BTreeMap::new());
-    let located = |service: &Service| {
-        let (host, port) = service.address().rsplit_once(':')?;
-        let name = service.location().to_string();
-        let is_host = service.location().token(Level::Host).is_none()
-            && *hosts.entry(name.clone()).or_insert_with(|| host.to_owned()) == host
-            && *names.entry(host.to_owned()).or_insert_with(|| name.clone()) == name;
-        let location = format!("{name}.{port}").parse().ok()?;
-        is_host.then(|| relocated(service, location))
-    };
-    Topology::new(cluster.services().iter().map(located).collect::<Option<Vec<_>>>()?).ok()
 }
 
 /// The cluster at best, if its short locations were complete: each host that lacks a level gets its

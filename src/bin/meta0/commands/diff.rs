@@ -3,10 +3,7 @@
 use clap::{Arg, Args, ValueHint};
 use meta0::{PrefixMapping, Topology};
 
-use crate::args::{
-    ConfirmArgs, Dead, Hidden, Inspector, LocationArgs, ReportArgs, RuleArgs, WaveArgs, order,
-    reject,
-};
+use crate::args::{ConfirmArgs, Dead, Inspector, ReportArgs, RuleArgs, WaveArgs, order, reject};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -43,9 +40,6 @@ pub(crate) struct DiffArgs {
     /// mappings are up]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
     services: Option<Input>,
-
-    #[command(flatten)]
-    _location: Hidden<LocationArgs>,
 
     #[command(flatten)]
     rules: RuleArgs,

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 use serde::Serialize;
 
-use crate::args::{FormatArgs, Hidden, LocationArgs, RuleArgs, order};
+use crate::args::{FormatArgs, RuleArgs, order};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::output::write_folder;
@@ -27,9 +27,6 @@ pub(crate) struct DumpArgs {
 
     #[command(flatten)]
     rules: RuleArgs,
-
-    #[command(flatten)]
-    _location: Hidden<LocationArgs>,
 
     #[command(flatten)]
     report: FormatArgs,

@@ -4,7 +4,7 @@ use clap::{Args, ValueHint};
 use meta0::RulesFile;
 use serde_json::{Value, json};
 
-use crate::args::{Hidden, ListArgs, RuleArgs, name, order};
+use crate::args::{Hidden, RuleArgs, ServicesArgs, name, order};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::Proxy;
@@ -39,7 +39,7 @@ pub(crate) struct RulesArgs {
     rules: RuleArgs,
 
     #[command(flatten)]
-    _services: Hidden<ListArgs>,
+    _services: Hidden<ServicesArgs>,
 
     /// Take a service, location or base out of the file of --rules. Can be repeated
     #[arg(long, value_name = "NAME", value_parser = name())]
@@ -71,10 +71,15 @@ impl RulesArgs {
     /// A note about the values that the new file lacks, although --remove doesn't name them.
     fn dropped_note(&self) -> Option<Note> {
         let (old, hint) = match (&self.rules.loaded, &self.output) {
-            (Some(loaded), _) => (
-                loaded.untyped.clone(),
-                "an option replaces the whole list. To keep these values, name them too, as in A,B",
-            ),
+            (Some(loaded), _) => {
+                let mut old = loaded.untyped.clone();
+                // Only an explicit `=false` removes this key.
+                old.location_from_address = false;
+                (
+                    old,
+                    "an option replaces the whole list. To keep these values, name them too, as in A,B",
+                )
+            }
             (None, Output::File(path)) if path.is_file() => (
                 RuleArgs::read(&Input::File(path.clone())).ok()?.to_file(),
                 "-o replaces a file. To change a file, name it with --rules too",

@@ -9,7 +9,7 @@ use meta0::{
 use super::Failure;
 use super::advice::{MaxLoads, Wording, too_low};
 use crate::cluster::locations::{level_remedy, shared_location_as_cause};
-use crate::cluster::topology::{with_host_locations, with_own_domains};
+use crate::cluster::topology::with_own_domains;
 use crate::text::note::{Hint, Note};
 
 impl Failure {
@@ -68,7 +68,7 @@ fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> 
     let is_enough =
         |cluster: &Topology| Shares::new(cluster, setup.mapping.digits(), rules).is_ok();
     // Bare host names tell which services share a host, so the guess can be checked.
-    if level == Level::Host && with_host_locations(cluster).is_some_and(|hosts| !is_enough(&hosts))
+    if level == Level::Host && cluster.with_host_locations().is_some_and(|hosts| !is_enough(&hosts))
     {
         return Vec::from_iter(shared_location_as_cause(cluster, rules));
     }

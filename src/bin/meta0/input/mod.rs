@@ -25,7 +25,6 @@ use serde_path_to_error::Segment;
 use self::not_json::WrongContent;
 pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};
-use crate::cluster::topology::with_host_locations;
 use crate::failure::{Failure, Kind, RejectedName};
 use crate::text::note::Note;
 use crate::text::words::{escaped, first_names};
@@ -124,7 +123,7 @@ impl Input {
         let (passed_over, without_score) = (services.passed_over(), services.without_score());
         let topology = Topology::new(services).map_err(|error| self.failure(&error))?;
         let uses_hosts = without_location == MissingLocation::UseHost;
-        let hosts = uses_hosts.then(|| with_host_locations(&topology)).flatten();
+        let hosts = uses_hosts.then(|| topology.with_host_locations()).flatten();
         let is_at_address = |it: &Service| *it.location() == Location::of_host(it.address());
         let is_host_option_unused =
             uses_hosts && hosts.is_none() && !topology.services().iter().any(is_at_address);

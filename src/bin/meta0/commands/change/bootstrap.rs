@@ -81,7 +81,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     args.cluster.reject_outputs([("--output", args.output.as_ref())])?;
     let mut namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
     args.rules.fetch(Some(args.cluster.services_mut()), None)?;
-    let cluster = args.cluster.read()?;
+    let cluster = args.cluster.read(&args.rules)?;
     let obsolete = args.rules.obsolete_note(Naming { cluster: &cluster.topology, mapping: None });
     let cluster = Cluster { topology: args.rules.weigh(&cluster, None)?, obsolete, ..cluster };
     let topology = &args.rules.restrict(&cluster.topology, None)?;

@@ -6,7 +6,7 @@ use clap::Args;
 use meta0::{Audit, Base, Preview, Run, RunError, RunReport, Service};
 use serde::Serialize;
 
-use crate::args::{Format, Hidden, LocationArgs, RuleArgs, order, up_to};
+use crate::args::{Format, RuleArgs, order, up_to};
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
@@ -47,9 +47,6 @@ const LINES: usize = 10;
 pub(crate) struct AuditArgs {
     #[command(flatten)]
     rules: RuleArgs,
-
-    #[command(flatten)]
-    _location: Hidden<LocationArgs>,
 
     /// Make services fetch their missing files, and remove stray ones
     #[arg(long, help_heading = "Repair")]

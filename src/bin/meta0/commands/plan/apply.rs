@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueHint};
 
-use crate::args::{FormatArgs, Hidden, ListArgs, WaveArgs, at_least};
+use crate::args::{FormatArgs, Hidden, ServicesArgs, WaveArgs, at_least};
 use crate::commands::plan::{PlanFileArgs, finish};
 use crate::failure::Failure;
 use crate::output::Output;
@@ -22,7 +22,7 @@ pub(crate) struct ApplyArgs {
     file: PlanFileArgs,
 
     #[command(flatten)]
-    _services: Hidden<ListArgs>,
+    _services: Hidden<ServicesArgs>,
 
     /// Number of waves to apply [default: all]
     #[arg(long, value_name = "N", value_parser = at_least(0), allow_negative_numbers = true)]

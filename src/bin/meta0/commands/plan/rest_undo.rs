@@ -7,7 +7,7 @@ use meta0::{
     Base, BreachKind, CheckOptions, Plan, PrefixMapping, Progress, Rules, Topology, WithoutSteps,
 };
 
-use crate::args::{FormatArgs, Hidden, LocationArgs, WaveArgs, order};
+use crate::args::{FormatArgs, WaveArgs, order};
 use crate::cluster::topology::{find_service, takes_replicas};
 use crate::commands::plan::{
     PlanFileArgs, diff_hint, finish, known_services, reject_other_mapping,
@@ -40,9 +40,6 @@ Example: undo the finished changes of an interrupted plan:
 pub(crate) struct RestUndoArgs {
     #[command(flatten)]
     file: PlanFileArgs,
-
-    #[command(flatten)]
-    _location: Hidden<LocationArgs>,
 
     /// Current services; - is standard input
     ///

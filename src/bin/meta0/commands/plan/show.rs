@@ -8,7 +8,7 @@ use clap::{Args, ValueHint};
 use meta0::{Base, Change, Goal, Plan};
 use serde::Serialize;
 
-use crate::args::{FormatArgs, Hidden, ListArgs, RuleArgs};
+use crate::args::{FormatArgs, Hidden, RuleArgs, ServicesArgs};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::report::{Cell, Report, Table, Verdict, WIDE, minimum};
@@ -29,7 +29,7 @@ pub(crate) struct ShowArgs {
     plan: Input,
 
     #[command(flatten)]
-    _services: Hidden<ListArgs>,
+    _services: Hidden<ServicesArgs>,
 
     #[command(flatten)]
     _rules: Hidden<RuleArgs>,

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::args::{FormatArgs, Hidden, ListArgs};
+use crate::args::{FormatArgs, Hidden, ServicesArgs};
 use crate::commands::plan::{PlanFileArgs, diff_hint};
 use crate::failure::Failure;
 use crate::planning::interrupted_note;
@@ -28,7 +28,7 @@ pub(crate) struct StatusArgs {
     file: PlanFileArgs,
 
     #[command(flatten)]
-    _services: Hidden<ListArgs>,
+    _services: Hidden<ServicesArgs>,
 
     #[command(flatten)]
     report: FormatArgs,

@@ -38,11 +38,11 @@ pub(crate) struct VerifyArgs {
     report: FormatArgs,
 }
 
-/// Shows the options for weights in the help. The plan file has all other rules.
+/// Shows the options for weights and locations in the help. The plan file has all other rules.
 fn show_weights(option: Arg) -> Arg {
     match option.get_long() {
         Some("rules") => option.hide(false).help("Rules file with the weights of the services"),
-        Some("weight" | "weight-from") => option.hide(false),
+        Some("weight" | "weight-from" | "location-from-address") => option.hide(false),
         _ => option,
     }
 }
@@ -65,7 +65,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     reject_shared_stdin(&[plan, services, mapping, rules.input()])?;
     rules.read_file()?;
     let (plan, text) = args.file.plan.read_plan_and_text()?;
-    let (cluster, mapping) = args.cluster.read_with(args.file.mapping()?, plan.digits())?;
+    let (cluster, mapping) = args.cluster.read_with(&rules, args.file.mapping()?, plan.digits())?;
     let cluster = &rules.weigh(&cluster, Some(&mapping))?;
     let obsolete = rules.obsolete_note(Naming { cluster, mapping: Some(&mapping) });
     let names = cluster.services().iter().flat_map(|it| it.id().into_iter().chain([it.address()]));

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 
-use crate::args::{FormatArgs, Hidden, ListArgs};
+use crate::args::{FormatArgs, Hidden, ServicesArgs};
 use crate::commands::plan::{Json, PlanFileArgs};
 use crate::failure::Failure;
 use crate::output::write_folder;
@@ -28,7 +28,7 @@ pub(crate) struct WavesArgs {
     file: PlanFileArgs,
 
     #[command(flatten)]
-    _services: Hidden<ListArgs>,
+    _services: Hidden<ServicesArgs>,
 
     /// New or empty folder for the files
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = "Output")]

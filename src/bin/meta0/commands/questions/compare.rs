@@ -51,7 +51,7 @@ pub(crate) struct CompareArgs {
 }
 
 /// Reads the file of the old rules, and that of the new rules if there is one. Either can have the
-/// digits, since they belong to the namespace.
+/// digits and `location_from_address`, since they belong to the namespace.
 fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure> {
     let from = RuleArgs::read(from_file)?;
     to.read_file()?;
@@ -64,6 +64,7 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
         )));
     }
     to.digits = to.digits.or(from.digits);
+    to.location_from_address = to.location_from_address.or(from.location_from_address);
     to.wants_stats = from.weighs_by_stats();
     Ok(from)
 }

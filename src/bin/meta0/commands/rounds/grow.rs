@@ -43,7 +43,8 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     args.input.cluster.add(&args.steps);
     let InputArgs { rules, confirm, .. } = &args.input;
-    let (cluster, mapping) = args.input.cluster.read_with(args.input.mapping()?, rules.digits())?;
+    let (cluster, mapping) =
+        args.input.cluster.read_with(rules, args.input.mapping()?, rules.digits())?;
     // This checks the rules too, so that errors name the options and not the keys of a rules file.
     let setup = rules.setup(rules.weigh(&cluster, Some(&mapping))?, mapping.clone())?;
     rules.restrict(&cluster.topology, Some(&mapping))?;

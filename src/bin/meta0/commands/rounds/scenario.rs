@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use meta0::{FilePart, Naming, RulesFile, Scenario, ScenarioFile};
 
 use crate::args::{
-    ConfirmArgs, FormatArgs, Hidden, LocationArgs, PageArgs, RuleArgs, ServicesArgs, order, reject,
+    ConfirmArgs, FormatArgs, Hidden, PageArgs, RuleArgs, ServicesArgs, order, reject,
 };
 use crate::commands::rounds::{NamedRound, PlayedRounds, play, prepare};
 use crate::failure::Failure;
@@ -42,14 +42,12 @@ The file is a JSON object:
 /// are drained, and what is planned. If a round has an unexpected result, the exit status is 1.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
+#[command(mut_arg("location_from_address", |option| option.hide(false)))]
 #[command(mut_args(|option| order(option, "plans html format")))]
 pub(crate) struct ScenarioArgs {
     /// Scenario, a JSON file
     #[arg(id = "story", value_name = "FILE", value_hint = ValueHint::FilePath)]
     file: Input,
-
-    #[command(flatten)]
-    location: LocationArgs,
 
     #[command(flatten)]
     confirm: ConfirmArgs,
@@ -90,8 +88,10 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
 impl ScenarioArgs {
     /// A note about options that every command accepts, and that have no effect here.
     fn unused_options_note(&self) -> Option<Note> {
-        let has_rules =
-            |rules: &RuleArgs| rules.file.is_some() || rules.to_file() != RulesFile::default();
+        let has_rules = |rules: &RuleArgs| {
+            let unused = RuleArgs { location_from_address: None, ..rules.clone() };
+            unused.file.is_some() || unused.to_file() != RulesFile::default()
+        };
         (self.services.0.as_ref().is_some_and(|it| it.services.is_some())
             || self.rules.0.as_ref().is_some_and(has_rules))
         .then(|| {
@@ -126,7 +126,7 @@ struct Story {
 
 /// Reads a scenario and the files that it names.
 fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
-    let (input, without_location) = (&args.file, args.location.missing());
+    let input = &args.file;
     let file: ScenarioFile = input.read_object(FileKind::SCENARIO)?;
     let folder = match input {
         Input::File(path) => path.parent().unwrap_or(Path::new("")),
@@ -146,8 +146,10 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
         ("its rules", rules.as_ref()),
     ];
     reject_overwrites(&inputs, &args.page.outputs())?;
-    let rules = rules.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
-    let cluster = services.read_cluster(without_location)?;
+    let mut rules = rules.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
+    let typed = args.rules.0.as_ref().and_then(|options| options.location_from_address);
+    rules.location_from_address = typed.or(rules.location_from_address);
+    let cluster = services.read_cluster(rules.missing_location())?;
     let mapping = mapping.map(|it| it.read_mapping(rules.digits(), Some(&cluster.topology)));
     let (has_mapping, dead) = (mapping.is_some(), args.confirm.dead);
     let (scenario, rounds) =
