@@ -183,6 +183,17 @@ fn every_command_accepts_a_whole_description() {
         let output = meta0(&format!("{command} {ALL}")).current_dir(&folder).output().unwrap();
         let errors = String::from_utf8(output.stderr).unwrap();
         assert!(matches!(output.status.code(), Some(0 | 1)), "{command}: {errors}");
-        assert_eq!(errors, "", "{command}");
+        // `rules` says that it can't store --services.
+        assert_eq!(errors.is_empty(), command != "rules", "{command}: {errors}");
+    }
+}
+
+#[test]
+fn rules_names_each_option_that_it_does_not_store() {
+    for (option, value) in [("--services", "s.json"), ("--timeout", "5s")] {
+        let output = meta0(&format!("rules {option} {value}")).output().unwrap();
+        assert_eq!(output.status.code(), Some(0));
+        assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap(), json!({}));
+        assert!(String::from_utf8(output.stderr).unwrap().contains(option), "{option}");
     }
 }

@@ -39,7 +39,7 @@ pub(crate) struct RulesArgs {
     rules: RuleArgs,
 
     #[command(flatten)]
-    _services: Hidden<ServicesArgs>,
+    services: Hidden<ServicesArgs>,
 
     /// Take a service, location or base out of the file of --rules. Can be repeated
     #[arg(long, value_name = "NAME", value_parser = name())]
@@ -59,15 +59,30 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
-    let note = args.dropped_note().filter(|_| !is_quiet());
+    let notes = [args.unstored_note(), args.dropped_note()];
     let mut file = Staged::default();
     file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;
     file.commit()?;
-    print_text(&wrap(to_text(&note), true), true)?;
+    if !is_quiet() {
+        print_text(&wrap(to_text(notes.iter().flatten()), true), true)?;
+    }
     Ok(Verdict::DONE)
 }
 
 impl RulesArgs {
+    /// A note about the given options that have no key in a rules file.
+    fn unstored_note(&self) -> Option<Note> {
+        let has_services = self.services.0.as_ref().is_some_and(|list| list.services.is_some());
+        let options = match (has_services, self.rules.live.timeout.is_some()) {
+            (true, true) => "--services and --timeout",
+            (true, false) => "--services",
+            (false, true) => "--timeout",
+            (false, false) => return None,
+        };
+        let text = format!("a rules file can't store {options}");
+        Some(Note::with_hint("no_effect", text, format!("give {options} to each command")))
+    }
+
     /// A note about the values that the new file lacks, although --remove doesn't name them.
     fn dropped_note(&self) -> Option<Note> {
         let (old, hint) = match (&self.rules.loaded, &self.output) {

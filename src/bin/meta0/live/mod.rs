@@ -50,7 +50,7 @@ pub(crate) struct NamespaceArgs {
 
     /// Maximum time of one request to a proxy [default: 70s]
     #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "Input")]
-    timeout: Option<Duration>,
+    pub(crate) timeout: Option<Duration>,
 
     /// The namespace and its digits, after the first contact.
     #[arg(skip)]
