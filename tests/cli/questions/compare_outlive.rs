@@ -76,3 +76,20 @@ fn a_way_to_outlive_a_loss_takes_what_a_rebalance_by_it_does() {
     // No cluster has so many services.
     answer(&mut meta0(&format!("outlive 65535 sites --digits 3 {CLUSTER}")), 1);
 }
+
+#[test]
+fn the_old_rules_are_those_in_force_unless_a_file_is_named() {
+    let (folder, _) = folder_with("old.json", r#"{"digits": 2, "min_dist": 2}"#);
+    fs::write(folder.path().join("new.json"), r#"{"min_dist": 2, "replicas": 4}"#).unwrap();
+    let input = "--services @services-12.conscience.json --mapping @mapping-12-slices.digits2.json";
+    let command = |options: &str| meta0(&format!("compare {input} --format json {options}"));
+    let compare = |variable: &str, options: &str| {
+        answer(command(options).env("META0_RULES", variable).current_dir(&folder), 0)
+    };
+    let named = compare("", "--from-rules old.json --rules new.json");
+    assert_eq!(compare("old.json", "--replicas 4"), named);
+    assert_eq!(compare("old.json", "--rules new.json"), named);
+    assert_eq!(compare("", "--rules old.json --replicas 4"), named);
+    assert_eq!(compare("new.json", "--from-rules old.json"), named);
+    complaint(&mut command("--replicas 4"), 2);
+}

@@ -30,7 +30,7 @@ pub(crate) use self::input::{ClusterArgs, InputArgs, Locations, ServicesArgs, mi
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
-pub(crate) use self::rules::{RuleArgs, RulesSource};
+pub(crate) use self::rules::{RuleArgs, RulesSource, default_rules_file};
 pub(crate) use self::target::TargetArgs;
 use crate::input::Input;
 

@@ -321,7 +321,7 @@ impl RuleArgs {
 
     /// Like [`Self::read_file`], but leaves out some names of the file.
     pub(crate) fn read_file_without(&mut self, removed: &[String]) -> Result<(), Failure> {
-        self.file = self.file.take().or_else(|| default_file().map(Input::File));
+        self.file = self.file.take().or_else(|| default_rules_file().map(Input::File));
         self.typed_level = self.level.and_then(LoadLevel::domains);
         self.file.clone().map_or(Ok(()), |file| self.add(&file, removed))
     }
@@ -332,7 +332,7 @@ impl RuleArgs {
         let is_from_file = self.loaded.as_ref().is_some_and(|loaded| loaded.has_proxies);
         let option = |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
         (!self.live.proxy.is_empty()).then(|| match self.file.as_ref().filter(|_| is_from_file) {
-            Some(Input::File(path)) if default_file().as_ref() == Some(path) => String::new(),
+            Some(Input::File(path)) if default_rules_file().as_ref() == Some(path) => String::new(),
             Some(Input::File(path)) => format!(" --rules {}", quoted_path(path)),
             _ => self.live.proxy.iter().map(option).collect(),
         })
@@ -471,7 +471,7 @@ fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> 
 }
 
 /// The rules file that the environment names.
-fn default_file() -> Option<PathBuf> {
+pub(crate) fn default_rules_file() -> Option<PathBuf> {
     env::var_os("META0_RULES").filter(|path| !path.is_empty()).map(PathBuf::from)
 }
 

@@ -7,10 +7,10 @@ use meta0::{
 };
 use serde::Serialize;
 
-use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, file, order};
+use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, default_rules_file, file, order};
 use crate::cluster::topology::named_levels;
-use crate::failure::Failure;
 use crate::failure::advice::Wording;
+use crate::failure::{Failure, Kind};
 use crate::input::{Input, Placement};
 use crate::notes::plan::drawback_note;
 use crate::output::reject_overwrites;
@@ -24,8 +24,7 @@ use crate::text::words::{caps_text, if_any, plural, quoted_path};
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
   meta0 rules --digits 4 --replicas 3 --min-dist 2 -o rules.json
-  meta0 compare --from-rules rules.json --rules rules.json --replicas 5 \\
-    --services services.json --mapping mapping.json";
+  meta0 compare --rules rules.json --replicas 5 --services services.json --mapping mapping.json";
 
 /// Compare the costs and benefits of other rules.
 ///
@@ -35,10 +34,11 @@ Example: what do 2 more replicas cost, and what do they give?
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "from-rules INPUT level degradation at-most format")))]
 pub(crate) struct CompareArgs {
-    /// File with the old rules. All other options give the new rules
+    /// File with the old rules. All other options give the new rules [default: `$META0_RULES`, or
+    /// else the file of --rules]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
     #[arg(help_heading = "Rules")]
-    from_rules: Input,
+    from_rules: Option<Input>,
 
     #[command(flatten)]
     input: InputArgs,
@@ -48,6 +48,19 @@ pub(crate) struct CompareArgs {
 
     #[command(flatten)]
     report: FormatArgs,
+}
+
+impl CompareArgs {
+    /// The file with the old rules. Without --from-rules, they are the rules that are in force.
+    fn old_rules_file(&self) -> Result<Input, Failure> {
+        let file = self.from_rules.clone().or_else(|| default_rules_file().map(Input::File));
+        file.or_else(|| self.input.rules.file.clone()).ok_or_else(|| {
+            Failure::new("--from-rules <FILE> is missing").of_kind(Kind::Usage).hint(
+                "store the old rules, as in `meta0 rules --min-dist 2 -o rules.json`\n\
+                 then add --rules rules.json, and the options that change",
+            )
+        })
+    }
 }
 
 /// Reads the file of the old rules, and that of the new rules if there is one. Either can have the
@@ -70,10 +83,11 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
 }
 
 pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
-    let from = read_rules(&args.from_rules, &mut args.input.rules)?;
+    let from_file = &args.old_rules_file()?;
+    let from = read_rules(from_file, &mut args.input.rules)?;
     args.input.fetch()?;
     let mut inputs = args.input.inputs().to_vec();
-    inputs.push(("--from-rules", Some(&args.from_rules)));
+    inputs.push(("--from-rules", Some(from_file)));
     reject_overwrites(&inputs, &args.page.outputs())?;
     let rules = [from.to_rules()?, args.input.rules.to_rules()?];
     // The cluster is read without the new weights, which the old rules must not get.
@@ -102,8 +116,8 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         from: Side { rule_args: &from, rules: rules[0], cluster: old_cluster },
         to: Side { rule_args: &to, rules: rules[1], cluster: new_cluster },
     };
-    warnings.extend(restrictions_note(&args.from_rules, &from, &to));
-    let mut report = compared.report(&args.from_rules).warnings(&warnings);
+    warnings.extend(restrictions_note(from_file, &from, &to));
+    let mut report = compared.report(from_file).warnings(&warnings);
     let check = comparison.to().report();
     report.cluster =
         Some(Snapshot::new("with the new rules", check, (&review.after, new_cluster)).into());
