@@ -58,3 +58,19 @@ fn proxies_can_be_one_text() {
     let error = complaint(meta0("rules --rules r.json").current_dir(&folder), 2);
     assert!(error.contains("proxies: expected a list of HOST:PORT"), "{error}");
 }
+
+#[test]
+fn the_list_in_the_hint_for_a_wrong_file_can_be_read() {
+    let (folder, path) = folder_with("wrong.json", r#"{"hosts": 3}"#);
+    let run = |options: &str| {
+        let mut command =
+            meta0(&format!("bootstrap --digits 1 --replicas 1 --format json {options}"));
+        command.current_dir(&folder).output().unwrap()
+    };
+    for options in ["", "--services absent.json", "--services wrong.json", "--services ."] {
+        let error: Value = serde_json::from_slice(&run(options).stdout).unwrap();
+        let hint = error["error"]["hint"].as_str().unwrap();
+        fs::write(path.with_file_name("s.json"), &hint[hint.find('[').unwrap()..]).unwrap();
+        assert_eq!(run("--services s.json").status.code(), Some(0), "{hint}");
+    }
+}

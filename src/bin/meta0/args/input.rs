@@ -12,7 +12,7 @@ use crate::args::name;
 use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
 use crate::failure::{Failure, Kind};
-use crate::input::{Cluster, Input};
+use crate::input::{Cluster, FileKind, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
 use crate::system::parallel::both;
 use crate::text::note::Note;
@@ -52,7 +52,7 @@ impl InputArgs {
     }
 
     pub(crate) fn mapping(&self) -> Result<&Input, Failure> {
-        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping"))
+        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping", FileKind::MAPPING))
     }
 
     /// Reads the cluster with its weights, and the mapping. Service IDs become addresses.
@@ -104,6 +104,10 @@ pub(crate) struct ClusterArgs {
 pub(crate) struct ServicesArgs {
     /// Services: output of `openio cluster list meta1 -f json` or of the conscience; - is standard
     /// input
+    ///
+    /// A list that is written by hand needs only addresses and locations:
+    ///
+    /// [{"address": "10.0.0.1:6111", "location": "dc.r1.h1.d1"}]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) services: Option<Input>,
 }
@@ -114,7 +118,7 @@ impl ClusterArgs {
     }
 
     fn services(&self) -> Result<&Input, Failure> {
-        self.list.services.as_ref().ok_or_else(|| missing_input("--services"))
+        self.list.services.as_ref().ok_or_else(|| missing_input("--services", FileKind::SERVICES))
     }
 
     pub(crate) const fn services_mut(&mut self) -> &mut Option<Input> {
@@ -215,8 +219,9 @@ impl FromStr for Locations {
 }
 
 /// The error if the user names neither a file nor a namespace for an input.
-pub(crate) fn missing_input(option: &str) -> Failure {
+pub(crate) fn missing_input(option: &str, kind: FileKind) -> Failure {
+    let live = "name this file, or a running namespace with --namespace NS and --proxy HOST:PORT";
     Failure::new(format!("{option} <FILE> is missing"))
         .of_kind(Kind::Usage)
-        .hint("name this file, or a running namespace with --namespace NS and --proxy HOST:PORT")
+        .hint(format!("{live}\n{}", kind.source))
 }

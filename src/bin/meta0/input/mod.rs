@@ -94,7 +94,8 @@ impl Input {
                     failure.hint("--location-from-address uses the host of the address instead")
                 }
                 ServiceListError::NoScores => failure.hint(
-                    "`openio cluster list meta1 -f json` prints scores if it has no option -c",
+                    "`openio cluster list meta1 -f json` prints scores if it has no option -c\n\
+                     a list that is written by hand needs no scores if it has the key \"address\"",
                 ),
                 ServiceListError::Weight { ref text, .. } if text == "0" => {
                     failure.hint("to empty a service, use --drain, or `drained` in a rules file")
@@ -270,7 +271,7 @@ self.failure(&error).hint(fits.unwrap_or_default() + "dump the mapping again")
             line if ["", "{", "["].contains(&&**line) => String::new(),
             line => format!(" (first line: {line})"),
         };
-        let advice = mistake.advice.map(|advice| format!("{advice}; ")).unwrap_or_default();
+        let advice = mistake.advice.map(|advice| format!("{advice}\n")).unwrap_or_default();
         Failure::new(format!("{self} {}: expected {}{shown}", mistake.what, wanted.name))
             .of_kind(Kind::Input)
             .hint(format!("{advice}{}", wanted.source))
@@ -290,8 +291,7 @@ self.failure(&error).hint(fits.unwrap_or_default() + "dump the mapping again")
             _ if *self == Self::File("-".into()) => {
                 failure.hint("- is a file name here, not standard input: save the input to a file")
             }
-            io::ErrorKind::NotFound => failure.hint(kind.source),
-            _ => failure,
+            _ => failure.hint(kind.source),
         }
     }
 }

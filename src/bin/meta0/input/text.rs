@@ -29,7 +29,10 @@ impl FileKind {
         name: "a list of services",
         // 65,535 services of 750 bytes.
         megabytes: 100,
-        source: "`openio cluster list meta1 -f json` prints such a list",
+        source: concat!(
+            "`openio cluster list meta1 -f json` prints such a list\n",
+            r#"or write it by hand: [{"address": "10.0.0.1:6111", "location": "dc.r1.h1.d1"}]"#
+        ),
         usage: "use it with --services",
     };
     pub(crate) const MAPPING: Self = Self {

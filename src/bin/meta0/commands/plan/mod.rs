@@ -17,7 +17,7 @@ use serde::Serialize;
 
 use crate::args::{Format, Hidden, RuleArgs, missing_input};
 use crate::failure::Failure;
-use crate::input::Input;
+use crate::input::{FileKind, Input};
 use crate::output::{Named, Staged, reject_shared_stdin};
 use crate::planning::{NO_FILE_WRITTEN, WrittenFile};
 use crate::report::{PlanCounts, Report, Verdict};
@@ -113,7 +113,7 @@ impl PlanFileArgs {
     }
 
     pub(super) fn mapping(&self) -> Result<&Input, Failure> {
-        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping"))
+        self.mapping.as_ref().ok_or_else(|| missing_input("--mapping", FileKind::MAPPING))
     }
 
     pub(super) fn read(&self) -> Result<(Plan, PrefixMapping), Failure> {
