@@ -5,4 +5,5 @@ mod encodings;
 mod file_values;
 mod host_names;
 mod names;
+mod planned;
 mod short_forms;

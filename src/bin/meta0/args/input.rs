@@ -135,9 +135,13 @@ impl ClusterArgs {
         self.what_if.add.extend_from_slice(planned);
     }
 
-    /// Reads the cluster, changed by --add and --down.
+    /// Reads the cluster, changed by --add and --down. Planned services need no list.
     pub(crate) fn read(&self, rules: &RuleArgs) -> Result<Cluster, Failure> {
-        let cluster = self.services()?.read_cluster(rules.missing_location())?;
+        let cluster = if self.list.services.is_none() && self.has_added() {
+            Cluster::without_list()
+        } else {
+            self.services()?.read_cluster(rules.missing_location())?
+        };
         Ok(Cluster { topology: self.what_if.apply(cluster.topology)?, ..cluster })
     }
 

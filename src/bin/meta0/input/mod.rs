@@ -75,6 +75,20 @@ pub(crate) struct Cluster {
     pub(crate) obsolete: Option<Note>,
 }
 
+impl Cluster {
+    /// A cluster without services, to which planned services can be added.
+    pub(crate) fn without_list() -> Self {
+        Self {
+            topology: Topology::new([]).expect("no services have no conflict"),
+            passed_over: 0,
+            without_score: 0,
+            is_host_option_unused: false,
+            list: "[]".to_owned(),
+            obsolete: None,
+        }
+    }
+}
+
 impl Input {
     /// Reads a list of services for a command that doesn't need their locations.
     pub(crate) fn read_topology(&self) -> Result<Topology, Failure> {
