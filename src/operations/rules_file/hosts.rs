@@ -1,14 +1,15 @@
 //! The locations of old installations, which are bare host names.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cluster::{Level, Location, Topology};
+use crate::cluster::{Level, Location, Service, Topology};
 
 impl Topology {
     /// The same topology with each location as a host, and the port of its service as the volume.
     ///
     /// Returns `None` unless every location is a bare host name: it has one part, and the same
-    /// services as the host in their addresses.
+    /// services as the host in their addresses. Planned services don't count for this. They come
+    /// last, at their [locations beside the others](Topology::planned_on_hosts).
     ///
     /// # Examples
     ///
@@ -26,7 +27,9 @@ impl Topology {
         let mut machines = BTreeMap::new();
         let mut names = BTreeMap::new();
         let mut services = Vec::new();
-        for service in self.services() {
+        let (planned, listed): (Vec<_>, Vec<_>) =
+            self.services().iter().partition(|service| service.is_imagined());
+        for service in listed {
             let name = bare_name(service.location())?;
             let (machine, port) = service.address().rsplit_once(':')?;
             let is_machine = *machines.entry(name).or_insert(machine) == machine
@@ -36,7 +39,53 @@ impl Topology {
             }
             services.push(service.clone().with_location(Location::new([name, port]).ok()?));
         }
+        let hosts = self.with_services(services.iter().cloned()).ok()?;
+        let locations = hosts.planned_on_hosts(planned.iter().map(|service| service.location()));
+        for (service, location) in planned.into_iter().zip(locations) {
+            services.push(service.clone().with_location(location));
+        }
         self.with_services(services).ok()
+    }
+
+    /// The locations of planned services, as `location_from_address` reads them. If every listed
+    /// service is at `HOST.PORT`, a bare name is a host too, and gets a free port as its volume.
+    /// All other locations stay as they are.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{Location, Service, Topology};
+    ///
+    /// let hosts = Topology::new([Service::new("10.0.0.1:6110", "node1.6110".parse()?)])?;
+    /// let planned = hosts.planned_on_hosts(&Location::expand("node{1,2}")?);
+    /// assert!(planned.iter().map(Location::to_string).eq(["node1.6111", "node2.6110"]));
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub fn planned_on_hosts<'a>(
+        &self,
+        locations: impl IntoIterator<Item = &'a Location>,
+    ) -> Vec<Location> {
+        let listed = self.services().iter().filter(|service| !service.is_imagined());
+        let volumes: Option<BTreeSet<_>> = listed.map(host_and_port).collect();
+        let Some(mut taken) = volumes else { return locations.into_iter().cloned().collect() };
+        let first_port = taken.iter().map(|&(_, port)| port).min().unwrap_or_default();
+        let mut on_host = |location: &'a Location| {
+            let host = bare_name(location)?;
+            let port = (first_port..=u16::MAX).find(|&port| taken.insert((host, port)))?;
+            Location::new([host, &port.to_string()]).ok()
+        };
+        let locations = locations.into_iter();
+        locations.map(|location| on_host(location).unwrap_or_else(|| location.clone())).collect()
+    }
+}
+
+/// The parts of a location `HOST.PORT`. `None` if the service has another kind of location.
+fn host_and_port(service: &Service) -> Option<(&str, u16)> {
+    let (_, port) = service.address().rsplit_once(':')?;
+    match service.location().tokens().collect::<Vec<_>>()[..] {
+        [host, volume] if volume == port => Some((host, port.parse().ok()?)),
+        _ => None,
     }
 }
 

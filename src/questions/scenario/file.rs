@@ -400,7 +400,14 @@ impl Scenario {
         list: &str,
         mapping: Option<PrefixMapping>,
     ) -> Result<(Self, Vec<Round>), InputError> {
-        let joins = joins(rounds)?;
+        let mut joins = joins(rounds)?;
+        if rules.location_from_address {
+            // One call for all rounds, so that two services of one host get different volumes.
+            let hosts = cluster.planned_on_hosts(joins.iter().flatten());
+            for (location, host) in joins.iter_mut().flatten().zip(hosts) {
+                *location = host;
+            }
+        }
         let (_, planned) = split_planned(cluster, &joins);
         let lacking = joins.iter().flatten().zip(planned.iter().flatten());
         let lacking = lacking.filter(|(_, service)| service.is_none()).map(|(it, _)| it.clone());

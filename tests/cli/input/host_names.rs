@@ -3,6 +3,7 @@
 use std::fs;
 
 use meta0::files::RulesFile;
+use meta0::questions::ScenarioFile;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -56,4 +57,21 @@ fn the_key_is_written_only_if_it_is_set() {
     let mut command = meta0("rules --rules r.json --location-from-address=false");
     let file = answer(command.current_dir(&folder), 0);
     assert_eq!(serde_json::from_str::<Value>(&file).unwrap(), json!({"digits": 1, "min_dist": 2}));
+}
+
+#[test]
+fn planned_services_with_bare_names_are_on_hosts_too() {
+    let folder = namespace();
+    // Of 48 replicas on 6 hosts, the new hosts get half.
+    assert_eq!(report(&folder, &format!("rebalance {INPUT} --add node{{4..6}}"), 0)["moves"], 24);
+    let grown = report(&folder, &format!("grow node{{4..6}} {INPUT}"), 0);
+    assert_eq!(grown["rounds"][1]["moves"], 24);
+
+    let story = r#"{"services": "s.json", "rules": "r.json",
+        "rounds": [{"add": ["node{4..6}"], "rebalance": true}]}"#;
+    fs::write(folder.path().join("story.json"), story).unwrap();
+    assert_eq!(report(&folder, "scenario story.json", 0)["rounds"][0]["moves"], 24);
+    let file: ScenarioFile = serde_json::from_str(story).unwrap();
+    let outcomes = file.play(|path| fs::read_to_string(folder.path().join(path))).unwrap();
+    assert_eq!(outcomes[0].moves(), 24);
 }

@@ -142,7 +142,7 @@ impl ClusterArgs {
         } else {
             self.services()?.read_cluster(rules.missing_location())?
         };
-        Ok(Cluster { topology: self.what_if.apply(cluster.topology)?, ..cluster })
+        Ok(Cluster { topology: self.what_if.apply(cluster.topology, rules)?, ..cluster })
     }
 
     /// Fails if an output is given with --add, since added services have no addresses yet.
@@ -188,9 +188,10 @@ pub(crate) struct WhatIfArgs {
 }
 
 impl WhatIfArgs {
-    pub(crate) fn apply(&self, mut cluster: Topology) -> Result<Topology, Failure> {
+    fn apply(&self, mut cluster: Topology, rules: &RuleArgs) -> Result<Topology, Failure> {
         if !self.add.is_empty() {
-            let locations = self.add.iter().flat_map(|added| added.locations.iter().cloned());
+            let typed = self.add.iter().flat_map(|added| &added.locations);
+            let locations = rules.planned_locations(&cluster, typed);
             cluster =
                 cluster.imagine(locations).map_err(|error| Failure::because("--add", &error))?;
         }

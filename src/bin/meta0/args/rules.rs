@@ -8,7 +8,7 @@ use std::{env, fmt};
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::{
-    Base, DecimalWeight, Degradation, Digits, Level, MinDist, MissingLocation, Naming,
+    Base, DecimalWeight, Degradation, Digits, Level, Location, MinDist, MissingLocation, Naming,
     PrefixMapping, RebalanceError, RebalanceOptions, Rules, RulesFile, Setup, Tolerance, Topology,
 };
 use serde::Serialize;
@@ -149,6 +149,18 @@ impl RuleArgs {
         match self.location_from_address {
             Some(true) => MissingLocation::UseHost,
             Some(false) | None => MissingLocation::Refuse,
+        }
+    }
+
+    /// The locations of planned services, read as those of the listed services are.
+    pub(crate) fn planned_locations<'a>(
+        &self,
+        cluster: &Topology,
+        typed: impl IntoIterator<Item = &'a Location>,
+    ) -> Vec<Location> {
+        match self.missing_location() {
+            MissingLocation::UseHost => cluster.planned_on_hosts(typed),
+            _ => typed.into_iter().cloned().collect(),
         }
     }
 
