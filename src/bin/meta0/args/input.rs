@@ -11,6 +11,7 @@ use crate::args::confirm::ConfirmArgs;
 use crate::args::name;
 use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
+use crate::cluster::planned::short_location_note;
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, FileKind, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -73,11 +74,13 @@ impl InputArgs {
         Ok((cluster, self.confirm.apply(setup)))
     }
 
-    /// Like [`Self::setup`], for a report without notes about the services. Its warnings are the
-    /// mistakes, the obsolete names of the rules file, and an unused `--location-from-address`.
+    /// Like [`Self::setup`], for a report without notes about the services. Its warnings are those
+    /// of the cluster, the mistakes, the obsolete names of the rules file, and an unused
+    /// `--location-from-address`.
     pub(crate) fn setup_for_question(&self) -> Result<(Setup, Vec<Note>), Failure> {
         let (cluster, setup) = self.setup()?;
-        let mut warnings = self.confirm.inspect(&setup);
+        let mut warnings = cluster.warnings.clone();
+        warnings.extend(self.confirm.inspect(&setup));
         warnings.extend(cluster.obsolete.clone().into_iter().chain(host_option_note(&cluster)));
         Ok((setup, warnings))
     }
@@ -142,7 +145,10 @@ impl ClusterArgs {
         } else {
             self.services()?.read_cluster(rules.missing_location())?
         };
-        Ok(Cluster { topology: self.what_if.apply(cluster.topology, rules)?, ..cluster })
+        let topology = self.what_if.apply(cluster.topology, rules)?;
+        let added = self.what_if.add.iter();
+        let warnings = added.filter_map(|added| added.warning(&topology, rules)).collect();
+        Ok(Cluster { topology, warnings, ..cluster })
     }
 
     /// Fails if an output is given with --add, since added services have no addresses yet.
@@ -206,6 +212,14 @@ impl WhatIfArgs {
 pub(crate) struct Locations {
     pattern: String,
     pub(crate) locations: Vec<Location>,
+}
+
+impl Locations {
+    /// A warning if these locations lack a part. `cluster` has their planned services.
+    pub(crate) fn warning(&self, cluster: &Topology, rules: &RuleArgs) -> Option<Note> {
+        let locations = rules.planned_locations(cluster, &self.locations);
+        short_location_note(cluster, &self.pattern, &locations)
+    }
 }
 
 impl fmt::Display for Locations {

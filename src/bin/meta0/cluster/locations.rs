@@ -141,13 +141,16 @@ fn missing_volume(cluster: &Topology) -> Option<Note> {
     })
 }
 
-/// Finds services without a site or rack, if others have one.
+/// Finds listed services without a site or rack, if others have one. Planned services have their
+/// own warning.
 fn missing_level(cluster: &Topology) -> Option<Note> {
     let locations = || cluster.services().iter().map(Service::location);
     let tokens = |location: &&Location| location.tokens().count();
     let longest = locations().rev().max_by_key(tokens)?;
     let level = Level::ALL[Level::ALL.len() - tokens(&longest)];
-    let lacking: Vec<_> = locations().filter(|location| location.token(level).is_none()).collect();
+    let listed = cluster.services().iter().filter(|service| !service.is_imagined());
+    let lacking: Vec<_> =
+        listed.map(Service::location).filter(|location| location.token(level).is_none()).collect();
     let shortest = lacking.iter().copied().min_by_key(tokens)?;
     let text = format!(
         "{} of {} have locations without a {level}, like {shortest}; others have one, like \

@@ -1,4 +1,5 @@
 //! Queries on a list of services, and the mistakes in its locations.
 
 pub(crate) mod locations;
+pub(crate) mod planned;
 pub(crate) mod topology;

@@ -9,6 +9,7 @@ use meta0::{
 use super::Failure;
 use super::advice::{MaxLoads, Wording, too_low};
 use crate::cluster::locations::{level_remedy, shared_location_as_cause};
+use crate::cluster::planned::short_location_as_cause;
 use crate::cluster::topology::with_own_domains;
 use crate::text::note::{Hint, Note};
 
@@ -37,7 +38,8 @@ impl Failure {
                 reason
                     .extend(proof.max_load.map(|needed| too_low(max_loads, cluster, needed).text));
                 let note = Note::new("", "the rules can't be satisfied").because(reason);
-                let note = note.hints(wrong_locations(proof, cluster, setup));
+                let guess = short_location_as_cause(listed).or_else(|| wrong_locations(proof, cluster, setup));
+                let note = note.hints(guess.unwrap_or_default().lines());
                 Self::of_impossible(note.hints(or_more_services(remedies)))
             }
             ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
@@ -58,11 +60,11 @@ fn or_more_services(remedies: Vec<Hint>) -> Vec<Hint> {
     if remedies.is_empty() { vec!["add services that can get replicas".into()] } else { remedies }
 }
 
-/// Hints if the locations may be the cause: they lack a level, or machines share one.
-fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> Vec<String> {
+/// Hints, one on each line, if the locations may be the cause: they lack a level, or machines share one.
+fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> Option<String> {
     let rules = proof.rules;
     let Some(unnamed) = proof.domains.iter().find(|domain| domain.name == "-") else {
-        return Vec::from_iter(shared_location_as_cause(cluster, rules));
+        return shared_location_as_cause(cluster, rules);
     };
     let level = unnamed.level;
     let is_enough =
@@ -70,7 +72,7 @@ fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> 
     // Bare host names tell which services share a host, so the guess can be checked.
     if level == Level::Host && cluster.with_host_locations().is_some_and(|hosts| !is_enough(&hosts))
     {
-        return Vec::from_iter(shared_location_as_cause(cluster, rules));
+        return shared_location_as_cause(cluster, rules);
     }
     let remedy = level_remedy(cluster, level);
     let mut hints = vec![format!("services without a {level} count as one {level}; {remedy}")];
@@ -79,5 +81,5 @@ fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> 
     if let Some(lacking) = apart.and_then(|apart| apart.remedies(rules).pop()) {
         hints.push(format!("even with the {level}s in the locations, the cluster needs {lacking}"));
     }
-    hints
+    Some(hints.join("\n"))
 }

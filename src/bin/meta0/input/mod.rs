@@ -73,6 +73,9 @@ pub(crate) struct Cluster {
     pub(crate) list: String,
     /// A note about names of the rules file that the list lacks.
     pub(crate) obsolete: Option<Note>,
+    /// Warnings about the locations of planned services. They come first in a report, since it may
+    /// answer another question than the user meant.
+    pub(crate) warnings: Vec<Note>,
 }
 
 impl Cluster {
@@ -85,6 +88,7 @@ impl Cluster {
             is_host_option_unused: false,
             list: "[]".to_owned(),
             obsolete: None,
+            warnings: Vec::new(),
         }
     }
 }
@@ -149,6 +153,7 @@ impl Input {
             is_host_option_unused,
             list: text,
             obsolete: None,
+            warnings: Vec::new(),
         })
     }
 

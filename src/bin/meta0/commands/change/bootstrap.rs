@@ -97,8 +97,8 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), setup.options.get_rules());
     notes.extend(ignored_note("a new mapping", &typed));
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
-    let assessment =
-        Assessment { notes, ..Assessment::of_mapping("bootstrap", review, subject, &args.rules) };
+    let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
+    let assessment = Assessment { notes, warnings: &cluster.warnings, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
     report.outcome = match &mut namespace {

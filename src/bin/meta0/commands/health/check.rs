@@ -176,7 +176,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     if let Some(mark) = &meta0.mark {
         setup = setup.with_mark(mark.clone(), unix_time());
     }
-    let warnings = args.input.confirm.inspect(&setup);
+    let warnings = [cluster.warnings.clone(), args.input.confirm.inspect(&setup)].concat();
     let topology = &rule_args.restrict(&cluster.topology, Some(&setup.mapping))?;
     let review = &review(setup, &with_holds)?;
     let Review { after: mapping, safety, options, .. } = review;

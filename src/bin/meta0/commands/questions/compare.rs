@@ -104,7 +104,8 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let (old, new) = (setup(&from)?, setup(&to)?);
     let (old_cluster, new_cluster) = (&old.topology, &new.topology);
     let review = &args.input.rebalance(&new)?;
-    let mut warnings = confirm.warnings(&new, &review.mistakes);
+    let mut warnings = cluster.warnings.clone();
+    warnings.extend(confirm.warnings(&new, &review.mistakes));
     warnings.extend(from.obsolete_note(naming).into_iter().chain(cluster.obsolete.clone()));
     // Both sets of rules can be from one file.
     warnings.dedup_by(|one, other| one.text == other.text);

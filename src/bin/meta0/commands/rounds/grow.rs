@@ -48,7 +48,8 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     // This checks the rules too, so that errors name the options and not the keys of a rules file.
     let setup = rules.setup(rules.weigh(&cluster, Some(&mapping))?, mapping.clone())?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
-    let mut warnings = confirm.inspect(&setup);
+    let mut warnings = cluster.warnings.clone();
+    warnings.extend(confirm.inspect(&setup));
     warnings.extend(location_mistakes(&cluster.topology));
     let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
     // The first round adds no services.

@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use meta0::{FilePart, Naming, RulesFile, Scenario, ScenarioFile};
 
 use crate::args::{
-    ConfirmArgs, FormatArgs, Hidden, PageArgs, RuleArgs, ServicesArgs, order, reject,
+    ConfirmArgs, FormatArgs, Hidden, Locations, PageArgs, RuleArgs, ServicesArgs, order, reject,
 };
 use crate::commands::rounds::{NamedRound, PlayedRounds, play, prepare};
 use crate::failure::Failure;
@@ -70,12 +70,14 @@ pub(crate) struct ScenarioArgs {
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let Story { mut scenario, rounds, rules, mut warnings } = read(args)?;
+    let Story { mut scenario, rounds, rules, mut warnings, added } = read(args)?;
     if args.plans.is_some() {
         reject(&warnings)?;
     }
     warnings.extend(args.unused_options_note());
     let played = play(&mut scenario, rounds)?;
+    let short = added.iter().filter_map(|added| added.warning(scenario.topology(), &rules));
+    warnings.splice(..0, short);
     // The rules can name services that join in a round.
     let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
     warnings.extend(rules.obsolete_note(naming));
@@ -122,6 +124,8 @@ struct Story {
     rules: RuleArgs,
     /// What looks like a mistake in the mapping.
     warnings: Vec<Note>,
+    /// The locations that the rounds add.
+    added: Vec<Locations>,
 }
 
 /// Reads a scenario and the files that it names.
@@ -157,6 +161,10 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
             .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
     let setup =
         has_mapping.then(|| rules.setup(scenario.topology().clone(), scenario.mapping().clone()));
-    let warnings = setup.transpose()?.map(|it| args.confirm.inspect(&it)).unwrap_or_default();
-    Ok(Story { scenario, rounds, rules, warnings })
+    let warnings =
+        setup.transpose()?.map(|it| args.confirm.inspect(&it)).unwrap_or_default();
+    // `prepare` has rejected invalid patterns.
+    let patterns = file.rounds.iter().flat_map(|round| &round.add);
+    let added = patterns.filter_map(|pattern| pattern.parse().ok()).collect();
+    Ok(Story { scenario, rounds, rules, warnings, added })
 }

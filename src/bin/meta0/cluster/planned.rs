@@ -1,0 +1,238 @@
+//! Finds planned services whose locations lack a part, and guesses the full location.
+//!
+//! A short location lacks its first parts. People leave out the volume instead, so that their hosts
+//! become the volumes of one host, and the report answers another question than they asked.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use meta0::{Level, Location, Service, Topology};
+
+use crate::text::note::Note;
+use crate::text::words::{escaped, quoted};
+
+/// The volume that a hint offers if the host has the volume of the neighbour already.
+const NEW_VOLUME: &str = "new";
+
+/// A warning if a pattern has a short location. `cluster` has the planned services too.
+pub(crate) fn short_location_note(
+    cluster: &Topology,
+    pattern: &str,
+    locations: &[Location],
+) -> Option<Note> {
+    let shortest = locations.iter().min_by_key(|location| length(location))?;
+    let completion = Completion::find(cluster, shortest)?;
+    let text = format!("{pattern} seems to lack {}", completion.cause());
+    let full = completion
+        .complete(cluster, pattern)
+        .map(|full| format!("write {} instead of {}", quoted(full), quoted(pattern)));
+    let hint = full.unwrap_or_else(|| completion.hint(cluster));
+    Some(Note::with_hint("location", text, hint))
+}
+
+/// The same warning for the first planned service with a short location, as the hint of an error.
+pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<String> {
+    let planned = cluster.services().iter().filter(|service| service.is_imagined());
+    let shortest = planned.map(Service::location).min_by_key(|location| length(location))?;
+    let completion = Completion::find(cluster, shortest)?;
+    let location = escaped(&shortest.to_string());
+    Some(format!("{location} seems to lack {}\n{}", completion.cause(), completion.hint(cluster)))
+}
+
+/// A short location, and the parts that it lacks.
+struct Completion<'a> {
+    short: &'a Location,
+    /// The level of each lacking part with a value for it, the coarsest first.
+    lacking: Vec<(Level, &'a str)>,
+}
+
+impl<'a> Completion<'a> {
+    /// `None` if the location is as long as those of its neighbours.
+    fn find(cluster: &'a Topology, short: &'a Location) -> Option<Self> {
+        let neighbours = neighbours(cluster);
+        let usual = length(neighbours.first()?);
+        if length(short) >= usual {
+            let lacking = vec![(Level::Volume, "d1")];
+            return is_one_planned_host(cluster, short).then_some(Self { short, lacking });
+        }
+        let choices = level_choices(usual, length(short));
+        let guesses = neighbours.into_iter().flat_map(|neighbour| {
+            choices.iter().enumerate().map(move |(rank, levels)| (neighbour, rank, levels))
+        });
+        let (neighbour, _, typed) = guesses.min_by_key(|&(neighbour, rank, levels)| {
+            (Reverse(likeness(short, levels, neighbour)), rank)
+        })?;
+        let others = Level::ALL.into_iter().filter(|level| !typed.contains(level));
+        let lacking = others.filter_map(|level| Some((level, neighbour.token(level)?))).collect();
+        Some(Self { short, lacking })
+    }
+
+    /// The lacking levels and the result: `the volume, so it is read as rack.host.volume`.
+    fn cause(&self) -> String {
+        let lacking: Vec<_> = self.lacking.iter().map(|(level, _)| level.to_string()).collect();
+        let lacking = match &lacking[..] {
+            [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+            _ => lacking.concat(),
+        };
+        let present = Level::ALL.into_iter().filter(|&level| self.short.token(level).is_some());
+        let present: Vec<_> = present.map(|level| level.to_string()).collect();
+        let reading = match &present[..] {
+            [_] => "a volume without a host".to_owned(),
+            _ => present.join("."),
+        };
+        format!("the {lacking}, so it is read as {reading}")
+    }
+
+    /// The hint with the full form of the short location.
+    fn hint(&self, cluster: &Topology) -> String {
+        match self.complete(cluster, &self.short.to_string()) {
+            Some(full) => format!("write the locations in full, like {}", quoted(full)),
+            None => "write the locations with as many parts as those of the list".to_owned(),
+        }
+    }
+
+    /// A pattern with the lacking parts. `None` if no pattern can have them.
+    fn complete(&self, cluster: &Topology, pattern: &str) -> Option<String> {
+        let mut parts = pattern_parts(pattern);
+        if parts.len() != length(self.short) {
+            return None;
+        }
+        let coarsest = Level::ALL.len() - parts.len() - self.lacking.len();
+        for &(level, value) in &self.lacking {
+            // A pattern would read braces in a listed name as a range or a list.
+            if value.contains(['{', '}']) {
+                return None;
+            }
+            parts.insert(level.index() - coarsest, value);
+        }
+        let locations = Location::expand(&parts.join(".")).ok()?;
+        // Services at the same location would count as one volume.
+        let is_taken = |location: &Location| !cluster.in_location(&location.to_string()).is_empty();
+        let lacks_volume = self.lacking.iter().any(|&(level, _)| level == Level::Volume);
+        if lacks_volume && locations.iter().any(is_taken) {
+            *parts.last_mut()? = NEW_VOLUME;
+        }
+        Some(parts.join("."))
+    }
+}
+
+fn length(location: &Location) -> usize {
+    location.tokens().count()
+}
+
+/// The listed locations of the most common length. Without a list, the longest planned locations.
+fn neighbours(cluster: &Topology) -> Vec<&Location> {
+    let has_list = !cluster.services().iter().all(Service::is_imagined);
+    let mut by_length = BTreeMap::<_, Vec<_>>::new();
+    for service in cluster.services().iter().filter(|service| !has_list || !service.is_imagined()) {
+        by_length.entry(length(service.location())).or_default().push(service.location());
+    }
+    let mut groups = by_length.into_values();
+    let usual = if has_list { groups.max_by_key(Vec::len) } else { groups.next_back() };
+    usual.unwrap_or_default()
+}
+
+/// Whether there is no list, and several planned volumes are in one host whose location has room
+/// for another part.
+fn is_one_planned_host(cluster: &Topology, location: &Location) -> bool {
+    cluster.services().iter().all(Service::is_imagined)
+        && cluster.domains(Level::Host).len() == 1
+        && cluster.domains(Level::Volume).len() > 1
+        && location.token(Level::Site).is_none()
+}
+
+/// All ways to choose `count` of the `usual` finest levels. Those without the finest levels come
+/// first, since the volume is forgotten most often.
+fn level_choices(usual: usize, count: usize) -> Vec<Vec<Level>> {
+    let mut choices = vec![Vec::new()];
+    for &level in &Level::ALL[Level::ALL.len() - usual..] {
+        for mut choice in choices.clone() {
+            choice.push(level);
+            choices.push(choice);
+        }
+    }
+    choices.retain(|choice| choice.len() == count);
+    choices
+}
+
+/// How well the parts of a location match those of a neighbour at these levels.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Likeness {
+    /// The parts that differ at most in digits. They tell the levels apart: `h4` is a host like `h1`.
+    similar: usize,
+    /// The equal parts. They find the neighbour in the same rack or site.
+    equal: usize,
+}
+
+fn likeness(short: &Location, levels: &[Level], neighbour: &Location) -> Likeness {
+    fn letters(part: &str) -> impl Iterator<Item = char> {
+        part.chars().filter(|letter| !letter.is_ascii_digit())
+    }
+    let mut likeness = Likeness::default();
+    for (part, &level) in short.tokens().zip(levels) {
+        let other = neighbour.token(level).unwrap_or_default();
+        likeness.similar += usize::from(letters(part).eq(letters(other)));
+        likeness.equal += usize::from(part == other);
+    }
+    likeness
+}
+
+/// Splits a pattern at the dots outside of braces.
+fn pattern_parts(pattern: &str) -> Vec<&str> {
+    let mut depth = 0_usize;
+    let is_separator = |letter| {
+        match letter {
+            '{' => depth += 1,
+            '}' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        letter == '.' && depth == 0
+    };
+    pattern.split(is_separator).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The full pattern that is offered beside some listed locations.
+    fn offer(listed: &str, pattern: &str) -> Option<String> {
+        let service = |location: &str| Service::new(location, location.parse().unwrap());
+        let listed = Topology::new(listed.split_whitespace().map(service)).unwrap();
+        let locations = Location::expand(pattern).unwrap();
+        let cluster = listed.imagine(locations.clone()).unwrap();
+        Completion::find(&cluster, &locations[0])?.complete(&cluster, pattern)
+    }
+
+    #[test]
+    fn the_lacking_parts_are_those_of_the_most_similar_neighbour() {
+        for (pattern, full) in [
+            ("dc.r1.h{4..5}", "dc.r1.h{4..5}.d1"),
+            ("r2.h4.d{1,2}", "west.r2.h4.d{1,2}"),
+            ("dc.h4.d1", "dc.r1.h4.d1"),
+            ("h4", "dc.r1.h4.d1"),
+            ("x.y.z", "x.y.z.d1"),
+            ("dc.r1.h1", "dc.r1.h1.new"),
+        ] {
+            assert_eq!(offer("dc.r1.h1.d1 west.r2.h2.d1", pattern).as_deref(), Some(full));
+        }
+    }
+
+    #[test]
+    fn without_a_list_the_volumes_of_a_single_host_look_like_hosts() {
+        assert_eq!(offer("", "dc.r1.h{1..3}").as_deref(), Some("dc.r1.h{1..3}.d1"));
+        assert_eq!(offer("", "h{1..3}.d1"), None);
+    }
+
+    #[test]
+    fn a_location_as_long_as_most_listed_ones_is_complete() {
+        assert_eq!(offer("h1.d1 h2.d1 r1.h3.d1", "h4.d1"), None);
+        assert_eq!(offer("h1.d1", "r1.h4.d1"), None);
+    }
+
+    #[test]
+    fn no_pattern_is_offered_that_would_be_misread() {
+        assert_eq!(offer("a,b.h1.d1", "h4.d1"), None);
+        assert_eq!(offer("{a,b}.h1.d1", "h4.d1"), None);
+    }
+}
