@@ -83,7 +83,8 @@ fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
     let _ = error.print();
     let hint = usage_hint(error, arguments);
     if let Some(hint) = &hint {
-        let _ = writeln!(anstream::stderr(), "\n{STRONG}hint:{STRONG:#} {hint}");
+        let lines = hint.lines().map(|line| format!("\n{STRONG}hint:{STRONG:#} {line}"));
+        let _ = writeln!(anstream::stderr(), "{}", lines.collect::<String>());
     }
     if error.use_stderr() {
         print_as_json(&Failure::from_usage(error, hint.as_deref()), arguments);

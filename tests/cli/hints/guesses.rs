@@ -66,3 +66,11 @@ fn a_list_without_the_column_of_a_weight_is_listed_again() {
         assert_eq!(["--tags", "--stats"].map(|option| text.contains(option)), options, "{text}");
     }
 }
+
+#[test]
+fn other_words_for_a_decommission_lead_to_it() {
+    for command in ["drain h1", "retire h1", "help retire", "rebalance --retire h1"] {
+        let text = complaint(&mut meta0(command), 2);
+        assert!(text.contains("`meta0 decommission SERVICE`"), "{text}");
+    }
+}

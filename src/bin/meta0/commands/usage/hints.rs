@@ -189,8 +189,9 @@ const WORDS: [(&str, &str); 11] = [
     ("--meta0-timeout", "--timeout limits each request to a namespace"),
     ("--no-rdir", "leave it out: `meta0` assigns no rdir services"),
     (
-        "drain",
-        "`meta0 rebalance --drain SERVICE` or `meta0 decommission SERVICE` empties a service",
+        "drain evacuate remove retire --decommission --evacuate --retire",
+        "`meta0 decommission SERVICE` empties a service or a location, and moves nothing else\n\
+         `meta0 rebalance --drain SERVICE` also balances the loads",
     ),
     ("list", "`openio directory dump > mapping.json` writes the file that `--mapping` takes"),
     (
@@ -206,10 +207,13 @@ const WORDS: [(&str, &str); 11] = [
 ];
 
 /// The hint for a word that the parser has rejected. An option can stand anywhere, and a command
-/// only at the start.
+/// only at the start, or after `help`.
 fn unknown_word_hint(word: &str, arguments: &[OsString]) -> Option<&'static str> {
-    let name =
-        word.split('=').next().filter(|it| it.starts_with('-') || *it == command(arguments))?;
+    let name = word.split('=').next()?;
+    let command = command(arguments);
+    if !name.starts_with('-') && name != command && command != "help" {
+        return None;
+    }
     if name == "--force" && arguments.iter().any(|it| it == "--upload") {
         return Some(
             "leave it out: --upload never replaces a mapping. `meta0 rebalance` changes one",
