@@ -185,6 +185,11 @@ impl<'a> Naming<'a> {
         if !found.is_empty() {
             return Ok(found);
         }
+        // Options and files trim their names, but a part of a location can have blanks around it.
+        let padded: BTreeSet<_> = self.locations().filter(|other| other.trim() == name).collect();
+        if !padded.is_empty() {
+            return Ok(padded.into_iter().map(str::to_owned).collect());
+        }
         let in_slot = self.cluster.services().iter().filter(|service| service.is_in_slot(name));
         Ok(in_slot.map(|service| service.address().to_owned()).collect())
     }

@@ -2,10 +2,10 @@
 
 use std::process::Command;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::notation::filled;
-use crate::program::{answer, cluster_files, meta0};
+use crate::program::{answer, cluster_files, complaint, folder_with, meta0};
 
 /// The words that a shell makes of a text.
 fn words(text: &str) -> Vec<String> {
@@ -42,4 +42,49 @@ fn a_check_names_the_dead_host_and_a_command_that_repairs_it() {
     let report = answer(meta0(&repair).current_dir(&folder), 0);
     assert!(report.starts_with("OK: after 16 moves"), "{report}");
     assert!(folder.path().join("repair.json").exists());
+}
+
+/// Names that a list accepts, and that a shell or an option could misread.
+const ODD_NAMES: [&str; 8] = ["a b", "Bob's \"$x\"", "a,b", "a=b", "-a", "{a,b}", "Zürich", "a "];
+
+#[test]
+fn options_take_every_name_of_a_list() {
+    for name in ODD_NAMES {
+        let service =
+            |(address, site)| json!({"address": address, "location": format!("{site}.r.h.v")});
+        let services = json!([("x:1", name), ("y:1", "s2"), ("z:1", "s3")].map(service));
+        let (folder, _) = folder_with("s.json", &services.to_string());
+        for option in [
+            format!("--drain={name}"),
+            format!("--weight={name}=2"),
+            format!("--max-load={name}=16"),
+            format!("--at-most=s2=1,{name}=1,host=1"),
+        ] {
+            let mut command = meta0("bootstrap --services s.json --digits 1 --replicas 2");
+            answer(command.arg(option).current_dir(&folder), 0);
+        }
+    }
+}
+
+#[test]
+fn the_command_of_a_hint_takes_all_obsolete_names_out() {
+    let (folder, cluster) = cluster_files("x:1=h1.v", &filled(1, &["x:1"], ""));
+    let path = folder.path().join("-our rules.json");
+    std::fs::write(&path, json!({"replicas": 1, "drained": ODD_NAMES}).to_string()).unwrap();
+    let mut check = meta0(&format!("check {cluster} --format json"));
+    let report = answer(check.arg("--rules=-our rules.json").current_dir(&folder), 0);
+    let report: Value = serde_json::from_str(&report).unwrap();
+    let mut notes = report["notes"].as_array().unwrap().iter();
+    let hint = notes.find(|note| note["about"] == "gone").unwrap()["hint"].as_str().unwrap();
+    answer(meta0("").args(words(between(hint, "`meta0 ", "`"))).current_dir(&folder), 0);
+    let rules: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+    assert_eq!(rules, json!({"replicas": 1}));
+}
+
+#[test]
+fn a_name_that_is_taken_for_an_option_gets_its_spelling() {
+    let error = complaint(&mut meta0("rules --drain -rack"), 2);
+    let (_, hint) = error.split_once("hint:").unwrap();
+    let rules = answer(meta0("rules").args(words(between(hint, "`", "`"))), 0);
+    assert_eq!(serde_json::from_str::<Value>(&rules).unwrap(), json!({"drained": ["-rack"]}));
 }

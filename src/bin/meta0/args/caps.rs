@@ -18,7 +18,7 @@ pub(crate) struct Caps {
 }
 
 pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
-    let mut parts: Vec<_> = text.split(',').map(str::to_owned).collect();
+    let mut parts = split_caps(text);
     // 2.2.1.1 stands for site=2,rack=2,host=1,volume=1.
     let numbers: Vec<_> = text.split('.').collect();
     if numbers.len() == Level::ALL.len() && !text.contains('=') {
@@ -39,4 +39,19 @@ pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
         }
     }
     Ok(caps)
+}
+
+/// Splits caps at their commas. A comma that follows no number is in the name of a domain, unless
+/// it follows a level whose number is missing.
+fn split_caps(text: &str) -> Vec<String> {
+    let is_unfinished =
+        |part: &str| !part.is_empty() && !part.contains('=') && parse_level(part.trim()).is_err();
+    let mut parts = Vec::<String>::new();
+    for piece in text.split(',') {
+        match parts.last_mut().filter(|part| is_unfinished(part)) {
+            Some(part) => part.extend([",", piece]),
+            None => parts.push(piece.to_owned()),
+        }
+    }
+    parts
 }

@@ -205,7 +205,7 @@ impl RuleArgs {
 
     /// A note about the obsolete names in the rules file.
     pub(crate) fn obsolete_note(&self, naming: Naming<'_>) -> Option<Note> {
-        gone_note(&self.loaded.as_ref()?.file, &self.obsolete(naming), naming)
+        gone_note(&self.loaded.as_ref()?.input, &self.obsolete(naming), naming)
     }
 
     /// The bases of `--hold-base`, in ascending order.
@@ -321,8 +321,9 @@ impl RuleArgs {
         self.drain.extend(loaded.drained);
         self.hold.extend(loaded.held);
         self.hold_base.extend(loaded.held_bases);
+        let input = file.clone();
         let file = file.to_string();
-        self.loaded = Some(RulesSource { file, overridden, origins, untyped, has_proxies });
+        self.loaded = Some(RulesSource { file, input, overridden, origins, untyped, has_proxies });
         Ok(())
     }
 
@@ -493,6 +494,8 @@ pub(crate) fn default_rules_file() -> Option<PathBuf> {
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct RulesSource {
     file: String,
+    #[serde(skip)]
+    input: Input,
     overridden: Vec<&'static str>,
     /// The result of [`RuleArgs::origin`] for each option that has names in the file.
     #[serde(skip)]

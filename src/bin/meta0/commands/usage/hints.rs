@@ -17,7 +17,8 @@ pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<
     };
     if matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument) {
         let word = text(ContextKind::InvalidSubcommand).or(text(ContextKind::InvalidArg))?;
-        return unknown_word_hint(word, arguments).map(Into::into);
+        let known = || unknown_word_hint(word, arguments).map(Into::into);
+        return dashed_name_hint(word, arguments).or_else(known);
     }
     let option = text(ContextKind::InvalidArg)?.split([' ', '[']).next()?;
     let value = text(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
@@ -26,6 +27,22 @@ pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<
     }
     rule_hint(option, value)
         .or_else(|| value_hint(command(arguments), option, value).map(Into::into))
+}
+
+/// The options whose values begin with the name of a service or location.
+const NAME_OPTIONS: [&str; 7] =
+    ["--add", "--down", "--drain", "--hold", "--max-load", "--remove", "--weight"];
+
+/// The hint for a name with a leading dash, which the parser takes for the short option `word`.
+fn dashed_name_hint(word: &str, arguments: &[OsString]) -> Option<String> {
+    if word.starts_with("--") || !word.starts_with('-') {
+        return None;
+    }
+    arguments.windows(2).find_map(|pair| {
+        let option = NAME_OPTIONS.into_iter().find(|&option| pair[0] == option)?;
+        let name = pair[1].to_str().filter(|name| name.starts_with(word))?;
+        Some(format!("a name with a leading dash needs `{}`", quoted_option(option, name)))
+    })
 }
 
 /// The hint for an invalid value of an option that sets a rule.
@@ -54,7 +71,10 @@ fn rule_hint(option: &str, value: &str) -> Option<String> {
         ("--at-most", _, Some(cap)) => format!(
             "name the level, as in `--at-most site={cap}`; `--max-moves {cap}` limits a rebalance"
         ),
-        ("--weight", ..) if value.starts_with("tag.") && !value.contains('=') => {
+        ("--weight", ..)
+            if (value.starts_with("tag.") || value.starts_with("stat."))
+                && !value.contains('=') =>
+        {
             let option = quoted_option("--weight-from", value);
             format!("`{option}` takes the weights from the list of services")
         }
