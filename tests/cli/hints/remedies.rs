@@ -30,7 +30,7 @@ fn each_note_about_locations_has_a_remedy_that_ends_it() {
     let (misspelled, spelled) =
         (format!("{lyon} 4:1=lion.r.h4.v"), format!("{lyon} 4:1=lyon.r.h4.v"));
     for (wrong, options, remedy, corrected) in [
-        ("1:1=h1.v 1:2=h9.w 2:1=h2.v", "", "the same location", "1:1=h1.v 1:2=h1.w 2:1=h2.v"),
+        ("1:1=h1.v 1:2=h9.w 2:1=h2.v", "", "the same host", "1:1=h1.v 1:2=h1.w 2:1=h2.v"),
         ("1:1=h1.v 2:1=h1.v 3:1=h3.v 4:1=h4.v", "", "its own host", HOSTS),
         ("1:1=r1.a 2:1=r1.b 3:1=r2.c", "", "r1.a.0", "1:1=r1.a.0 2:1=r1.b.0 3:1=r2.c.0"),
         ("1:1=r.a.v 2:1=b.v 3:1=c.v", "", "rack.host.volume", "1:1=r.a.v 2:1=r.b.v 3:1=r.c.v"),

@@ -25,8 +25,7 @@ pub(crate) fn ignored_note(command: &str, options: &[(&str, bool)]) -> Option<No
 
 /// A note if `--location-from-address` has changed no location.
 pub(crate) fn host_option_note(cluster: &Cluster) -> Option<Note> {
-    let text = "--location-from-address has no effect: every service has a location, and the \
-        locations are not bare host names";
+    let text = "--location-from-address has no effect: no location is missing or a bare host name";
     cluster.is_host_option_unused.then(|| Note::new(NO_EFFECT, text))
 }
 
@@ -57,10 +56,9 @@ fn loose_caps_note(caps: GivenCaps<'_>, rules: Rules) -> Option<Note> {
 fn loose_degradation_note(rules: Rules) -> Option<Note> {
     let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
     (rules.get_degradation() > 0 && level >= apart).then(|| {
-        let text = format!(
-            "--degradation limits nothing: it applies to {level}s, the domains of --level, and \
-             replicas are on different {apart}s anyway"
-        );
-        Note::new(NO_EFFECT, text)
+        let text =
+            format!("--degradation limits nothing: replicas are on different {apart}s anyway");
+        let hint = format!("--degradation applies to the domains of --level, which are {level}s");
+        Note::with_hint(NO_EFFECT, text, hint)
     })
 }

@@ -10,7 +10,7 @@ use meta0::{Domain, Level, Location, Rules, Service, Topology};
 
 use crate::cluster::topology::{are_all_up, relocated, takes_replicas};
 use crate::text::note::Note;
-use crate::text::words::{first_names, if_any, plural};
+use crate::text::words::{escaped, first_names, if_any, plural};
 
 /// A site needs this many hosts before a similar name counts as its misspelling.
 const MANY_HOSTS: usize = 3;
@@ -34,8 +34,8 @@ pub(crate) fn location_note(text: String, remedy: impl Into<String>) -> Note {
 /// What gives a level to locations that lack it.
 pub(crate) fn level_remedy(cluster: &Topology, level: Level) -> String {
     if level == Level::Host && cluster.with_host_locations().is_some() {
-        return "the locations look like host names: --location-from-address takes them as hosts. \
-                Or write them as site.rack.host.volume"
+        return "the locations look like host names: --location-from-address takes them as hosts\n\
+                or write them as site.rack.host.volume"
             .to_owned();
     }
     let parts: Vec<_> = Level::ALL[level.index()..].iter().map(Level::to_string).collect();
@@ -58,7 +58,7 @@ pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
 pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<String> {
     let shared = shared_location(cluster)?;
     let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
-    apart.remedies(rules).is_empty().then_some(format!("{}: {}", shared.text, shared.hint_lines()?))
+    apart.remedies(rules).is_empty().then_some(format!("{}\n{}", escaped(&shared.text), shared.hint_lines()?))
 }
 
 /// The message if [`are_all_locked`].
@@ -87,16 +87,13 @@ fn machine_in_several_hosts(cluster: &Topology) -> Option<Note> {
         hosts.iter().map(|&host| cluster.domains(Level::Host)[host].name()).collect();
     let spellings: BTreeSet<_> = names.iter().map(|name| name.to_lowercase()).collect();
     let case = if spellings.len() == 1 { " that differ only in letter case" } else { "" };
-    let more = if_any(split.count(), |more| format!("; {more} more addresses are too"));
-    let text = format!(
-        "{machine} is in {} hosts{case} ({}): one machine can get several replicas of a base{more}",
-        names.len(),
-        first_names(&names),
-    );
-    Some(location_note(
-        text,
-        "give all services of a machine the same location, except for the volume",
-    ))
+    let text = format!("{machine} is in {} hosts{case}: {}", names.len(), first_names(&names));
+    let more = if_any(split.count(), |more| {
+        format!("\nthe same applies to {}", plural(more, "more machine"))
+    });
+    let remedy =
+        "give all services of a machine the same host, or it can get several replicas of a base";
+    Some(location_note(text, format!("{remedy}{more}")))
 }
 
 /// Finds machines with the same location. Together they can hold only one replica of a base.
@@ -105,7 +102,7 @@ fn shared_location(cluster: &Topology) -> Option<Note> {
     let (&place, machines) = places.iter().rev().max_by_key(|(_, machines)| machines.len())?;
     (machines.len() > 1).then(|| {
         let text = format!(
-            "{} machines have the same location, {} ({}), and count as one volume",
+            "{} machines count as one volume, since all are at {}: {}",
             machines.len(),
             cluster.domains(Level::Volume)[place].name(),
             first_names(machines),
@@ -137,7 +134,7 @@ fn missing_volume(cluster: &Topology) -> Option<Note> {
             machines.len(),
             host.name(),
         );
-        location_note(text, format!("append the volume, as in {example}.0"))
+        location_note(text, escaped(&format!("append the volume, as in {example}.0")))
     })
 }
 
@@ -153,12 +150,12 @@ fn missing_level(cluster: &Topology) -> Option<Note> {
         listed.map(Service::location).filter(|location| location.token(level).is_none()).collect();
     let shortest = lacking.iter().copied().min_by_key(tokens)?;
     let text = format!(
-        "{} of {} have locations without a {level}, like {shortest}; others have one, like \
-         {longest}. The short locations count as one {level}",
+        "{} of {} count as one {level}, since locations like {shortest} have no {level}",
         lacking.len(),
         plural(cluster.services().len(), "service"),
     );
-    Some(location_note(text, level_remedy(cluster, level)))
+    let example = escaped(&format!("other services have a {level}, like {longest}"));
+    Some(location_note(text, format!("{}\n{example}", level_remedy(cluster, level))))
 }
 
 /// Finds a site with one host and almost the same name as a large site.
@@ -176,7 +173,10 @@ fn misspelled_site(cluster: &Topology) -> Option<Note> {
     let (small, (large, hosts)) = pairs.next()?;
     let text =
         format!("site {small} has 1 host: is it a misspelling of site {large}, which has {hosts}?");
-    Some(location_note(text, format!("if so, replace {small} by {large} in its locations")))
+    Some(location_note(
+        text,
+        escaped(&format!("if so, replace {small} by {large} in its locations")),
+    ))
 }
 
 /// Whether two names differ only in letter case, in one character, or in the order of two. Names
@@ -263,12 +263,12 @@ mod tests {
         assert_found(
             "1:1=DC1.R1.Node1.0 1:2=dc1.r1.node1.1 2:1=dc1.r1.node2.0",
             machine_in_several_hosts,
-            "10.0.0.1 is in 2 hosts that differ only in letter case (DC1.R1.Node1, dc1.r1.node1): ",
+            "10.0.0.1 is in 2 hosts that differ only in letter case: DC1.R1.Node1, dc1.r1.node1",
         );
         assert_found(
             "1:1=h1.0 1:2=h2.0 2:1=h3.0 2:2=h4.0",
             machine_in_several_hosts,
-            "10.0.0.1 is in 2 hosts (h1, h2): ",
+            "10.0.0.1 is in 2 hosts: h1, h2",
         );
     }
 
@@ -277,7 +277,7 @@ mod tests {
         assert_found(
             "1:1=ubuntu.0 2:1=ubuntu.0 3:1=ubuntu.0 4:1=node4.0",
             shared_location,
-            "3 machines have the same location, ubuntu.0 (10.0.0.1, 10.0.0.2, 10.0.0.3), ",
+            "3 machines count as one volume, since all are at ubuntu.0: 10.0.0.1, ",
         );
     }
 
@@ -305,7 +305,7 @@ mod tests {
         assert_found(
             "1:1=r1.h1.0 2:1=s1.r1.h2.0 3:1=s1.r1.h3.0",
             missing_level,
-            "1 of 3 services have locations without a site, like r1.h1.0; others have one, like s1.r1.h",
+            "1 of 3 services count as one site, since locations like r1.h1.0 ",
         );
     }
 

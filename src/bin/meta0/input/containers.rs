@@ -20,9 +20,9 @@ const IN_MEMORY: usize = 1 << 20;
 
 /// The hint for a list of all containers.
 pub(crate) const ALL_CONTAINERS: &str = "`openio account list --full --sharding-accounts -c Name | xargs -I{} \
-    openio container list --full --region REGION -c CID --oio-account {} > all.txt` lists all containers. \
-    Up to OpenIO 7, begin with `openio account list -f value`, and leave --region out. OpenIO 4 has no \
-    CID: write lines of ACCOUNT/NAME";
+    openio container list --full --region REGION -c CID --oio-account {} > all.txt` lists all containers\n\
+    up to OpenIO 7, begin with `openio account list -f value`, and leave --region out\n\
+    OpenIO 4 has no CID: write lines of ACCOUNT/NAME";
 
 /// Containers that were counted, and are read again one by one.
 pub(crate) struct Containers {
@@ -116,7 +116,7 @@ fn for_each_line(
         })?;
         let container = parse_line(text, namespace).map_err(|error| {
             invalid(format!("{} is {:?}: {error}", at(), shortened(text)))
-                .hint(format!("write one container on each line, and begin a title or a comment with #. {ALL_CONTAINERS}"))
+                .hint(format!("write one container on each line, and begin a title or a comment with #\n{ALL_CONTAINERS}"))
         })?;
         container.map_or(Ok(()), &mut take)?;
         line.clear();

@@ -192,9 +192,14 @@ impl Input {
         parse_mapping(&text, digits, topology).map_err(|error| match error {
             JsonError::Siblings { .. } => {
                 let mut more = (digits.get() + 1..).map_while(Digits::new);
-let fits = more.find(|&it| parse_mapping(&text, it, topology).is_ok());
-let fits = fits.map(|it| format!("--digits {it} fits the file, if that is ns.meta1_digits of the namespace. Otherwise "));
-self.failure(&error).hint(fits.unwrap_or_default() + "dump the mapping again")
+                let hint = match more.find(|&more| parse_mapping(&text, more, topology).is_ok()) {
+                    Some(fits) => format!(
+                        "--digits {fits} fits the file, if that is ns.meta1_digits of the namespace\n\
+                         otherwise dump the mapping again"
+                    ),
+                    None => "dump the mapping again".to_owned(),
+                };
+                self.failure(&error).hint(hint)
             }
             _ => self.invalid(FileKind::MAPPING, &text, &error),
         })

@@ -57,7 +57,7 @@ fn rule_hint(option: &str, value: &str) -> Option<String> {
         }
         ("--level", _, Some(number)) => {
             let level = *Level::ALL.iter().rev().nth(usize::from(number) - 1)?;
-            format!("{}; `--level {level}` gives them equal loads", apart(level))
+            format!("{}\n`--level {level}` gives all {level}s equal loads", apart(level))
         }
         ("--degradation" | "--tolerance", Some(level), _) => format!(
             "`--level {level} --degradation 1` keeps the quorum of every base if one {level} fails"
@@ -69,7 +69,7 @@ fn rule_hint(option: &str, value: &str) -> Option<String> {
             format!("`--at-most {level}=1` allows 1 replica of a base in a {level}")
         }
         ("--at-most", _, Some(cap)) => format!(
-            "name the level, as in `--at-most site={cap}`; `--max-moves {cap}` limits a rebalance"
+            "name the level, as in `--at-most site={cap}`\n`--max-moves {cap}` limits a rebalance"
         ),
         ("--weight", ..)
             if (value.starts_with("tag.") || value.starts_with("stat."))
@@ -95,7 +95,7 @@ fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> 
     let is_share = value.contains(['%', '/']) || value.starts_with("0.");
     Some(match (option, value) {
         ("--max-moves", _) if is_share => {
-            "--max-moves is a number of moves, and a rebalance without it prints their total. \
+            "--max-moves is a number of moves, and a rebalance without it prints their total\n\
              `--tolerance 10%` saves moves by accepting uneven loads"
         }
         ("--max-per-wave" | "--max-per-service", _) if is_share => {
@@ -111,8 +111,8 @@ fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> 
             "`--fail-on rules` includes this kind, and --list lists its bases"
         }
         ("<N>" | "<LEVEL>", _) if command == "outlive" => {
-            "give a number and then a level, as in `meta0 outlive 1 rack`; `meta0 lose NAME` shows \
-             the loss of a named domain"
+            "give a number and then a level, as in `meta0 outlive 1 rack`\n\
+             `meta0 lose NAME` shows the loss of a named domain"
         }
         _ => return None,
     })
@@ -149,14 +149,14 @@ fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option
             format!("repeat {option} for each name")
         }
         "--drain" if is_base => {
-            format!("{NAMES}. To move a base, use `meta0 decommission SERVICE --base {name}`")
+            format!("{NAMES}\nto move a base, use `meta0 decommission SERVICE --base {name}`")
         }
-        "--hold" if is_base => format!("{NAMES}. To hold a base, use `--hold-base {name}`"),
+        "--hold" if is_base => format!("{NAMES}\nto hold a base, use `--hold-base {name}`"),
         _ if is_loss && is_count => {
             format!("`meta0 lose --any {name} --level LEVEL` finds the worst loss of this size")
         }
         "" if is_base && matches!(command, "lose" | "replace") => {
-            format!("{NAMES}. `meta0 explain {name}` shows a base")
+            format!("{NAMES}\n`meta0 explain {name}` shows a base")
         }
         "" if is_base => format!("to name a base, use --base {name}"),
         _ if is_loss => {
@@ -203,7 +203,7 @@ const WORDS: [(&str, &str); 11] = [
     ("--force", "leave it out: `meta0` replaces output files"),
     (
         "--ignore-replicas-number-errors",
-        "`--missing place` confirms missing bases, and `--replicas N` sets the number of replicas",
+        "`--missing place` confirms missing bases\n`--replicas N` sets the number of replicas",
     ),
     ("--I-know-what-I-am-doing", "leave it out: an error names the option that confirms a risk"),
     ("--meta0-timeout", "--timeout limits each request to a namespace"),
@@ -216,8 +216,8 @@ const WORDS: [(&str, &str); 11] = [
     ("list", "`openio directory dump > mapping.json` writes the file that `--mapping` takes"),
     (
         "restore",
-        "`meta0 plan undo` undoes a plan and copies the databases back; `openio directory restore` \
-         copies nothing, and uploads a mapping only with --I-know-what-I-am-doing",
+        "`meta0 plan undo` undoes a plan and copies the databases back\n\
+         `openio directory restore` copies nothing, and uploads a mapping only with --I-know-what-I-am-doing",
     ),
     ("warmup", "`meta0 plan run` carries out a plan and starts the elections"),
     (
@@ -236,7 +236,7 @@ fn unknown_word_hint(word: &str, arguments: &[OsString]) -> Option<&'static str>
     }
     if name == "--force" && arguments.iter().any(|it| it == "--upload") {
         return Some(
-            "leave it out: --upload never replaces a mapping. `meta0 rebalance` changes one",
+            "leave it out: --upload never replaces a mapping\n`meta0 rebalance` changes a mapping",
         );
     }
     WORDS.iter().find(|(words, _)| words.split(' ').any(|word| word == name)).map(|it| it.1)
