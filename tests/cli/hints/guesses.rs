@@ -22,6 +22,7 @@ fn a_guess_appears_only_where_it_fits() {
         ("--timeout limits", "bootstrap --meta0-timeout 5", "bootstrap --upload --no-rdir"),
         ("ranges or lists", "rebalance --drain h[1-3]", "rebalance --drain [::1]:6001"),
         ("needs braces", "rebalance --add n[9-12].v", "rebalance --add n{9-12}.v"),
+        ("in quotes", "rebalance --add n8.v n9.v", "rebalance --add n8.v --unheard"),
         ("needs braces", "grow n9.v,n10.v", "grow n9..v"),
     ] {
         let texts = [fitting, other]

@@ -18,7 +18,9 @@ pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<
     if matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument) {
         let word = text(ContextKind::InvalidSubcommand).or(text(ContextKind::InvalidArg))?;
         let known = || unknown_word_hint(word, arguments).map(Into::into);
-        return dashed_name_hint(word, arguments).or_else(known);
+        return dashed_name_hint(word, arguments)
+            .or_else(|| expanded_pattern_hint(word, arguments))
+            .or_else(known);
     }
     let option = text(ContextKind::InvalidArg)?.split([' ', '[']).next()?;
     let value = text(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
@@ -43,6 +45,14 @@ fn dashed_name_hint(word: &str, arguments: &[OsString]) -> Option<String> {
         let name = pair[1].to_str().filter(|name| name.starts_with(word))?;
         Some(format!("a name with a leading dash needs `{}`", quoted_option(option, name)))
     })
+}
+
+/// The hint for a second location after `--add`. A shell makes several words of a pattern.
+fn expanded_pattern_hint(word: &str, arguments: &[OsString]) -> Option<String> {
+    const HINT: &str = "put a pattern in quotes, as in `--add 'dc.r1.h{1..3}.d1'`, or repeat --add";
+    let follows_location =
+        arguments.windows(3).any(|words| words[0] == "--add" && words[2] == word);
+    (follows_location && !word.starts_with('-')).then(|| HINT.to_owned())
 }
 
 /// The hint for an invalid value of an option that sets a rule.
