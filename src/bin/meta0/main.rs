@@ -69,8 +69,11 @@ fn main() -> ExitCode {
     match run() {
         Ok(verdict) => verdict.status(),
         Err(failure) => {
-            let hint = failure.rejected_name().and_then(|name| name_hint(name, &arguments));
-            let failure = hint.into_iter().fold(failure, Failure::hint);
+            let failure = match failure.rejected_name().and_then(|name| name_hint(name, &arguments))
+            {
+                Some(hints) => failure.hints(hints.lines()),
+                None => failure,
+            };
             print_as_json(&failure, &arguments);
             failure.print()
         }

@@ -6,7 +6,7 @@ use meta0::Naming;
 
 use crate::input::Input;
 use crate::text::note::Note;
-use crate::text::words::{escaped, first_names, quoted_path, repeated_option};
+use crate::text::words::{first_names, quoted_path, repeated_option};
 
 pub(crate) fn gone_note(file: &Input, gone: &[String], naming: Naming<'_>) -> Option<Note> {
     if gone.is_empty() {
@@ -15,8 +15,7 @@ pub(crate) fn gone_note(file: &Input, gone: &[String], naming: Naming<'_>) -> Op
     let text = format!("{file} names {}, which the list of services lacks", first_names(gone));
     let similar = gone.iter().find_map(|name| {
         let similar = naming.all("", slice::from_ref(name)).err()?.similar;
-        let text = format!("{name} resembles {}", similar.join(", "));
-        (!similar.is_empty()).then(|| escaped(&text))
+        (!similar.is_empty()).then(|| format!("{name} resembles {}", similar.join(", ")))
     });
     let mut hints = Vec::from_iter(similar);
     hints.push(match file {
@@ -27,5 +26,5 @@ pub(crate) fn gone_note(file: &Input, gone: &[String], naming: Naming<'_>) -> Op
         }
         _ => "such a name has no effect: take it out of the rules".to_owned(),
     });
-    Some(Note::with_hint("gone", text, hints.join("\n")))
+    Some(Note::new("gone", text).hints(hints))
 }

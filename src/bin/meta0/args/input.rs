@@ -242,5 +242,5 @@ pub(crate) fn missing_input(option: &str, kind: FileKind) -> Failure {
     let live = "name this file, or a running namespace with --namespace NS and --proxy HOST:PORT";
     Failure::new(format!("{option} <FILE> is missing"))
         .of_kind(Kind::Usage)
-        .hint(format!("{live}\n{}", kind.source))
+        .hints([live].into_iter().chain(kind.source.lines()))
 }

@@ -10,7 +10,7 @@ use meta0::{Domain, Level, Location, Rules, Service, Topology};
 
 use crate::cluster::topology::{are_all_up, relocated, takes_replicas};
 use crate::text::note::Note;
-use crate::text::words::{escaped, first_names, if_any, plural};
+use crate::text::words::{first_names, if_any, plural};
 
 /// A site needs this many hosts before a similar name counts as its misspelling.
 const MANY_HOSTS: usize = 3;
@@ -34,8 +34,8 @@ pub(crate) fn location_note(text: String, remedy: impl Into<String>) -> Note {
 /// What gives a level to locations that lack it.
 pub(crate) fn level_remedy(cluster: &Topology, level: Level) -> String {
     if level == Level::Host && cluster.with_host_locations().is_some() {
-        return "the locations look like host names: --location-from-address takes them as hosts\n\
-                or write them as site.rack.host.volume"
+        return "the locations look like host names: --location-from-address takes them as hosts. \
+                Or write them as site.rack.host.volume"
             .to_owned();
     }
     let parts: Vec<_> = Level::ALL[level.index()..].iter().map(Level::to_string).collect();
@@ -54,11 +54,12 @@ pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
 }
 
 /// Finds machines with the same location, if that is the only reason why the rules can't be
-/// satisfied.
-pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<String> {
+/// satisfied. Returns the hints of the error.
+pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<Vec<String>> {
     let shared = shared_location(cluster)?;
     let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
-    apart.remedies(rules).is_empty().then_some(format!("{}\n{}", escaped(&shared.text), shared.hint_lines()?))
+    let hints = shared.hints.into_iter().map(|hint| hint.text);
+    apart.remedies(rules).is_empty().then(|| [shared.text].into_iter().chain(hints).collect())
 }
 
 /// The message if [`are_all_locked`].
@@ -88,12 +89,11 @@ fn machine_in_several_hosts(cluster: &Topology) -> Option<Note> {
     let spellings: BTreeSet<_> = names.iter().map(|name| name.to_lowercase()).collect();
     let case = if spellings.len() == 1 { " that differ only in letter case" } else { "" };
     let text = format!("{machine} is in {} hosts{case}: {}", names.len(), first_names(&names));
-    let more = if_any(split.count(), |more| {
-        format!("\nthe same applies to {}", plural(more, "more machine"))
-    });
+    let more = split.count();
+    let more = (more > 0).then(|| format!("the same applies to {}", plural(more, "more machine")));
     let remedy =
         "give all services of a machine the same host, or it can get several replicas of a base";
-    Some(location_note(text, format!("{remedy}{more}")))
+    Some(location_note(text, remedy).hints(more))
 }
 
 /// Finds machines with the same location. Together they can hold only one replica of a base.
@@ -134,7 +134,7 @@ fn missing_volume(cluster: &Topology) -> Option<Note> {
             machines.len(),
             host.name(),
         );
-        location_note(text, escaped(&format!("append the volume, as in {example}.0")))
+        location_note(text, format!("append the volume, as in {example}.0"))
     })
 }
 
@@ -154,8 +154,8 @@ fn missing_level(cluster: &Topology) -> Option<Note> {
         lacking.len(),
         plural(cluster.services().len(), "service"),
     );
-    let example = escaped(&format!("other services have a {level}, like {longest}"));
-    Some(location_note(text, format!("{}\n{example}", level_remedy(cluster, level))))
+    let example = format!("other services have a {level}, like {longest}");
+    Some(location_note(text, level_remedy(cluster, level)).hint(example))
 }
 
 /// Finds a site with one host and almost the same name as a large site.
@@ -173,10 +173,7 @@ fn misspelled_site(cluster: &Topology) -> Option<Note> {
     let (small, (large, hosts)) = pairs.next()?;
     let text =
         format!("site {small} has 1 host: is it a misspelling of site {large}, which has {hosts}?");
-    Some(location_note(
-        text,
-        escaped(&format!("if so, replace {small} by {large} in its locations")),
-    ))
+    Some(location_note(text, format!("if so, replace {small} by {large} in its locations")))
 }
 
 /// Whether two names differ only in letter case, in one character, or in the order of two. Names

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use meta0::{Level, Location, Service, Topology};
 
 use crate::text::note::Note;
-use crate::text::words::{escaped, quoted};
+use crate::text::words::quoted;
 
 /// The volume that a hint offers if the host has the volume of the neighbour already.
 const NEW_VOLUME: &str = "new";
@@ -30,13 +30,12 @@ pub(crate) fn short_location_note(
     Some(Note::with_hint("location", text, hint))
 }
 
-/// The same warning for the first planned service with a short location, as the hint of an error.
-pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<String> {
+/// The same warning for the first planned service with a short location, as the hints of an error.
+pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Vec<String>> {
     let planned = cluster.services().iter().filter(|service| service.is_imagined());
     let shortest = planned.map(Service::location).min_by_key(|location| length(location))?;
     let completion = Completion::find(cluster, shortest)?;
-    let location = escaped(&shortest.to_string());
-    Some(format!("{location} seems to lack {}\n{}", completion.cause(), completion.hint(cluster)))
+    Some(vec![format!("{shortest} seems to lack {}", completion.cause()), completion.hint(cluster)])
 }
 
 /// A short location, and the parts that it lacks.

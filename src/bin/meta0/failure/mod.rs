@@ -194,8 +194,9 @@ impl Failure {
         let lines: Vec<_> =
             paragraph.trim_start_matches("error: ").lines().map(str::trim).collect();
         let tip = text.lines().find_map(|line| line.trim().strip_prefix("tip: "));
-        let failure = Self::new(lines.join(" ")).of_kind(Kind::Usage);
-        hint.or(tip).into_iter().fold(failure, Self::hint)
+        Self::new(lines.join(" "))
+            .of_kind(Kind::Usage)
+            .hints(hint.or(tip).unwrap_or_default().lines())
     }
 }
 

@@ -38,8 +38,9 @@ impl Failure {
                 reason
                     .extend(proof.max_load.map(|needed| too_low(max_loads, cluster, needed).text));
                 let note = Note::new("", "the rules can't be satisfied").because(reason);
-                let guess = short_location_as_cause(listed).or_else(|| wrong_locations(proof, cluster, setup));
-                let note = note.hints(guess.unwrap_or_default().lines());
+                let guess = short_location_as_cause(listed)
+                    .or_else(|| wrong_locations(proof, cluster, setup));
+                let note = note.hints(guess.unwrap_or_default());
                 Self::of_impossible(note.hints(or_more_services(remedies)))
             }
             ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
@@ -60,8 +61,12 @@ fn or_more_services(remedies: Vec<Hint>) -> Vec<Hint> {
     if remedies.is_empty() { vec!["add services that can get replicas".into()] } else { remedies }
 }
 
-/// Hints, one on each line, if the locations may be the cause: they lack a level, or machines share one.
-fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> Option<String> {
+/// Hints if the locations may be the cause: they lack a level, or machines share one.
+fn wrong_locations(
+    proof: &Unsatisfiable,
+    cluster: &Topology,
+    setup: &Setup,
+) -> Option<Vec<String>> {
     let rules = proof.rules;
     let Some(unnamed) = proof.domains.iter().find(|domain| domain.name == "-") else {
         return shared_location_as_cause(cluster, rules);
@@ -74,12 +79,12 @@ fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> 
     {
         return shared_location_as_cause(cluster, rules);
     }
-    let remedy = level_remedy(cluster, level);
-    let mut hints = vec![format!("services without a {level} count as one {level}; {remedy}")];
+    let mut hints = vec![format!("services without a {level} count as one {level}")];
+    hints.push(level_remedy(cluster, level));
     // The last remedy adds services.
     let apart = with_own_domains(cluster);
     if let Some(lacking) = apart.and_then(|apart| apart.remedies(rules).pop()) {
         hints.push(format!("even with the {level}s in the locations, the cluster needs {lacking}"));
     }
-    Some(hints.join("\n"))
+    Some(hints)
 }

@@ -18,7 +18,10 @@ const LINE: usize = 4096;
 /// The number of bytes of a list that stay in memory.
 const IN_MEMORY: usize = 1 << 20;
 
-/// The hint for a list of all containers.
+const ONE_ON_EACH_LINE: &str =
+    "write one container on each line, and begin a title or a comment with #";
+
+/// The hints for a list of all containers, one on each line.
 pub(crate) const ALL_CONTAINERS: &str = "`openio account list --full --sharding-accounts -c Name | xargs -I{} \
     openio container list --full --region REGION -c CID --oio-account {} > all.txt` lists all containers\n\
     up to OpenIO 7, begin with `openio account list -f value`, and leave --region out\n\
@@ -116,7 +119,7 @@ fn for_each_line(
         })?;
         let container = parse_line(text, namespace).map_err(|error| {
             invalid(format!("{} is {:?}: {error}", at(), shortened(text)))
-                .hint(format!("write one container on each line, and begin a title or a comment with #\n{ALL_CONTAINERS}"))
+                .hints([ONE_ON_EACH_LINE].into_iter().chain(ALL_CONTAINERS.lines()))
         })?;
         container.map_or(Ok(()), &mut take)?;
         line.clear();

@@ -111,10 +111,10 @@ impl Input {
                 ServiceListError::NoLocation { .. } => {
                     failure.hint("--location-from-address uses the host of the address instead")
                 }
-                ServiceListError::NoScores => failure.hint(
-                    "`openio cluster list meta1 -f json` prints scores if it has no option -c\n\
-                     a list that is written by hand needs no scores if it has the key \"address\"",
-                ),
+                ServiceListError::NoScores => failure.hints([
+                    "`openio cluster list meta1 -f json` prints scores if it has no option -c",
+                    "a list that is written by hand needs no scores if it has the key \"address\"",
+                ]),
                 ServiceListError::Weight { ref text, .. } if text == "0" => {
                     failure.hint("to empty a service, use --drain, or `drained` in a rules file")
                 }
@@ -137,7 +137,7 @@ impl Input {
         }
         if services.services().is_empty() {
             let failure = Failure::new(format!("{self} has no services"));
-            return Err(failure.of_kind(Kind::Input).hint(KIND.source));
+            return Err(failure.of_kind(Kind::Input).hints(KIND.source.lines()));
         }
         let (passed_over, without_score) = (services.passed_over(), services.without_score());
         let topology = Topology::new(services).map_err(|error| self.failure(&error))?;
@@ -192,14 +192,13 @@ impl Input {
         parse_mapping(&text, digits, topology).map_err(|error| match error {
             JsonError::Siblings { .. } => {
                 let mut more = (digits.get() + 1..).map_while(Digits::new);
-                let hint = match more.find(|&more| parse_mapping(&text, more, topology).is_ok()) {
-                    Some(fits) => format!(
-                        "--digits {fits} fits the file, if that is ns.meta1_digits of the namespace\n\
-                         otherwise dump the mapping again"
-                    ),
-                    None => "dump the mapping again".to_owned(),
-                };
-                self.failure(&error).hint(hint)
+                match more.find(|&more| parse_mapping(&text, more, topology).is_ok()) {
+                    Some(fits) => self.failure(&error).hints([
+                        &format!("--digits {fits} fits the file, if that is ns.meta1_digits of the namespace"),
+                        "otherwise dump the mapping again",
+                    ]),
+                    None => self.failure(&error).hint("dump the mapping again"),
+                }
             }
             _ => self.invalid(FileKind::MAPPING, &text, &error),
         })
@@ -272,7 +271,7 @@ impl Input {
     fn invalid(&self, kind: FileKind, text: &str, error: &dyn Error) -> Failure {
         match not_json::recognize(text).or_else(|| kind.mistaken_for(text)) {
             Some(mistake) => self.wrong_kind(&mistake, kind),
-            None => self.failure(error).hint(kind.source),
+            None => self.failure(error).hints(kind.source.lines()),
         }
     }
 
@@ -295,10 +294,9 @@ impl Input {
             line if ["", "{", "["].contains(&&**line) => String::new(),
             line => format!(" (first line: {line})"),
         };
-        let advice = mistake.advice.map(|advice| format!("{advice}\n")).unwrap_or_default();
         Failure::new(format!("{self} {}: expected {}{shown}", mistake.what, wanted.name))
             .of_kind(Kind::Input)
-            .hint(format!("{advice}{}", wanted.source))
+            .hints(mistake.advice.as_deref().into_iter().chain(wanted.source.lines()))
     }
 
     fn unreadable(&self, kind: FileKind, error: ReadError) -> Failure {
@@ -315,7 +313,7 @@ impl Input {
             _ if *self == Self::File("-".into()) => {
                 failure.hint("- is a file name here, not standard input: save the input to a file")
             }
-            _ => failure.hint(kind.source),
+            _ => failure.hints(kind.source.lines()),
         }
     }
 }

@@ -67,9 +67,10 @@ impl Volume {
     pub(crate) fn open(path: &Path) -> Result<Self, Failure> {
         let name = path.to_string_lossy().into_owned();
         let invalid = |text: String| {
-            let hint = "name the folder that a meta2 service was started with\n\
-                        a copy has these attributes only if it was made with `cp -a` or `rsync -X`";
-            Failure::new(format!("{} {text}", escaped(&name))).of_kind(Kind::Input).hint(hint)
+            Failure::new(format!("{} {text}", escaped(&name))).of_kind(Kind::Input).hints([
+                "name the folder that a meta2 service was started with",
+                "a copy has these attributes only if it was made with `cp -a` or `rsync -X`",
+            ])
         };
         let attribute = |key: &str| match xattr::get_deref(path, key) {
             Ok(Some(value)) => {

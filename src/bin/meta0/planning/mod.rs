@@ -79,7 +79,8 @@ impl<'a> PlanContext<'a> {
         };
         let (harmless, others): (Vec<_>, Vec<_>) = mistakes.iter().cloned().partition(is_harmless);
         reject(&input.confirm.warnings(setup, &others))?;
-        self.warnings = [self.cluster.warnings.clone(), input.confirm.warnings(setup, &harmless)].concat();
+        self.warnings =
+            [self.cluster.warnings.clone(), input.confirm.warnings(setup, &harmless)].concat();
         result.map_err(|refusal| Failure::refused(&refusal, setup, leavers, &input.rules.max_load))
     }
 

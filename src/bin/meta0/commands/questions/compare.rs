@@ -55,10 +55,10 @@ impl CompareArgs {
     fn old_rules_file(&self) -> Result<Input, Failure> {
         let file = self.from_rules.clone().or_else(|| default_rules_file().map(Input::File));
         file.or_else(|| self.input.rules.file.clone()).ok_or_else(|| {
-            Failure::new("--from-rules <FILE> is missing").of_kind(Kind::Usage).hint(
-                "store the old rules, as in `meta0 rules --min-dist 2 -o rules.json`\n\
-                 then add --rules rules.json, and the options that change",
-            )
+            Failure::new("--from-rules <FILE> is missing").of_kind(Kind::Usage).hints([
+                "store the old rules, as in `meta0 rules --min-dist 2 -o rules.json`",
+                "then add --rules rules.json, and the options that change",
+            ])
         })
     }
 }

@@ -161,8 +161,7 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
             .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
     let setup =
         has_mapping.then(|| rules.setup(scenario.topology().clone(), scenario.mapping().clone()));
-    let warnings =
-        setup.transpose()?.map(|it| args.confirm.inspect(&it)).unwrap_or_default();
+    let warnings = setup.transpose()?.map(|it| args.confirm.inspect(&it)).unwrap_or_default();
     // `prepare` has rejected invalid patterns.
     let patterns = file.rounds.iter().flat_map(|round| &round.add);
     let added = patterns.filter_map(|pattern| pattern.parse().ok()).collect();
