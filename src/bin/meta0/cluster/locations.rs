@@ -282,7 +282,7 @@ mod tests {
     fn a_shared_location_is_behind_a_refusal_that_it_causes() {
         let cluster = cluster("1:1=ubuntu.0 2:1=ubuntu.0 3:1=ubuntu.0");
         let found = |replicas| shared_location_as_cause(&cluster, Rules::new(replicas).unwrap());
-        assert!(found(3).unwrap().starts_with(&shared_location(&cluster).unwrap().text));
+        assert_eq!(found(3).unwrap()[0], shared_location(&cluster).unwrap().text);
         assert_eq!(found(4), None);
     }
 

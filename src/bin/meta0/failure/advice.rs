@@ -55,7 +55,9 @@ impl Wording<'_> {
     pub(crate) fn hint(self, advice: &Advice) -> Hint {
         let instructions = self.instructions(advice);
         let effect = &advice.proposal.effect;
-        let text = if instructions.steps.is_empty() {
+        let text = if is_about_loads(advice) && !advice.risks.is_empty() {
+            format!("not advised: {} {effect}", instructions.options)
+        } else if instructions.steps.is_empty() {
             format!("{} {effect}", instructions.options)
         } else {
             format!("{}. That {effect}", instructions.imperative())
@@ -154,6 +156,11 @@ impl Wording<'_> {
         let per_base = self.options.get_max_moves_per_base().map(|_| "--max-moves-per-base");
         format!("leave out {}", Vec::from_iter(in_all.into_iter().chain(per_base)).join(" and "))
     }
+}
+
+/// Whether advice only evens out loads. That is never worth a risk.
+pub(crate) const fn is_about_loads(advice: &Advice) -> bool {
+    matches!(advice.concern, Concern::Load | Concern::Unequal | Concern::Weight)
 }
 
 /// The step that unlocks services with the score 0.

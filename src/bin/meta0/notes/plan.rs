@@ -3,7 +3,7 @@
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service, Setup};
 
-use crate::failure::advice::Wording;
+use crate::failure::advice::{Wording, is_about_loads};
 use crate::text::note::{Hint, Note};
 use crate::text::words::{first_n, quoted_option, repeated_option};
 
@@ -11,8 +11,10 @@ use crate::text::words::{first_n, quoted_option, repeated_option};
 pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wording<'_>) -> Note {
     let Drawback { concern, names, text, obstacle, .. } = drawback;
     let is_against = |advice: &&Advice| advice.drawback.as_ref() == Some(drawback);
-    let mut hints = Vec::from_iter(advice.iter().find(is_against).map(|own| wording.hint(own)));
-    let is_advised = !hints.is_empty();
+    let own = advice.iter().find(is_against);
+    let is_advised = own.is_some();
+    let own = own.filter(|own| !is_repeated(own, advice));
+    let mut hints = Vec::from_iter(own.map(|own| wording.hint(own)));
     let other = match (concern, obstacle) {
         (Concern::Removals, _) if drawback.is_warning => {
             let replicas = wording.options.get_rules().replicas();
@@ -31,6 +33,13 @@ pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wor
     hints.extend(other.map(Hint::from));
     let note = Note::new(concern.name(), text).hints(hints);
     if drawback.is_warning { note.warning() } else { note }
+}
+
+/// Whether an earlier note about loads has the same hint.
+fn is_repeated(own: &Advice, all: &[Advice]) -> bool {
+    let mut earlier =
+        all.iter().filter(|other| other.concern < own.concern && is_about_loads(other));
+    earlier.any(|other| other.proposal.settings == own.proposal.settings)
 }
 
 /// What helps against a kind of drawback, whatever the options are.
