@@ -321,7 +321,10 @@ fn write_stuck(stuck: &[Stuck], f: &mut fmt::Formatter<'_>) -> fmt::Result {
             bases.iter().take(SHOWN).map(|it| it.first_prefix().to_string()).collect();
         let more = if bases.len() > SHOWN { ", …" } else { "" };
         write!(f, "; {} ({}{more}): ", bases.len(), names.join(", "))?;
-        write!(f, "{freed} to move, room for {room} beside {}", Shown(&beside.join(", ")))?;
+        write!(f, "{freed} to move, room for {room}")?;
+        if !beside.is_empty() {
+            write!(f, " beside {}", Shown(&beside.join(", ")))?;
+        }
     }
     if stuck.len() > SHOWN {
         write!(f, "; and {} more groups of bases", stuck.len() - SHOWN)?;

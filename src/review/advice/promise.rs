@@ -75,11 +75,11 @@ impl Promise<'_> {
     /// Why a plan for stricter rules is no advice.
     pub(super) fn obstacle(&self, old: &Review, new: &Review) -> String {
         let short = |review: &Review| review.safety.check_after.count(BreachKind::Short);
-        let reason = if self.does_as_much(old, new) {
-            "replicas that would have to move can't move"
+        let reason = if self.does_as_much(old, new) && short(new) == 0 {
+            "some of the replicas that cause this can't move"
         } else if new.plan.is_empty() {
             "the plan would be empty"
-        } else if short(new) > short(old) {
+        } else if short(new) > 0 {
             "some bases would lack replicas after the plan"
         } else {
             "the plan would leave more problems"

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::check::ServiceLoad;
+use crate::check::{BreachKind, ServiceLoad};
 use crate::cluster::Level;
 use crate::guards::SEARCH_STEPS;
 use crate::impact::WorstOptions;
@@ -19,7 +19,11 @@ const MAX_RECEIVERS: usize = 8;
 pub(super) fn pair(review: &Review) -> Option<Drawback> {
     let Review { plan, after, target, safety, options, .. } = review;
     // Otherwise, the bases that two hosts stop are not those that they have in common.
-    if safety.check_after.tolerated(Level::Host) != Some(1) || plan.moves() == 0 {
+    let check = &safety.check_after;
+    if check.tolerated(Level::Host) != Some(1)
+        || check.count(BreachKind::Short) > 0
+        || plan.moves() == 0
+    {
         return None;
     }
     let hosts = target.domains(Level::Host);

@@ -161,7 +161,13 @@ impl Case<'_> {
         let mut losses = Vec::new();
         let named_domain = safety.confined.last().filter(|loss| loss.domain.is_some());
         losses.extend(named_domain.and_then(|loss| worst(loss.level, Harm::Dead)));
-        losses.extend(Level::ALL.into_iter().find_map(|level| worst(level, Harm::WithoutQuorum)));
+        // With up to 2 replicas, each loss stops bases.
+        let rules = self.options.rules;
+        if rules.quorum() < rules.replicas() {
+            let coarsest =
+                Level::ALL.into_iter().find_map(|level| worst(level, Harm::WithoutQuorum));
+            losses.extend(coarsest.filter(|loss| self.is_up(loss)));
+        }
         let named_domains = safety.losses.iter().filter(|loss| !loss.domains.is_empty());
         losses.extend(named_domains.filter_map(|loss| worst(loss.level, Harm::WithoutQuorum)));
         losses.extend(safety.grown.iter().take(1).filter_map(|loss| worst(loss.level, loss.harm)));
@@ -176,13 +182,19 @@ impl Case<'_> {
         for loss in losses {
             if !named.contains(&loss.bases.into()) {
                 named.push(loss.bases.into());
-                let is_unchanged = self.wish.is_bootstrap() || review.plan.is_empty();
+                let is_unchanged = self.wish.is_bootstrap() || loss.bases == loss.before;
                 let text = if is_unchanged { loss.effect() } else { loss.to_string() };
                 let note = Drawback::note(Concern::WorstLoss, text);
                 notes.push(note.with_bases(loss.bases).with_names([loss.domain]));
             }
         }
         notes
+    }
+
+    /// Whether a service of the lost domain is up. Otherwise the loss has happened already.
+    fn is_up(&self, loss: &WorstLoss) -> bool {
+        let members = self.topology.in_location(&loss.domain);
+        members.into_iter().any(|member| self.topology.at(member).is_up())
     }
 
     /// A site whose loss stops bases before and after a clean plan, if a few moves prevent this.

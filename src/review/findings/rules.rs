@@ -154,7 +154,11 @@ fn degradation(Review { after, target, options, safety, .. }: &Review) -> Option
     let worst = after.worst_losses(target, &search);
     let bases = worst.worst().first().map_or(0, DomainsLost::hurt);
     let at_least = if worst.is_exact() { "" } else { "at least " };
-    let lost = plural(losses.into(), &level.to_string());
+    let lost = if losses == 1 {
+        format!("one {level}")
+    } else {
+        plural(losses.into(), &level.to_string())
+    };
     let text = format!("the loss of {lost} would stop {at_least}{}", plural(bases.into(), "base"));
     let effect = format!("makes the loss of {lost} harmless");
     let proposal = Proposal::new([Setting::Degradation(losses)], effect).at(level);

@@ -93,9 +93,13 @@ fn every_command_asks_the_same_in_the_same_words() {
             let note = &report["notes"][0];
             assert_eq!(note["about"], about, "{command}: {report}");
             let [text, hint] = ["text", "hint"].map(|key| note[key].as_str().unwrap());
-            assert_eq!(format!("error: {text}\nhint: {hint}\n"), asked, "{command}");
+            let hints = hint.replace('\n', "\n  hint: ");
+            let asked_in_one_line = asked.replace("\n  cause:", ":");
+            assert_eq!(format!("error: {text}\n  hint: {hints}\n"), asked_in_one_line, "{command}");
             let report = run("");
-            assert!(report.starts_with(&format!("note: {text}\nhint: {hint}\n")), "{report}");
+            let findings = &report[report.find("warning: ").unwrap()..];
+            assert!(findings.starts_with(&asked.replace("error: ", "warning: ")), "{report}");
+            assert!(report.lines().count() - findings.lines().count() <= 4, "{report}");
         }
     }
 }
@@ -106,13 +110,16 @@ fn pages_and_quiet_runs_name_the_mistake_too() {
     let folder = folder_of(&truncated);
     let given = format!("--services s.json --mapping m.json {}", truncated.options);
     let asked = complaint(meta0(&format!("rebalance {given}")).current_dir(&folder), 2);
-    let (text, hint) = asked.trim_start_matches("error: ").split_once("\nhint: ").unwrap();
+    let (text, hint) = asked.trim_start_matches("error: ").split_once("\n  hint: ").unwrap();
     for command in ["check", "lose c:1", "lose --any 1", "grow h9.d", "scenario"] {
         let given = if command == "scenario" { "story.json" } else { &given };
         let arguments = format!("{command} {given} --quiet --html page.html");
         let output = meta0(&arguments).current_dir(&folder).output().unwrap();
         let warning = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(warning, format!("note: {text}\nhint: {hint}"), "{command}");
+        assert!(
+            warning.starts_with(&format!("warning: {text}\n  hint: {hint}")),
+            "{command}: {warning}"
+        );
         assert!(output.stdout.is_empty(), "{command}");
         let page = fs::read_to_string(folder.path().join("page.html")).unwrap();
         assert!(page.contains(text) && !page.contains(hint.trim_end()), "{command}: {text}");
@@ -132,10 +139,16 @@ fn what_is_confirmed_is_in_no_report() {
         let folder = folder_of(mistake);
         let given = format!("--services s.json --mapping m.json {} {answer}", mistake.options);
         for command in ["check", "lose c:1", "outlive 1 host"] {
-            let output =
-                meta0(&format!("{command} {given}")).current_dir(&folder).output().unwrap();
-            let report = String::from_utf8(output.stdout).unwrap();
-            assert!(!report.is_empty() && !report.contains("note: "), "{command}: {report}");
+            let mut command = meta0(&format!("{command} {given} --format json"));
+            let output = command.current_dir(&folder).output().unwrap();
+            let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+            let mut notes = report["notes"].as_array().into_iter().flatten();
+            let is_asked = |note: &Value| {
+                note["about"] == mistake.about
+                    && note["severity"] == "warning"
+                    && note["hint"].to_string().contains(answer)
+            };
+            assert!(report["error"].is_null() && !notes.any(is_asked), "{command:?}: {report}");
         }
     }
 }
@@ -167,7 +180,7 @@ fn a_diff_writes_no_plan_of_a_mistake() {
         assert_eq!(names_in(folder.path()), files);
         let report =
             answer(meta0(&format!("diff {arguments} -o part.json")).current_dir(&folder), 0);
-        assert!(report.starts_with(&text.replace("error: ", "note: ")), "{report}");
+        assert!(report.contains(&text.replace("error: ", "\n\nwarning: ")), "{report}");
         fs::remove_file(folder.path().join("part.json")).unwrap();
         for flag in flags {
             assert!(text.contains(flag), "{text}");

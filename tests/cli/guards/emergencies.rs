@@ -197,7 +197,7 @@ fn a_drain_looks_like_a_new_cluster() {
     let text = run(&format!("rebalance {rules} --mapping m.json --drain id-a -o n.json"));
     assert!(text.contains("`meta0 diff --services`"), "{text}");
     let text = run("diff m.json n.json --digits 2");
-    assert!(text.contains("\n256 moves of 256 bases "), "{text}");
+    assert!(text.starts_with("256 moves of 256 bases "), "{text}");
     assert!(text.contains("hint: --services FILE "), "{text}");
     let text = run("diff m.json n.json --digits 2 --services s.json");
     assert!(text.starts_with("64 moves of 64 bases ") && !text.contains("--services"), "{text}");
@@ -218,13 +218,13 @@ fn the_sites_are_forgotten() {
     };
 
     let report = run("", 0);
-    assert!(report.starts_with("OK, BUT the loss of 1 site can stop 8 bases "), "{report}");
-    assert!(report.contains("\nhint: --at-most site=1 "), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of one site would stop 8 bases "), "{report}");
+    assert!(report.contains("\n  hint: --at-most site=1 "), "{report}");
     run("--strict --plan plan.json", 1);
     // Whoever is handed the plan alone hears of it too.
     let verify = "plan verify plan.json --services s.json --mapping m.json";
     let verified = answer(meta0(verify).current_dir(&folder), 0);
-    assert!(verified.contains("\nlosses: the loss of 1 site can stop 8 bases "), "{verified}");
+    assert!(verified.contains("\nwarning: the loss of one site would stop 8 bases "), "{verified}");
     let report: Value = serde_json::from_str(&run("--format json", 0)).unwrap();
     assert_eq!(
         report["losses"]["levels"][0],
@@ -253,7 +253,7 @@ fn the_bases_that_stop_are_those_of_one_loss() {
     fs::write(folder.path().join("old.json"), filled(1, &["a", "c", "e"], "").to_json()).unwrap();
     run("diff old.json m.json --digits 1 --plan plan.json");
     let verified = run("plan verify plan.json --services s.json --mapping old.json");
-    assert!(verified.contains("\nlosses: the loss of 1 site can stop 8 bases "), "{verified}");
+    assert!(verified.contains("\nwarning: the loss of one site would stop 8 bases "), "{verified}");
 }
 
 /// One of three sites goes for good. No plan can keep what it was worth; hosts may still be lost.
@@ -264,14 +264,15 @@ fn a_site_goes_for_good() {
     let (folder, cluster) = cluster_files(hosts, &mapping);
     let drain = format!("rebalance {cluster} --drain s3");
     let report = answer(meta0(&drain).current_dir(&folder), 0);
-    assert!(report.starts_with("OK, BUT the loss of 1 site can stop 8 bases "), "{report}");
-    let hints: Vec<_> = report.lines().filter(|line| line.starts_with("hint: ")).collect();
-    assert!(hints[0].starts_with("hint: no --at-most prevents this: "), "{report}");
-    assert!(hints[1].starts_with("hint: --at-most host=1 prevents this for hosts, "), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of one site would stop 8 bases "), "{report}");
+    let hints: Vec<_> =
+        report.lines().map(str::trim).filter(|line| line.starts_with("hint: ")).collect();
+    assert!(hints[0].starts_with("hint: a cap is no way out: "), "{report}");
+    assert!(hints[1].starts_with("hint: --at-most host=1 keeps the loss of one host "), "{report}");
 
     let refused = complaint(meta0(&format!("{drain} --keep-tolerance")).current_dir(&folder), 1);
-    assert!(refused.starts_with("error: the rules can't be satisfied: "), "{refused}");
-    assert!(refused.contains("leave out --keep-tolerance (less safe)"), "{refused}");
+    assert!(refused.starts_with("error: the rules can't be satisfied"), "{refused}");
+    assert!(refused.contains("leave out --keep-tolerance\n    less safe: "), "{refused}");
 }
 
 /// Five replicas become three, which outlive less, whatever the rules say.
@@ -281,9 +282,9 @@ fn the_replicas_are_forgotten() {
     let (folder, cluster) = cluster_files("a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v", &mapping);
     let fewer = format!("rebalance {cluster} --replicas 3");
     let report = answer(meta0(&fewer).current_dir(&folder), 0);
-    assert!(report.lines().next().unwrap().contains("this plan removes 32 replicas"), "{report}");
-    assert!(report.starts_with("OK, BUT the loss of 2 hosts can stop 7 bases "), "{report}");
-    assert!(report.contains("\nhint: no --at-most prevents this: "), "{report}");
+    assert!(report.contains("\nnote: this plan removes 32 replicas"), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of 2 hosts would stop 7 bases "), "{report}");
+    assert!(report.contains("\n  hint: a cap is no way out: "), "{report}");
 }
 
 /// Three of a host's four volumes go, and the fourth is to hold what all of them held.
@@ -307,7 +308,7 @@ fn a_volume_is_left_alone() {
 
     let mut command = meta0(&format!("rebalance {cluster} {drain} --level volume"));
     let report = answer(command.current_dir(&folder), 0);
-    assert!(!report.contains("\nnotes "), "{report}");
+    assert!(!report.contains(" grows from "), "{report}");
 }
 
 /// What a rack that is down holds is in its row, as it is in those of its services.
@@ -316,7 +317,8 @@ fn a_rack_is_down() {
     let services = "a=r1.h1.v b=r1.h2.v c=r2.h1.v d=r2.h2.v e=r3.h1.v!down f=r3.h2.v!down";
     let mapping = filled(1, &["a", "c", "e"], "0: b d f | 1: b d f");
     let (folder, cluster) = cluster_files(services, &mapping);
-    let report = answer(meta0(&format!("check {cluster} --min-dist 2")).current_dir(&folder), 1);
+    let check = format!("check {cluster} --min-dist 2 --all");
+    let report = answer(meta0(&check).current_dir(&folder), 1);
     assert!(report.starts_with("NOT OK: rack r3 is down: 16 bases run on 2 of 3 "), "{report}");
     assert!(report.contains("\nrack  load  band  off  unavailable\n"), "{report}");
     assert!(report.contains("\nr3       0     0                16\n"), "{report}");
@@ -336,9 +338,8 @@ fn the_list_has_everything() {
     list.extend((0..3).map(|port| json!({"type": "rawx", "addr": format!("a1:{port}")})));
     let mut command = meta0("bootstrap --services - --digits 1");
     let report = answer(command.write_stdin(json!(list).to_string()), 0);
-    let (_, notes) = report.split_once("\nnotes     ").unwrap();
-    let notes: Vec<_> = notes.lines().take(4).map(str::trim).collect();
-    assert!(notes[0].ends_with(": a4:1") && notes[1].contains(": a5:1 "), "{report}");
+    let notes: Vec<_> = report.lines().filter_map(|line| line.strip_prefix("note: ")).collect();
+    assert!(notes[0].ends_with(": a4:1") && notes[1].ends_with(": a5:1"), "{report}");
     assert!(notes[2].starts_with("1 service ") && notes[3].starts_with("3 services "), "{report}");
 }
 
@@ -384,11 +385,8 @@ fn the_only_copies_are_lost() {
     let mapping = filled(1, &["a", "b", "c"], "0: a d e");
     let (folder, cluster) = cluster_files("a=h1.v b=h1.w c=h1.x d=h2.v e=h3.v f=h4.v", &mapping);
     let report = answer(meta0(&format!("lose h1 {cluster}")).current_dir(&folder), 1);
-    assert!(
-        report.starts_with("NOT OK: without h1, 15 bases lose their quorum; 15 bases "),
-        "{report}"
-    );
-    assert!(report.contains("\nOK: 15 bases (") && report.contains("will start empty"), "{report}");
+    assert!(report.starts_with("NOT OK: without h1, 15 bases lose all replicas\n"), "{report}");
+    assert!(report.contains("\nwarning: with the repair, 15 bases will start empty"), "{report}");
     let is_lost = |line: &str| line.starts_with("a  ") && line.ends_with("  lost");
     assert!(report.lines().any(is_lost), "{report}");
 }
@@ -406,14 +404,11 @@ fn a_dead_base_is_left_alone() {
     assert_eq!(report.matches("the base is held").count(), 4, "{report}");
     assert!(!report.contains("may move this base"), "{report}");
     let report = run("lose a", 0);
-    assert!(report.contains("\nAfter the repair\n"), "{report}");
+    assert!(report.contains("\nrepair: 15 moves of 15 bases "), "{report}");
     let report = run("outlive 1 host", 0);
-    assert!(
-        report.contains("1 base already stopped\neach of these changes keeps it so"),
-        "{report}"
-    );
+    assert!(report.starts_with("AT RISK: 1 base has stopped already; "), "{report}");
     // Nothing is copied from the services that are down. Their domains had replicas all the same.
-    let report = run("rebalance --level host", 0);
+    let report = run("rebalance --level host --all", 0);
     let mut down = report.lines().filter(|line| line.starts_with("h5 "));
     let cells: Vec<_> = down.next().unwrap().split_whitespace().collect();
     assert_eq!(cells[1..], ["0", "0", "0", "2", "2"], "loads, band and unavailable: {report}");
@@ -432,7 +427,7 @@ fn bases_that_get_no_quorum_keep_their_last_replica() {
         report.starts_with("PARTLY: no change is possible: 16 bases have no quorum"),
         "{report}"
     );
-    assert!(report.contains("and 12 more) can't be changed: too few replicas"), "{report}");
+    assert!(report.contains("16 bases can't be changed, since too few replicas"), "{report}");
 
     // One base has its last replica on a locked service, so it can get another one on the first
     // site. Loads are uneven by one, so each plan would move the last replica of another base.
@@ -441,7 +436,10 @@ fn bases_that_get_no_quorum_keep_their_last_replica() {
     let mapping = filled(1, &["a", "d", "f"], &format!("{on_b} | F: c f g"));
     let (folder, _) = cluster_files(&services, &mapping);
     let report = answer(meta0(&rebalance).current_dir(&folder), 0);
-    assert!(report.starts_with("PARTLY: after 1 move of 1 base in 1 wave, 15 bases "), "{report}");
+    assert!(
+        report.starts_with("PARTLY: ") && report.contains("1 move of 1 base in 1 wave"),
+        "{report}"
+    );
 }
 
 /// The new service already holds bases, and the drained one is still in the list.
@@ -467,7 +465,7 @@ fn more_hosts_make_the_cluster_weaker() {
     let grow = format!("grow s1.r.h{{7..9}}.v {cluster} --min-dist 2");
     let report = answer(meta0(&grow).current_dir(&folder), 0);
     assert!(report.contains("  OK, BUT\n"), "{report}");
-    assert!(report.contains(": the loss of 1 site can stop "), "{report}");
+    assert!(report.contains(": the loss of one site would stop "), "{report}");
     let kept = answer(meta0(&format!("{grow} --at-most site=1")).current_dir(&folder), 0);
     assert!(!kept.contains("BUT"), "{kept}");
 }
@@ -482,7 +480,7 @@ fn more_hosts_make_a_second_site_vital() {
     let cluster = cluster.replace("m.json", "even.json");
     let report = answer(meta0(&format!("grow s2.r.h7.v {cluster}")).current_dir(&folder), 0);
     assert!(report.contains("  OK, BUT\n"), "{report}");
-    assert!(report.contains(": the loss of site s2 can stop "), "{report}");
+    assert!(report.contains(": the loss of site s2 would stop "), "{report}");
 }
 
 /// A rack came back with new addresses. It holds few replicas, so nobody is asked about them.
@@ -517,9 +515,9 @@ fn the_last_replica_may_be_an_old_one() {
     let services = "a=h1.v b=h2.v!down c=h3.v!down d=h4.v e=h5.v f=h6.v";
     let (folder, cluster) = cluster_files(services, &filled(1, &["d", "e", "f"], "0: a b c"));
     let report = answer(meta0(&format!("rebalance {cluster}")).current_dir(&folder), 0);
-    let note =
-        "1 base (0000) will be copied from the last replicas that are up, which can be older than";
-    assert!(report.lines().nth(1).unwrap().starts_with(note), "{report}");
+    let first =
+        "OK, BUT 1 base will be restored from replicas that may lack the latest writes (0000)";
+    assert!(report.starts_with(first), "{report}");
 }
 
 /// Nothing says in which racks the hosts are, so nobody can say what the loss of one does.
@@ -529,7 +527,7 @@ fn the_locations_have_no_racks() {
     for command in ["outlive 1 rack", "lose --any 1 --level rack", "lose --temporary --level rack"]
     {
         let text = complaint(meta0(&format!("{command} {cluster}")).current_dir(&folder), 2);
-        assert!(text.starts_with("error: no location has a rack\nhint: add the rack "), "{text}");
+        assert!(text.starts_with("error: no location has a rack\n  hint: add the rack "), "{text}");
     }
 }
 
@@ -559,9 +557,9 @@ fn a_hint_for_a_new_mapping_counts_on_no_locked_service() {
         complaint(meta0(&bootstrap).current_dir(&folder), 1)
     };
     let text = refused("--min-dist 3");
-    assert!(text.contains("hint: this would help: 2 more racks in s"), "{text}");
+    assert!(text.contains("hint: add 2 more racks in s"), "{text}");
     let text = refused("--min-dist 2");
-    assert!(text.contains("hint: put-locked services get no replicas: "), "{text}");
+    assert!(text.contains("hint: unlock the put-locked services "), "{text}");
 }
 
 /// Locations that are valid, and not what was meant; services that are not there.
@@ -577,8 +575,9 @@ fn the_list_of_services_looks_odd() {
         let (folder, cluster) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
         let check = format!("check {cluster} --format json");
         let report = answer(meta0(&check).current_dir(&folder), 0);
-        let note = &serde_json::from_str::<Value>(&report).unwrap()["notes"][0];
-        assert_eq!(note["about"], about, "{report}");
+        let notes = &serde_json::from_str::<Value>(&report).unwrap()["notes"];
+        let note =
+            notes.as_array().unwrap().iter().find(|note| note["about"] == about).expect(&report);
         assert!(note["text"].as_str().unwrap().contains(name), "{report}");
     }
 }
@@ -596,11 +595,8 @@ fn a_site_is_gone() {
         [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap())
     };
     let [report, nothing] = run("");
-    assert!(
-        report.starts_with("NOT OK: site s2 is down: 1 base has no replica up, 1 base has no "),
-        "{report}"
-    );
-    assert!(report.contains("\nthe rules can't be satisfied: "), "{report}");
+    assert!(report.starts_with("NOT OK: site s2 is down: 1 base has no replica up\n"), "{report}");
+    assert!(report.contains("\nproblem: the rules can't be satisfied"), "{report}");
     assert_eq!(nothing, "");
 
     let lines = "3000\tdead\tc,d,e\ts2.r.h1,s2.r.h2,s2.r.h3\n5000\tshort\ta,b\ts1.r.h1,s1.r.h2\n";
@@ -631,7 +627,7 @@ fn every_score_is_0() {
     let report = answer(meta0(&format!("check {cluster}")).current_dir(&folder), 1);
     assert!(report.starts_with("NOT OK: 48 replicas "), "{report}");
     assert!(
-        report.contains("\nthe rules can't be satisfied: no service is available\n"),
+        report.contains("\nproblem: the rules can't be satisfied: no service is available\n"),
         "{report}"
     );
 }

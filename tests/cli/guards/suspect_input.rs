@@ -25,10 +25,9 @@ fn refused(folder: &TempDir, command: &str, error: &str, hint: &str) {
     let arguments =
         format!("{command} --services s.json --mapping m.json -o new.json --plan p.json");
     let text = complaint(meta0(&arguments).current_dir(folder), 2);
-    let lines: Vec<_> = text.lines().collect();
-    let [problem, advice] = lines[..] else { panic!("{command}: {text}") };
+    let (problem, advice) = text.split_once("\n  hint: ").expect(&text);
     assert!(problem.starts_with("error: ") && problem.contains(error), "{command}: {text}");
-    assert!(advice.starts_with("hint: ") && advice.contains(hint), "{command}: {text}");
+    assert!(advice.contains(hint) && !advice.contains("error: "), "{command}: {text}");
     assert_eq!(names_in(folder.path()), ["m.json", "s.json"]);
 }
 
@@ -235,7 +234,7 @@ fn a_refusal_names_the_likely_cause() {
         complaint(meta0("bootstrap --services -").write_stdin(list), 1)
     };
     let cloned = refusal(&|_| "ubuntu.0".to_owned(), 9);
-    assert!(cloned.contains("\nhint: 3 machines ") && cloned.contains(" ubuntu.0:"), "{cloned}");
+    assert!(cloned.contains("\n  hint: 3 machines ") && cloned.contains(" ubuntu.0:"), "{cloned}");
     let locked = refusal(&|host| format!("h{host}.0"), 0);
-    assert!(locked.contains("`openio cluster unlockall`"), "{locked}");
+    assert!(locked.contains("`openio cluster unlock meta1 10.0.0.1:6001 "), "{locked}");
 }

@@ -90,7 +90,7 @@ fn a_disk_that_is_down_switches_no_warning_off() {
     assert!(report.starts_with("OK, BUT "), "{report}");
     run("--strict", 1);
     let warning = run("--quiet", 0);
-    let losses = warning.strip_prefix("note: ").unwrap();
+    let losses = warning.strip_prefix("warning: ").unwrap().lines().next().unwrap();
     assert!(report.starts_with(&format!("OK, BUT {losses}")), "{warning}");
 
     let report = run("--keep-tolerance --strict --format json", 0);
@@ -127,7 +127,7 @@ fn what_a_plan_leaves_behind_is_noted() {
     let services: Vec<_> = three.services_of(digits(1).base(0).unwrap()).collect();
     let dead = services.iter().fold(cluster.clone(), |all, name| all.with_up(name, false).unwrap());
     let empty = report(&dead, "rebalance --dead recreate --min-dist 2");
-    assert!(empty.contains("(0000, C000) will start empty on new services"), "{empty}");
+    assert!(empty.starts_with("OK, BUT 2 bases will start empty on new services"), "{empty}");
 
     let sites: Vec<_> = (0..5).map(|at| format!("{at}:1")).collect();
     let rows = digits(1).bases().map(|base| (base, sites.iter().map(String::as_str)));
@@ -136,7 +136,7 @@ fn what_a_plan_leaves_behind_is_noted() {
     let down = sites[1..].iter().fold(cluster, |all, name| all.with_up(name, false).unwrap());
     let stuck = report(&down, "rebalance --replicas 5");
     assert!(stuck.starts_with("PARTLY: "), "{stuck}");
-    let wanted = "16 bases (0000, 1000, 2000, 3000 and 12 more) can't be changed: too few replicas";
+    let wanted = "16 bases can't be changed, since too few replicas";
     assert!(stuck.contains(wanted), "{stuck}");
 }
 
@@ -176,7 +176,7 @@ fn beside_a_held_service_no_report_promises_more() {
     assert!(free.contains("hint: --at-most site="), "{free}");
     // With such a cap, nothing could leave c:1.
     let held = rebalance("--hold d:1");
-    assert!(held.contains("hint: no --at-most prevents this: "), "{held}");
+    assert!(held.contains("hint: a cap is no way out: "), "{held}");
     assert!(
         rebalance("--curve").contains(" make every base valid and every load balanced\nproven")
     );

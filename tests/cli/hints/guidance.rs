@@ -189,7 +189,7 @@ fn a_check_names_an_unlisted_host_and_a_command_that_repairs_it() {
         fs::write(folder.path().join("s.json"), list(2..=5, "H.D")).unwrap();
         let report = run(&folder, &format!("check {INPUT} {confirmation}"));
         assert!(report.contains("NOT OK: host 10.0.0.1 is missing from the list"), "{report}");
-        let hint = report.lines().find(|line| line.ends_with("plans the repair")).expect(&report);
+        let hint = report.lines().find(|line| line.contains("plans the repair")).expect(&report);
         let repair = hint.split('`').nth(1).unwrap().strip_prefix("meta0 ").unwrap();
         assert!(run(&folder, repair).contains("every base is valid"));
         assert!(folder.path().join("repair.json").exists());

@@ -42,6 +42,9 @@ fn a_hint_after_a_decommission_says_that_loads_become_uneven() {
     };
     assert_eq!((outside(""), outside("--spread")), (0, 16));
     let text = run("");
-    let hint = text.lines().find(|line| line.starts_with("hint: --spread")).unwrap();
-    assert!(hint.contains("uneven") && hint.contains("16 replicas instead of 0"), "{hint}");
+    let (_, hint) = text.split_once("hint: --spread ").expect(&text);
+    assert!(
+        hint.contains("\n    but loads miss their bands by 16 replicas instead of 0\n"),
+        "{text}"
+    );
 }

@@ -77,7 +77,7 @@ fn swapped_files_are_called_what_they_are() {
         for (other, _) in COMMANDS.iter().filter(|(other, _)| *other != kind) {
             let text = fs::read(folder.path().join(other)).unwrap();
             let (status, text) = run(&folder, command, &text);
-            let (error, hint) = text.split_once("\nhint: ").unwrap();
+            let (error, hint) = text.split_once("\n  hint: ").unwrap();
             assert_eq!(status, Some(2), "{text}");
             assert!(error.split(':').nth(1).unwrap().contains(other), "{kind}: {text}");
             assert!(hint.starts_with("use it with "), "{text}");

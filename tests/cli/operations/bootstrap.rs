@@ -33,6 +33,6 @@ fn no_option_is_suggested_that_the_cluster_cannot_satisfy() {
     let note = notes.iter().find(|note| note["about"] == "degradation").unwrap();
     assert_eq!(
         (&note["text"], &note["hint"]),
-        (&json!("the loss of 1 site can stop 8 bases"), &Value::Null)
+        (&json!("the loss of one site would stop 8 bases"), &Value::Null)
     );
 }

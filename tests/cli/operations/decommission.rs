@@ -24,7 +24,7 @@ fn a_rack_goes_and_nothing_else_moves() {
         assert!(if leaves { after == 0 } else { before <= after }, "{service}");
     }
     let text = run(&format!("{arguments} --strategy fewest-bases"));
-    assert!(text.contains(" after 96 moves of "), "{text}");
+    assert!(text.contains("96 moves of "), "{text}");
 }
 
 #[test]
@@ -75,7 +75,8 @@ fn the_next_rebalance_is_to_drain_what_was_emptied() {
     let decommission = "decommission a:1 r1.h1.d2 --mapping m.json -o n.json";
     let notes = run(decommission)["notes"].clone();
     let note = notes.as_array().unwrap().iter().find(|note| note["about"] == "drain").unwrap();
-    let options = note["hint"].as_str().unwrap().strip_suffix(" prevents this").unwrap();
+    let options =
+        note["hint"].as_str().unwrap().strip_suffix(" keeps this from happening").unwrap();
     assert_eq!(options, "--drain a:1 --drain r1.h1.d2");
     let report = run(&format!("{decommission} {options}"));
     let notes = report["notes"].as_array().cloned().unwrap_or_default();

@@ -26,11 +26,15 @@ fn mapping_in(path: &Path) -> PrefixMapping {
 #[test]
 fn a_damaged_mapping_is_made_whole() {
     let folder = tempfile::tempdir().unwrap();
-    let mut command = meta0(&format!("rebalance {DAMAGED} {MAPPING} -o new.json --plan plan.json"));
+    let mut command =
+        meta0(&format!("rebalance {DAMAGED} {MAPPING} -o new.json --plan plan.json --all"));
     let report = answer(command.current_dir(&folder), 0);
-    assert!(report.starts_with("OK: after "), "{report}");
+    assert!(
+        report.starts_with("OK, BUT 4 bases that the mapping lacks will start empty"),
+        "{report}"
+    );
     for line in [
-        "proven: no plan has fewer moves",
+        "269 moves of 256 bases in 3 waves; proven: no plan has fewer moves",
         "mapping written to new.json",
         "plan written to plan.json",
         "missing: 4 bases before, 0 after",
@@ -69,12 +73,13 @@ fn only_a_rise_beyond_that_of_all_loads_is_noted() {
         let files = "--services s.json --mapping m.json --digits 1 --min-dist 2";
         answer(meta0(&format!("rebalance {files} {options}")).current_dir(&folder), 0)
     };
-    let rises = |report: &str| report.contains("load of 3 services rises by more than half");
-    assert!(rises(&rebalance("--drain a --drain b --drain c")));
+    let rises = |report: &str| report.contains(" grows from ");
+    let report = rebalance("--drain a --drain b --drain c");
+    assert!(rises(&report) && report.contains("(and 2 others too)"), "{report}");
     let report = rebalance("--replicas 5 --max-moves-per-base 1");
-    assert!(!rises(&report) && !report.contains("rises by"), "{report}");
+    assert!(!rises(&report), "{report}");
     // With 4 replicas on 3 sites, no cap helps.
-    let wanted = "no --at-most prevents this: with such a cap, some bases would lack replicas after the plan";
+    let wanted = "a cap is no way out: some bases would lack replicas after the plan";
     assert!(report.contains(wanted), "{report}");
 }
 
@@ -162,7 +167,7 @@ fn rules_that_cant_be_met_write_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let arguments = format!("rebalance {DAMAGED} {MAPPING} --replicas 9 -o new.json --plan p.json");
     let text = complaint(meta0(&arguments).current_dir(&folder), 1);
-    assert!(text.starts_with("error: the rules can't be satisfied: "), "{text}");
+    assert!(text.starts_with("error: the rules can't be satisfied"), "{text}");
     assert_eq!(names_in(folder.path()), [""; 0]);
 }
 
@@ -176,7 +181,7 @@ fn more_replicas_than_a_mapping_has_room_for_are_refused() {
         complaint(command.current_dir(&folder).write_stdin(services.as_str()), 2)
     };
     let why = "20000 replicas are too many: with 4 digits, a base can have 4096\n";
-    assert_eq!(refuse("bootstrap"), format!("error: no mapping: {why}"));
+    assert_eq!(refuse("bootstrap"), format!("error: no plan: {why}"));
     assert_eq!(
         refuse("rebalance --missing place --mapping m.json"),
         format!("error: no plan: {why}")

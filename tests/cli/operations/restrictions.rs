@@ -109,9 +109,10 @@ fn the_json_of_a_plan_key_by_key() {
              \"spread_after\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":0,\"host\":0,\"volume\":0}}}},\
              \"moves\":1,\"removals\":0,\"moved_bases\":1,\"multi_move_bases\":0,\
              \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"drawbacks\":[{{\"concern\":\"drain\",\
-             \"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\
-             \"obstacle\":null}}],\"advice\":[],\"notes\":[{{\"about\":\"drain\",\"text\":\
-             \"the next rebalance fills b:1 again\",\"hint\":\"--drain b:1 prevents this\"}}]}}\n",
+             \"is_warning\":false,\"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\
+             \"obstacle\":null}}],\"advice\":[],\
+             \"notes\":[{{\"severity\":\"note\",\"about\":\"drain\",\"text\":\
+             \"the next rebalance fills b:1 again\",\"hint\":\"--drain b:1 keeps this from happening\"}}]}}\n",
         )
     );
     let still = run("rebalance");
@@ -125,9 +126,9 @@ fn the_json_of_a_plan_key_by_key() {
 #[test]
 fn what_is_left_is_written_and_told() {
     let folder = tempfile::tempdir().unwrap();
-    let arguments = format!("{DAMAGED} --max-moves 50 -o new.json");
+    let arguments = format!("{DAMAGED} --max-moves 50 -o new.json --all");
     let report = answer(meta0(&arguments).current_dir(&folder), 0);
-    assert!(report.starts_with("PARTLY: after 50 moves of "), "{report}");
+    assert!(report.starts_with("PARTLY: ") && report.contains("\n50 moves of "), "{report}");
     for number in [
         " at least 269 moves\n",
         " 2 of 2 bases, ",
@@ -159,9 +160,10 @@ fn a_curve_says_what_each_budget_buys_and_writes_nothing() {
 
 #[test]
 fn strict_is_no_matter_when_nothing_is_left() {
-    let report = report_of(&format!("{DAMAGED} --strict"), 0);
+    let rebalance = format!("rebalance {} --min-dist 2 --strict", slices());
+    let report = report_of(&rebalance, 0);
     assert_eq!(report["minimal"], true);
-    report_of(&format!("{DAMAGED} --max-moves 1000 --strict"), 0);
+    report_of(&format!("{rebalance} --max-moves 100000"), 0);
 }
 
 #[test]
@@ -219,7 +221,7 @@ fn bases_that_stay_missing_are_noted() {
         ("rebalance --drain a:1", false),
     ] {
         let report = answer(meta0(&format!("{plan} {files}")).current_dir(&folder), 0);
-        let note = "1 base (0000) will still be missing";
+        let note = "1 base will still be missing";
         assert_eq!(report.contains(note), is_left, "{report}");
     }
 }
@@ -266,7 +268,7 @@ fn a_dead_base_is_not_partly_recreated() {
     assert!(dead(&first) > Some(0) && first["moves"].as_u64() > Some(0), "{first}");
     let second = run("after-m.json", 1);
     assert_eq!((dead(&second), &second["moves"]), (dead(&first), &json!(0)));
-    let hint = second["notes"].as_array().unwrap().last().unwrap()["hint"].as_str().unwrap();
+    let hint = second["notes"][0]["hint"].as_str().unwrap();
     assert!(hint.starts_with("--max-moves-per-base 2 allows the first ones, "), "{hint}");
     assert_eq!(dead(&run("after-m.json", 2)), Some(0));
 }
@@ -281,7 +283,7 @@ fn held_services_keep_what_they_have() {
         assert_eq!(before[addr]["load"], after[addr]["load"], "{addr}");
     }
     let text = answer(&mut meta0(&arguments), 0);
-    assert!(text.contains("(3 services are held or put-locked (10.0.2.2:6111, "), "{text}");
+    assert!(text.contains(" 3 held or put-locked services (10.0.2.2:6111, "), "{text}");
     let both = format!("{DAMAGED} --hold par1.r01 --drain 10.0.1.1:6111");
     let text = complaint(&mut meta0(&both), 2);
     assert!(text.contains("10.0.1.1:6111 can't be both held and drained"), "{text}");
@@ -301,8 +303,8 @@ fn held_bases_keep_their_services() {
     assert!(is_in(&free, "0000") && is_in(&free, "0300"), "both are to change");
     let (text, plan) = held("--hold-base 00,03");
     assert!(!is_in(&plan, "0000") && !is_in(&plan, "0300"), "{plan}");
-    assert!(text.starts_with("PARTLY: after "), "{text}");
-    assert!(text.contains(" (2 bases are held)\n"), "{text}");
+    assert!(text.starts_with("PARTLY: "), "{text}");
+    assert!(text.contains("hint: 2 held bases can't change"), "{text}");
     assert!(text.contains("\nheld      2 bases: 0000, 0300\n"), "{text}");
     assert_eq!(held("--hold-base 0300 --hold-base 00").0, text, "in any order, by any name");
     let report = report_of(&format!("{DAMAGED} --hold-base 00,03"), 0);
@@ -407,7 +409,7 @@ fn strategies_choose_the_takers() {
 fn a_decommission_leaves_what_else_is_wrong() {
     let (base, counts) =
         depth::pick(("00", "256 bases before, 255"), ("0000", "65,536 bases before, 65,535"));
-    let arguments = format!("decommission par1.r01 --base {base} {} --min-dist 2", slices());
+    let arguments = format!("decommission par1.r01 --base {base} {} --min-dist 2 --all", slices());
     let report = answer(&mut meta0(&arguments), 0);
     assert!(report.starts_with("DONE: after 3 moves of 1 base in 3 waves, "), "{report}");
     // A rebalance would not take this base off the rack.

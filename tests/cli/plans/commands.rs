@@ -197,7 +197,10 @@ fn steps_of_the_first_release_are_outdated() {
     write(&folder, "plan.json", &file.to_string());
     let verify = "verify plan.json --services services.json --mapping mapping.json";
     let text = answer(&mut plan(&folder, verify), 0);
-    assert!(text.contains("\nsteps: outdated") && text.contains("`meta0 plan rest "), "{text}");
+    assert!(
+        text.contains("the steps in the file are outdated") && text.contains("`meta0 plan rest "),
+        "{text}"
+    );
     let report = answer(&mut plan(&folder, &format!("{verify} --format json")), 0);
     let report: Value = serde_json::from_str(&report).unwrap();
     assert_eq!((&report["steps"], &report["outdated_steps"]), (&json!(0), &json!(true)));
@@ -307,7 +310,7 @@ fn the_way_leads_around_what_others_changed() {
     for (way, moves) in [("rest", 2), ("undo", 0)] {
         let command = format!("{way} plan.json --mapping foreign.json --plan p.json -o o.json");
         let text = answer(&mut plan(&folder, &command), 0);
-        assert!(text.contains("1 base stays as it is, since somebody else"), "{text}");
+        assert!(text.contains("1 base stays as it is (0000): somebody else"), "{text}");
         assert!(text.contains("`meta0 diff OLD foreign.json --digits 1 --plan -`"), "{text}");
         let report = answer(&mut plan(&folder, &format!("{command} --format json")), 0);
         let report: Value = serde_json::from_str(&report).unwrap();
@@ -366,7 +369,7 @@ fn waves_are_files_with_what_undoes_them() {
     assert_eq!((&second["1000"], &back["1000"]), (&json!(["a:1", "c:1"]), &json!(["a:1", "b:1"])));
 
     let text = complaint(&mut plan(&folder, waves), 2);
-    assert!(text.starts_with("error: waves is not empty\nhint: give --dir "), "{text}");
+    assert!(text.starts_with("error: waves is not empty\n  hint: give --dir "), "{text}");
 }
 
 #[test]
@@ -392,14 +395,14 @@ fn what_no_mapping_can_say_is_told() {
     write(&folder, "new.json", r#"{"0000": ["a:1"], "1000": ["a:1"]}"#);
     let diff = "diff --digits 1 old.json new.json --plan plan.json";
     answer(meta0(diff).current_dir(&folder), 0);
-    let note = "base 1000 loses its last replica, but ";
+    let note = "1 base loses its last replica (1000): ";
     let undo = "undo plan.json --mapping new.json -o undo.json --partial";
     let text = answer(&mut plan(&folder, undo), 0);
-    assert!(text.contains(&format!("\n{note}")), "{text}");
+    assert!(text.contains(&format!("\nnote: {note}")), "{text}");
     assert_eq!(read(&folder, "undo.json"), "{}");
     let waves = "waves plan.json --mapping old.json --dir waves";
     let text = answer(&mut plan(&folder, waves), 0);
-    assert!(text.contains(&format!("\nwave-0001.rollback.json: {note}")), "{text}");
+    assert!(text.contains(&format!("wave-0001.rollback.json: {note}")), "{text}");
 }
 
 #[test]

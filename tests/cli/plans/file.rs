@@ -49,7 +49,7 @@ fn a_plan_with_an_edited_change_is_not_applied() {
 fn a_plan_on_standard_output_key_by_key() {
     let (plan, report) = rebalance("--plan -");
     assert!(
-        report.starts_with("PARTLY: ") && report.contains("; after 1 move of 1 base in 1 wave, "),
+        report.starts_with("PARTLY: ") && report.contains("\n1 move of 1 base in 1 wave; "),
         "{report}"
     );
     assert!(report.contains("\nplan written to standard output\n"), "{report}");
@@ -127,8 +127,8 @@ fn bases_that_no_mapping_can_take_away_are_told_of() {
         assert_eq!(fs::read_to_string(folder.path().join("part.json")).unwrap(), "{}");
         report
     };
-    assert!(run(r#"{"1000": ["a:1"]}"#).contains("\nbase 0000 loses its last replica, "));
-    assert!(run("{}").contains("\n2 bases lose their last replica, "));
+    assert!(run(r#"{"1000": ["a:1"]}"#).contains(" 1 base loses its last replica (0000)"));
+    assert!(run("{}").contains(" 2 bases lose their last replica ("));
 }
 
 #[test]

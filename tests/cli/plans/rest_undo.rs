@@ -40,7 +40,8 @@ fn run(folder: &TempDir, command: &str) -> Value {
 /// The texts of all notes.
 fn notes(report: &Value) -> String {
     let notes = report["notes"].as_array().into_iter().flatten();
-    notes.map(|note| note["text"].as_str().unwrap()).collect::<Vec<_>>().join("\n")
+    let lines = notes.flat_map(|note| [&note["text"], &note["hint"]]);
+    lines.filter_map(Value::as_str).collect::<Vec<_>>().join("\n")
 }
 
 #[test]
@@ -93,7 +94,7 @@ fn a_rest_breaks_no_rule_that_a_drained_base_keeps() {
     write_mapping(&folder, "now.json", &["a:1", "b:1"], &format!("0: {beside}"));
     let rest = run(&folder, "plan rest p.json --mapping now.json --services s.json -o rest.json");
     assert_eq!(rest["moves"], 15);
-    assert!(notes(&rest).contains("would break a rule there (0000)"), "{rest}");
+    assert!(notes(&rest).contains("(0000): the rest of the plan would break a rule"), "{rest}");
 }
 
 /// The plan emptied `a`. Then somebody moves a replica of base 0 to another service on the same host.
@@ -118,7 +119,7 @@ fn no_base_returns_to_an_address_that_is_gone() {
     run(&folder, &format!("{new} --plan p.json -o now.json"));
     let undo = run(&folder, "plan undo p.json --mapping now.json --services s.json");
     assert_eq!(undo["moves"], 0);
-    assert!(notes(&undo).starts_with("16 bases stay as they are, "), "{undo}");
+    assert!(notes(&undo).starts_with("16 bases stay as they are ("), "{undo}");
 }
 
 /// Two of three servers have a new address. With one at a time, no base would have a master.

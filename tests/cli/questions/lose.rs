@@ -20,7 +20,7 @@ fn lose(arguments: &str, status: i32) -> String {
 fn a_rack_that_is_lost_is_taken_over_as_a_rebalance_plans() {
     let report = lose("gra1.r03 --min-dist 4", 1);
     assert!(report.starts_with("NOT OK: without gra1.r03, 13 bases "), "{report}");
-    assert!(report.contains("\nOK: after 860 moves"), "{report}");
+    assert!(report.contains("\nrepair: 860 moves"), "{report}");
     let object: Value =
         serde_json::from_str(&lose("gra1.r03 --min-dist 4 --format json", 1)).unwrap();
     assert_eq!((&object["moves"], &object["without_quorum"]), (&860.into(), &13.into()));
@@ -64,7 +64,7 @@ fn a_loss_that_has_happened_has_the_same_effects() {
 }
 
 #[test]
-fn a_repair_that_lowers_the_tolerance_has_the_verdict_of_a_rebalance() {
+fn a_repair_that_lowers_the_tolerance_has_the_warning_of_a_rebalance() {
     let hosts = (0..9).map(|at| format!("{at}:1=s{}.r.h{at}.v", at / 3)).collect::<Vec<_>>();
     let cluster = topology(&hosts.join(" "));
     let apart = BootstrapOptions::new(Rules::new(3).unwrap().min_dist("4".parse().unwrap()));
@@ -76,9 +76,8 @@ fn a_repair_that_lowers_the_tolerance_has_the_verdict_of_a_rebalance() {
         answer(meta0(&format!("{command} {files}")).current_dir(&folder), 0)
     };
     let (repair, plan) = (run("lose 1:1"), run("rebalance --down 1:1"));
-    let (_, repair) = repair.split_once("\nAfter the repair\n").unwrap();
-    assert!(plan.starts_with("OK, BUT "), "{plan}");
-    assert_eq!(repair.lines().next(), plan.lines().next());
+    let warning = plan.lines().next().unwrap().strip_prefix("OK, BUT ").expect(&plan);
+    assert!(repair.contains(&format!("\nwarning: with the repair, {warning}\n")), "{repair}");
     let [repair, plan] = ["lose 1:1 --format json", "rebalance --down 1:1 --format json"]
         .map(|command| serde_json::from_str::<Value>(&run(command)).unwrap());
     assert_eq!(repair["losses"], plan["losses"]);

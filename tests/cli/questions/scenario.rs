@@ -161,7 +161,7 @@ fn what_is_imagined_is_not_written() {
         assert_eq!(output.status.code(), Some(2));
         assert!(String::from_utf8_lossy(&output.stderr).contains("--add"));
     }
-    let down = answer(&mut meta0(&format!("check --down par1.r01 {TWELVE}")), 1);
+    let down = answer(&mut meta0(&format!("check --down par1.r01 {TWELVE} --all")), 1);
     assert!(down.contains("unavailable: 256 replicas"), "{down}");
 }
 
@@ -246,5 +246,5 @@ fn growth_beside_a_held_service_is_partly_done() {
     let grow = "grow h{3..6}.v --services s.json --mapping m.json --digits 1 --replicas 1";
     let report = answer(meta0(grow).current_dir(&folder), 0);
     assert!(report.contains("  PARTLY\n"), "{report}");
-    assert!(report.contains("\n+ h{3..6}.v: left: "), "{report}");
+    assert!(report.contains("\nnote: + h{3..6}.v: left: "), "{report}");
 }

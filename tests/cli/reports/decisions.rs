@@ -32,15 +32,14 @@ fn json(folder: &TempDir, arguments: &str, status: i32) -> Value {
 }
 
 #[test]
-fn removals_come_first_and_name_a_forgotten_option() {
+fn removals_are_a_warning_that_names_a_forgotten_option() {
     let mut mapping = filled(1, &["a", "b", "c"], "");
     for base in digits(1).bases().take(5) {
         mapping.assign_services(base, ["a", "b", "c", "d"]).unwrap();
     }
     let (folder, _) = cluster_files(TWO_SITES, &mapping);
     let report = text(&folder, "rebalance", 0);
-    let first = report.lines().next().unwrap();
-    assert!(first.contains("removes 5 replicas") && first.contains("--replicas"), "{report}");
+    assert!(report.contains("\nwarning: this plan removes 5 replicas"), "{report}");
     assert!(report.contains("--replicas 4"), "{report}");
     let report = text(&folder, "rebalance --replicas 3", 0);
     assert!(report.contains("removes 5 replicas") && !report.contains("--replicas"), "{report}");
@@ -104,7 +103,7 @@ fn pages_of_questions_begin_with_the_risk() {
 fn the_load_of_a_domain_is_the_same_in_text_and_json() {
     let folder = balanced(TWO_SITES);
     let site = &json(&folder, "check --down a", 1)["before"]["domains"]["site"][0];
-    let report = text(&folder, "check --down a", 1);
+    let report = text(&folder, "check --down a --all", 1);
     let row = report.lines().find_map(|line| line.strip_prefix("x ")).unwrap();
     assert_eq!(row.split_whitespace().next().unwrap(), site["load"].to_string());
 }

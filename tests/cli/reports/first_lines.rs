@@ -32,7 +32,10 @@ fn a_check_without_rules_says_that_one_host_can_destroy_bases() {
     );
     let (folder, input) = cluster_files("a=h1.v b=h1.w c=h2.v d=h2.w", &mapping);
     let report = answer(meta0(&format!("check {input} --replicas 2")).current_dir(&folder), 0);
-    assert!(report.contains("one host can destroy bases\nhint: --min-dist 2 "), "{report}");
+    assert!(
+        report.contains("host h1 would destroy 8 bases\n  hint: `meta0 rebalance --min-dist 2` "),
+        "{report}"
+    );
     assert!(report.starts_with("OK: ") && !report.contains("no loss"), "{report}");
 }
 

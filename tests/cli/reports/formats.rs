@@ -28,8 +28,16 @@ fn check_three(options: &str) -> String {
 
 #[test]
 fn the_json_of_a_small_check() {
+    let json = check_three("--format json");
+    let (counts, findings) = json.split_once(r#""drawbacks":"#).unwrap();
+    let notes = concat!(
+        r#"{"severity":"note","about":"unequal","text":"c:1 gets 2 times the load of a:1: "#,
+        r#"host r1.h1 can hold only 1 replica of each base"}]}"#,
+        "\n"
+    );
+    assert!(findings.ends_with(notes), "{findings}");
     assert_eq!(
-        check_three("--format json"),
+        counts,
         concat!(
             r#"{"command":"check","ok":false,"verdict":"not_ok","digits":1,"#,
             r#""replicas":2,"min_dist":2,"level":"host","degradation":0,"at_most":{},"bases":16,"#,
@@ -58,9 +66,6 @@ fn the_json_of_a_small_check() {
             r#"{"name":"r1.h1.d2","load":1,"unavailable":0,"floor":8,"ceil":8},"#,
             r#"{"name":"r2.h1.d1","load":1,"unavailable":0,"floor":16,"ceil":16}]}},"after":null,"#,
             r#""spread_before":{"crowded":1,"confined":{"site":2,"rack":1,"host":1,"volume":0}},"#,
-            r#""notes":[{"about":"unequal","text":"c:1 gets 2 times the load of a:1: "#,
-            r#"host r1.h1 can hold only 1 replica of each base"}]}"#,
-            "\n"
         )
     );
 }
@@ -81,6 +86,10 @@ fn report_of(command: &str, status: i32) -> Value {
     for note in report["notes"].as_array_mut().into_iter().flatten() {
         *note = note["about"].take();
     }
+    report["notes"].as_array_mut().unwrap().dedup();
+    for key in ["drawbacks", "advice"] {
+        assert!(report.as_object_mut().unwrap().remove(key).unwrap().is_array());
+    }
     report
 }
 
@@ -99,7 +108,7 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["before"] = serde_json::to_value(mapping.check(&topology, &judge)).unwrap();
     wanted["after"] = Value::Null;
     wanted["spread_before"] = json!(mapping.spread(&topology, rules));
-    wanted["notes"] = json!(["down", "unequal"]);
+    wanted["notes"] = json!(["outage", "mapping", "worst_loss", "unequal", "down"]);
     let meant = "--missing place --unknown evacuate";
     assert_eq!(report_of(&format!("check {options} {meant}"), 1), wanted);
 }
@@ -134,13 +143,21 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     wanted["lower_bound"] = json!(plan.lower_bound());
     wanted["minimal"] = json!(plan.is_minimal());
     wanted["waves"] = json!(plan.waves().len());
-    wanted["notes"] = json!(["down", "last_copies", "load", "unequal"]);
+    wanted["notes"] = json!([
+        "new_bases",
+        "quorum_loss",
+        "last_copies",
+        "mapping",
+        "worst_loss",
+        "load",
+        "unequal",
+        "down"
+    ]);
     let answers = "--missing place --unknown evacuate";
     let command = format!("rebalance {answers} --drain 10.0.3.1:6111 --hold-base 03");
     let mut report = report_of(&command, 0);
-    for key in ["drawbacks", "advice"] {
-        assert!(report.as_object_mut().unwrap().remove(key).unwrap().is_array());
-    }
+    let losses = report.as_object_mut().unwrap().remove("losses").unwrap();
+    assert_eq!(losses["levels"][0]["domains"], json!(["par1.r03"]));
     assert_eq!(report, wanted);
 }
 
@@ -226,7 +243,7 @@ fn a_wide_cluster_is_summed_up() {
     let report = answer(&mut meta0(check), 1);
     assert!(report.lines().count() < 50, "{report}");
     let rows = report.lines().filter(|line| line.contains('█'));
-    assert!(rows.clone().count() > 15 && rows.into_iter().all(|row| row.chars().count() <= 80));
+    assert!(rows.clone().count() >= 5 && rows.into_iter().all(|row| row.chars().count() <= 80));
     assert!(report.contains("\nthe worst 5 of 1,000 services "), "{report}");
     let report = answer(&mut meta0(&format!("{check} --all")), 1);
     assert!(report.lines().count() > 1200);

@@ -16,7 +16,7 @@ const CLUSTER: &str = r#"[
 /// A check of the one base of no digits, on `names`, under `--at-most`.
 fn check(names: &str, options: &str, status: i32) -> String {
     let (folder, _) = folder_with("m.json", &format!("{{\"0000\": {names}}}"));
-    let arguments = "check --services - --mapping m.json --digits 0 --tolerance 100%";
+    let arguments = "check --services - --mapping m.json --digits 0 --tolerance 100% --all";
     let mut command = meta0(&format!("{arguments} {options}"));
     answer(command.write_stdin(CLUSTER).current_dir(&folder), status)
 }
@@ -103,7 +103,11 @@ fn a_bootstrap_keeps_within_the_caps() {
     let output = run("bootstrap", "--at-most site=1 -o none.json", 1);
     let text = String::from_utf8(output.stderr).unwrap();
     assert!(text.starts_with("error: "), "{text}");
-    assert!(text.ends_with("--at-most site=2 (less safe), or 1 more site\n"), "{text}");
+    let (safe, looser) = text.split_once("hint: --at-most site=2 gives a plan\n").expect(&text);
+    assert!(
+        safe.contains("hint: add 1 more site\n") && looser.starts_with("    less safe: "),
+        "{text}"
+    );
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn every_command_goes_by_the_file_but_for_what_is_said() {
     for command in ["check", "rebalance", "decommission b:1"] {
         let command = format!("{command} --mapping m.json");
         let text = run(&command);
-        assert!(text.contains("\nmapping   16 bases "), "{text}");
+        assert!(text.contains(", 16 bases (1 digit)\n"), "{text}");
         assert!(text.contains("\nrules     2 replicas on different racks, "), "{text}");
         assert!(text.contains(" 5% "), "{text}");
         let text = run(&format!("{command} --min-dist 1 --tolerance 1 --replicas 2"));

@@ -80,10 +80,18 @@ fn a_tolerated_load_is_no_fault() {
 #[test]
 fn rules_that_cant_be_met_are_status_1() {
     let text = complaint(meta0("bootstrap --services - --min-dist 3").write_stdin(THREE), 1);
-    assert!(text.contains("--min-dist 1 (less safe), or 1 more rack\n"), "{text}");
+    assert!(
+        text.contains("add 1 more rack\n")
+            && text.contains("--min-dist 1 gives a plan\n    less safe"),
+        "{text}"
+    );
     let bootstrap = "bootstrap --services - --degradation 1 --level rack";
     let text = complaint(meta0(bootstrap).write_stdin(THREE), 1);
-    assert!(text.contains("--degradation 0 (less safe), or 1 more rack\n"), "{text}");
+    assert!(
+        text.contains("add 1 more rack\n")
+            && text.contains("--degradation 0 gives a plan\n    less safe"),
+        "{text}"
+    );
     let down = r#"[{"addr": "a:1", "score": 9, "tags": {"tag.loc": "h1.d1", "tag.up": false}}]"#;
     complaint(meta0("bootstrap --services -").write_stdin(down), 1);
 }
@@ -113,7 +121,7 @@ fn usage_is_status_2() {
         ("bootstrap --services - --format yaml", "[possible values: text, json]"),
         (
             "check --services - --mapping -",
-            "error: --services and --mapping can't both be standard input\n\
+            "error: --services and --mapping can't both be standard input\n  \
              hint: give a file for one of them\n",
         ),
     ] {
@@ -132,14 +140,14 @@ fn unreadable_input_is_named() {
         let text = complaint(command.arg("s.json").current_dir(&folder), 2);
         text.strip_prefix("error: ").unwrap().to_owned()
     };
-    let source = "hint: `openio cluster list meta1 -f json`";
+    let source = "  hint: `openio cluster list meta1 -f json`";
     let text = complain(b"[{]");
     let start = "s.json: the list of services is not JSON at byte 2: key must be a string at line 1 \
                  column 3";
     assert!(text.starts_with(&format!("{start}\n{source}")), "{text}");
     assert_eq!(
         complain(br#"[{"addr": "10.0.0.1:6001", "score": 3}]"#),
-        "s.json: service 10.0.0.1:6001 has no location\n\
+        "s.json: service 10.0.0.1:6001 has no location\n  \
          hint: --location-from-address uses the host of the address instead\n"
     );
     assert_eq!(
@@ -162,10 +170,10 @@ fn an_unreadable_mapping_is_named() {
     };
     let text = complain(r#"{"0000":["a:1"],"0001":["b:1"]}"#, 3);
     assert!(text.starts_with("error: m.json: prefixes 0000 and 0001 of base \"000\""), "{text}");
-    assert!(text.contains("\nhint: --digits "), "{text}");
+    assert!(text.contains("\n  hint: --digits "), "{text}");
     let text = complain(r#"{"0000":["a:1"],"0000":["b:1"]}"#, 4);
     assert!(text.starts_with("error: m.json: key \"0000\" at byte "), "{text}");
-    assert!(text.contains("\nhint: `openio directory dump` prints such a mapping"));
+    assert!(text.contains("\n  hint: `openio directory dump` prints such a mapping"));
 }
 
 #[test]
@@ -193,7 +201,7 @@ fn a_host_may_stand_for_a_location() {
     let services = r#"[{"addr": "10.0.0.1:1", "score": 1}, {"addr": "10.0.0.2:1", "score": 1}]"#;
     let arguments = "bootstrap --services - --digits 0 --replicas 2 --min-dist 2";
     complaint(meta0(arguments).write_stdin(services), 2);
-    let mut command = meta0(&format!("{arguments} --location-from-address"));
+    let mut command = meta0(&format!("{arguments} --location-from-address --all"));
     let report = answer(command.write_stdin(services), 0);
     assert!(report.contains("10.0.0.1:1  10-0-0-1.1     1"), "{report}");
 }

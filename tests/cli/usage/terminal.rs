@@ -33,5 +33,5 @@ fn a_long_run_says_that_it_goes_on() {
     let (_, report) = seen.split_once("\r\u{1b}[K").expect("the line is taken away");
     assert!(report.starts_with("NOT OK: "), "{report}");
     assert!(report.lines().all(|line| line.chars().count() <= 80), "{report}");
-    assert!(report.contains(" not 3:\r\n  min_dist 2 allows "), "{report}");
+    assert!(report.contains(" allows 1 in each\r\n    of 2 hosts "), "{report}");
 }

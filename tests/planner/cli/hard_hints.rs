@@ -25,7 +25,8 @@ fn the_hint_beside_an_absent_site_moves_only_what_has_to_leave() {
         let (folder, input) = cluster_files(services, &one_in_each_site());
         let command = format!("{command} {input}");
         let first = text(folder.path(), &command);
-        let hint = first.lines().find(|it| it.contains("--hold")).expect(&first);
+        let mut hints = first.lines().filter_map(|line| line.strip_prefix("  hint: "));
+        let hint = hints.find(|hint| hint.contains("--hold")).expect(&first);
         let second = report(folder.path(), &follow(&command, hint)[0]);
         assert!(second["moves"] == 8 && second["losses"].is_null(), "{first}");
         assert_eq!(second["drawbacks"][0]["concern"], "waiting");

@@ -12,9 +12,6 @@ use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{filled, short_json};
 use crate::program::{cluster_files, meta0};
 
-/// The options that can be given several times. Any other replaces its former value.
-const REPEATED: [&str; 3] = ["--max-load", "--hold", "--drain"];
-
 /// The JSON report of a command.
 pub(super) fn report(folder: &Path, command: &str) -> Value {
     let output = meta0(&format!("{command} --format json")).current_dir(folder).output().unwrap();
@@ -27,34 +24,47 @@ pub(super) fn text(folder: &Path, command: &str) -> String {
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
-/// The parts of a hint that name options, and need no other list of services.
-fn alternatives(hint: &str) -> impl Iterator<Item = &str> {
-    let parts = hint.split(", ").flat_map(|it| it.split(". O"));
-    parts.filter(|text| text.contains("--") && !text.contains("unlock"))
+/// The options without a value that a hint can name.
+const FLAGS: [&str; 4] = ["--only", "--spread", "--spread=false", "--location-from-address"];
+
+/// The hints of a note or an error that only change the command, each with the lines below it.
+fn alternatives(hints: &str) -> Vec<String> {
+    let hints = hints.replace("\n  ", "; ");
+    let changes_command = |hint: &&str| {
+        let is_about_options = ["--", "`meta0 rebalance", "leave out --", "not advised: --"]
+            .iter()
+            .any(|start| hint.starts_with(start));
+        is_about_options && !hint.contains("unlock") && !hint.contains("to try it first")
+    };
+    hints.lines().filter(changes_command).map(str::to_owned).collect()
 }
 
-/// A command for each alternative that a hint names.
-pub(super) fn follow(command: &str, hint: &str) -> Vec<String> {
-    let alternative = |text: &str| {
+/// A command for each alternative of some hints. It appends their options, and removes only those
+/// that a hint says to leave out.
+pub(super) fn follow(command: &str, hints: &str) -> Vec<String> {
+    let alternative = |hint: String| {
         let mut parts = command.split(" --").map(str::to_owned).collect_vec();
-        if text.contains("`meta0 rebalance") {
+        if hint.contains("`meta0 rebalance") {
             "rebalance".clone_into(&mut parts[0]);
-            parts.retain(|it| it != "only");
+            parts.retain(|part| part != "only");
         }
-        let words = [""].into_iter().chain(text.split([' ', '`'])).chain([""]);
-        for (before, word, value) in words.tuple_windows() {
-            let Some(option) = word.strip_prefix("--") else { continue };
-            if before == "out" || !REPEATED.contains(&word) {
-                parts.retain(|it| it.split([' ', '=']).next() != option.split('=').next());
+        let mut is_left_out = false;
+        let first_line = hint.split("; ").next().unwrap();
+        let words = first_line.split([' ', '`']).map(|word| word.trim_end_matches([',', '.']));
+        for (word, value) in words.chain([""]).tuple_windows() {
+            match word.strip_prefix("--") {
+                None if word == "out" || word == "add" => is_left_out = word == "out",
+                None => {}
+                Some(option) if is_left_out => {
+                    parts.retain(|part| part.split(' ').next() != Some(option))
+                }
+                Some(option) if FLAGS.contains(&word) => parts.push(option.to_owned()),
+                Some(option) => parts.push(format!("{option} {value}")),
             }
-            let is_flag =
-                ["only", "spread", "spread=false", "location-from-address"].contains(&option);
-            let part = if is_flag { option.to_owned() } else { format!("{option} {value}") };
-            parts.extend((before != "out").then_some(part));
         }
         parts.join(" --").replace('\'', "")
     };
-    alternatives(hint).map(alternative).collect()
+    alternatives(hints).into_iter().map(alternative).collect()
 }
 
 pub(super) fn rules_file(Instance { topology, rules, .. }: &Instance) -> Value {
@@ -113,6 +123,7 @@ fn outcome(folder: &Path, command: &str, instance: &Instance) -> (Value, Vec<Lev
 
 /// Whether the report after a hint shows what the hint has promised.
 fn is_kept(hint: &str, first: &Value, second: &Value) -> bool {
+    let hint = hint.split("; ").next().unwrap();
     let price = hint.split(", with ").nth(1).unwrap().trim_start_matches("the same ");
     let moves: u64 = price.split(' ').next().unwrap().parse().unwrap();
     let is_bound = price.split([',', ';']).next().unwrap().contains(" in all");
@@ -129,12 +140,15 @@ fn is_kept(hint: &str, first: &Value, second: &Value) -> bool {
         )
     };
     let promises = [
-        ("prevents this,", drawbacks(first).iter().any(|it| !drawbacks(second).contains(it))),
-        ("prevents this for", first["losses"]["levels"] != second["losses"]["levels"]),
-        ("loss of data", second["crowding"]["confined"].is_null()),
+        ("harmless", drawbacks(first).iter().any(|text| !drawbacks(second).contains(text))),
+        ("prevents the crowding", second["crowding"]["bases"].as_u64().unwrap_or(0) == 0),
+        (
+            "from destroying data",
+            drawbacks(first).iter().any(|text| !drawbacks(second).contains(text)),
+        ),
         ("restores", is_less("without_quorum")),
         ("allows the first", second["waves"] != 0),
-        ("requires different hosts", second["min_dist"] == 2 && is["outside_band"] == 0),
+        ("on different hosts", second["min_dist"] == 2 && is["outside_band"] == 0),
         ("same load", is["outside_band"] == 0),
         ("repairs more", problems(is) < problems(was)),
     ];
@@ -167,14 +181,12 @@ fn a_hint_that_is_followed_does_what_it_says() {
             .into_iter()
             .flat_map(alternatives)
         {
-            after(way, &|it| it["error"].is_null());
+            after(&way, &|second| second["error"].is_null());
         }
-        let (text, notes) =
-            (text(folder, &command), first["notes"].as_array().into_iter().flatten());
-        let hints = text.lines().filter_map(|line| line.strip_prefix("hint: "));
-        let hints = hints.chain(notes.clone().filter_map(|it| it["hint"].as_str())).unique();
-        for hint in hints.filter(|it| it.starts_with(['-', '`']) && it.contains(", with ")) {
-            after(hint, &|it| it["error"].is_null() && is_kept(hint, &first, it));
+        let notes = first["notes"].as_array().into_iter().flatten();
+        let hints = notes.clone().filter_map(|note| note["hint"].as_str()).flat_map(alternatives);
+        for hint in hints.filter(|hint| hint.contains(", with ")) {
+            after(&hint, &|second| second["error"].is_null() && is_kept(&hint, &first, second));
         }
         for note in notes
             .filter(|it| ["limit", "drain", "vital_site"].contains(&it["about"].as_str().unwrap()))

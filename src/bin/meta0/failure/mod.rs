@@ -80,12 +80,12 @@ impl Failure {
 
     /// A failure with status 2 whose text is `what`, an error and its sources.
     pub(crate) fn because(what: impl Display, error: &dyn Error) -> Self {
-        Self::of_note(Note::new("", what.to_string()).because(with_sources(error)))
+        Self::new(format!("{what}: {}", with_sources(error)))
     }
 
     /// Like [`Self::because`], but with status 1: a result is impossible, or a claim is wrong.
     pub(crate) fn impossible(what: impl Display, error: &dyn Error) -> Self {
-        Self::of_impossible(Note::new("", what.to_string()).because(with_sources(error)))
+        Self::of_impossible(Note::new("", format!("{what}: {}", with_sources(error))))
     }
 
     fn of_impossible(note: Note) -> Self {

@@ -18,15 +18,15 @@ pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wor
     let other = match (concern, obstacle) {
         (Concern::Removals, _) if drawback.is_warning => {
             let replicas = wording.options.get_rules().replicas();
-            Some(format!("--replicas is not given: --replicas {replicas} confirms the removals"))
+            Some(format!("--replicas {replicas} confirms the removals"))
         }
         _ if is_advised => None,
         (Concern::Refill, _) => {
             Some(repeated_option("--drain", names) + " keeps this from happening")
         }
-        (Concern::Crowding, Some(obstacle)) => Some(format!("--spread is no way out: {obstacle}")),
+        (Concern::Crowding, Some(obstacle)) => Some(format!("spreading is no way out: {obstacle}")),
         (Concern::DataLoss | Concern::QuorumLoss, Some(obstacle)) => {
-            Some(format!("--at-most is no way out: {obstacle}"))
+            Some(format!("a cap is no way out: {obstacle}"))
         }
         _ => general_hint(*concern).map(Into::into),
     };
@@ -65,7 +65,11 @@ pub(crate) fn weight_note(setup: &Setup, review: &Review) -> Option<Note> {
         return None;
     }
     let services = review.topology.services().iter().zip(setup.topology.services());
-    let heirs = services.filter(|(now, listed)| now.weight() != listed.weight());
+    // A planned service starts with the usual weight, but will be listed without one.
+    let is_heir = |now: &Service, listed: &Service| {
+        now.weight() != listed.weight() || now.is_imagined() && now.weight().get() != 1
+    };
+    let heirs = services.filter(|(now, listed)| is_heir(now, listed));
     let heirs: Vec<_> = heirs.map(|(heir, _)| heir).collect();
     // A planned service has no address, so it is named by its location.
     let name = |heir: &&Service| {

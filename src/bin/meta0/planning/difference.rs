@@ -10,7 +10,7 @@ use crate::args::ReportArgs;
 use crate::cluster::topology::find_service;
 use crate::failure::Failure;
 use crate::planning::files::{NO_FILE_WRITTEN, PlanFiles};
-use crate::report::{Cell, Copies, PlanCounts, Report, Table, Verdict, WIDE};
+use crate::report::{Cell, Copies, PlanCounts, Report, Section, Table, Verdict, WIDE};
 use crate::system::terminal::STRONG;
 use crate::text::note::Note;
 use crate::text::words::{if_any, plural};
@@ -68,11 +68,18 @@ impl Difference<'_> {
         let (digits, plan, services) =
             (self.plan.digits(), PlanCounts::new(self.plan), self.rows());
         let copies = self.cluster.and_then(|cluster| Copies::new(self.plan, (self.old, cluster)));
-        let traffic =
-            copies.filter(Copies::are_any).map(|it| format!("{it}\n")).unwrap_or_default();
-        let text = self.text(&services, &(traffic + &staged.describe(NO_FILE_WRITTEN)), args.all);
+        let table = (!self.plan.is_empty()).then(|| changes_table(&services, args.all));
         let json = Json { digits, bases: digits.count(), services, plan, copies };
-        let report = Report::new("diff", Verdict::DONE, text).warnings(self.warnings);
+        let size = if self.plan.is_empty() {
+            "the mappings are equal".into()
+        } else {
+            self.plan.to_string()
+        };
+        let head = format!("{STRONG}{size}{STRONG:#}\n");
+        let mut report = Report::new("diff", Verdict::DONE, head).warnings(self.warnings);
+        report.outcome.extend(copies.filter(Copies::are_any).map(|copies| copies.to_string()));
+        report.outcome.push(staged.describe(NO_FILE_WRITTEN));
+        report.sections.extend(table.map(Section::plain));
         report.print_and_commit(&json, args.format, staged)
     }
 
@@ -105,28 +112,24 @@ impl Difference<'_> {
             Some(_) => "",
         }
     }
+}
 
-    /// The report as text. `outcome` are the lines about copies and written files.
-    fn text(&self, rows: &[Row<'_>], outcome: &str, all: bool) -> String {
-        let plan = self.plan;
-        if plan.is_empty() {
-            return format!("{STRONG}the mappings are equal{STRONG:#}\n{outcome}\n");
-        }
-        let mut rows: Vec<_> = rows.iter().filter(|row| row.gains + row.loses > 0).collect();
-        let changed = rows.len();
-        if changed > WIDE && !all {
-            rows.sort_by_key(|row| Reverse(row.gains + row.loses));
-            rows.truncate(MOST_CHANGED);
-        }
-        let table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]);
-        let table = table.rows(rows.iter().map(|row| {
-            let [before, after, gains, loses] =
-                [row.before, row.after, row.gains, row.loses].map(Cell::new);
-            [Cell::new(row.addr), before, after, gains, loses, Cell::new(row.note).bad()]
-        }));
-        let rest = if_any(changed - rows.len(), |rest| {
-            format!("and {} (--all shows them)\n", plural(rest, "more service"))
-        });
-        format!("{STRONG}{plan}{STRONG:#}\n{outcome}\n\n{table}{rest}")
+/// The table of the services whose bases change.
+fn changes_table(rows: &[Row<'_>], all: bool) -> String {
+    let mut rows: Vec<_> = rows.iter().filter(|row| row.gains + row.loses > 0).collect();
+    let changed = rows.len();
+    if changed > WIDE && !all {
+        rows.sort_by_key(|row| Reverse(row.gains + row.loses));
+        rows.truncate(MOST_CHANGED);
     }
+    let table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]);
+    let table = table.rows(rows.iter().map(|row| {
+        let [before, after, gains, loses] =
+            [row.before, row.after, row.gains, row.loses].map(Cell::new);
+        [Cell::new(row.addr), before, after, gains, loses, Cell::new(row.note).bad()]
+    }));
+    let rest = if_any(changed - rows.len(), |rest| {
+        format!("and {} (--all shows them)\n", plural(rest, "more service"))
+    });
+    format!("{table}{rest}")
 }

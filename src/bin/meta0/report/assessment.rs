@@ -242,12 +242,14 @@ impl<'a> Assessment<'a> {
 
     /// All findings except the mistakes of the input, the most important first.
     pub(crate) fn findings(&self) -> Vec<Note> {
+        let mut problems = Vec::new();
         let mut warnings = Vec::new();
         let mut notes = Vec::new();
         for drawback in &self.review.drawbacks {
             match drawback.concern {
                 // These are the hints of the first problem.
-                Concern::Unfinished | Concern::OtherRules | Concern::Limit => {}
+                Concern::Unfinished | Concern::OtherRules => {}
+                Concern::Limit => problems.push(self.note(drawback).problem()),
                 // Whoever has chosen a degradation knows about it.
                 Concern::Degradation if self.rule_args.degradation.is_some() => {}
                 _ if drawback.is_warning => warnings.push(self.note(drawback)),
@@ -256,16 +258,17 @@ impl<'a> Assessment<'a> {
         }
         let has_run = self.review.find(Concern::Running).is_some();
         notes.splice(..0, self.run.clone().filter(|_| !has_run));
-        let problems = self.problem_notes();
+        problems.extend(self.problem_notes());
         // Bases that have stopped are worse than those that can, but lost data is the worst.
         let loses_data =
             self.review.drawbacks.iter().any(|first| first.concern < Concern::DataLoss);
         let has_stopped = self.subject.check.without_quorum() > 0 && !loses_data;
         let leads = warnings.first().is_some_and(|worst| self.is_headline(worst)) && !has_stopped;
         let [first, second] = if leads { [warnings, problems] } else { [problems, warnings] };
-        let (mistakes, others): (Vec<_>, Vec<_>) =
-            self.notes.iter().cloned().partition(Note::is_warning);
-        [first, second, mistakes, notes, others].concat()
+        // Wrong locations can be the cause of the notes about losses and loads.
+        let is_cause = |note: &Note| note.is_warning() || note.about == "location";
+        let (causes, others): (Vec<_>, Vec<_>) = self.notes.iter().cloned().partition(is_cause);
+        [first, second, causes, notes, others].concat()
     }
 
     fn note(&self, drawback: &Drawback) -> Note {
@@ -321,8 +324,7 @@ impl<'a> Assessment<'a> {
         }
         let wording = self.wording();
         let mut hints = Vec::new();
-        for concern in [Concern::Limit, Concern::OtherRules] {
-            let Some(advice) = self.advice(concern) else { continue };
+        if let Some(advice) = self.advice(Concern::OtherRules) {
             let Hint { text, caveats } = wording.hint(advice);
             let drawback = advice.drawback.iter().map(|drawback| format!("{drawback}: "));
             hints.push(Hint { text: drawback.chain([text]).collect(), caveats });

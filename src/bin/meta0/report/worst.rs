@@ -41,13 +41,18 @@ impl Worst {
         let verdict = Verdict::ok_if(losses.at_most() == 0);
         let shares = self.counts.and_then(|counts| counts.sentence(losses));
         let worst = worst_text(losses);
-        let mut report = Report::new("lose", verdict, format!("{verdict}: {worst}\n"));
+        let already = not_counted(losses);
+        let first = match &already {
+            Some(note) if verdict.is_ok() => format!("{verdict}: {worst}; {}\n", note.text),
+            _ => format!("{verdict}: {worst}\n"),
+        };
+        let mut report = Report::new("lose", verdict, first);
         report.head.extend(shares.map(|line| line + "\n"));
         if losses.at_most() > 0 {
             let hint = outlive_hint(losses.count(), losses.level());
             report.notes.push(Note::with_hint("loss", worst, hint).problem());
         }
-        report.notes.extend(not_counted(losses));
+        report.notes.extend(already);
         report.facts = Fact::list("losses", percentiles(losses));
         report.sections.extend((losses.at_most() > 0).then(|| tables(losses)));
         report
@@ -125,8 +130,8 @@ fn not_counted(losses: &WorstLosses) -> Option<Note> {
         Harm::Dead => "dead",
         Harm::WithoutQuorum => "stopped",
     };
-    let are = agree(losses.hurt_already(), "base that is", "bases that are");
-    let text = format!("not counted: {are} {harmed} already");
+    let are = agree(losses.hurt_already(), "base is", "bases are");
+    let text = format!("{are} {harmed} already, and not counted");
     (losses.hurt_already() > 0).then(|| Note::new("not_counted", text))
 }
 

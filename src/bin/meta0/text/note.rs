@@ -49,7 +49,7 @@ impl Severity {
 }
 
 /// One thing to do.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Hint {
     pub(crate) text: String,
     /// What else happens then, such as `less safe: …`.
@@ -109,15 +109,18 @@ impl Note {
         }
     }
 
-    /// The hints and their caveats, one on each line. `None` if there is no hint.
+    /// The hints and their indented caveats, one on each line. `None` if there is no hint.
     pub(crate) fn hint_lines(&self) -> Option<String> {
-        let lines =
-            self.hints.iter().flat_map(|hint| [&hint.text].into_iter().chain(&hint.caveats));
-        let lines: Vec<_> = lines.map(String::as_str).collect();
+        let mut lines = Vec::new();
+        for Hint { text, caveats } in &self.hints {
+            lines.push(text.clone());
+            lines.extend(caveats.iter().map(|caveat| format!("  {caveat}")));
+        }
         (!lines.is_empty()).then(|| lines.join("\n"))
     }
 
-    fn to_text(&self) -> String {
+    /// `above` are the hints of the note above, which this one doesn't repeat.
+    fn to_text(&self, above: &[Hint]) -> String {
         let label = self.severity.label();
         let style = if self.severity == Severity::Note { STRONG } else { BAD };
         let mut lines = match &self.reason {
@@ -126,7 +129,7 @@ impl Note {
             }
             _ => vec![escaped(&self.sentence())],
         };
-        for Hint { text, caveats } in &self.hints {
+        for Hint { text, caveats } in self.hints.iter().filter(|_| self.hints != above) {
             lines.push(format!("  {STRONG}hint:{STRONG:#} {}", escaped(text)));
             lines.extend(caveats.iter().map(|caveat| format!("    {}", escaped(caveat))));
         }
@@ -156,5 +159,11 @@ impl Serialize for Note {
 
 /// The notes as lines of text.
 pub(crate) fn to_text<'a>(notes: impl IntoIterator<Item = &'a Note>) -> String {
-    notes.into_iter().map(Note::to_text).collect()
+    let mut text = String::new();
+    let mut above = &[][..];
+    for note in notes {
+        text += &note.to_text(above);
+        above = &note.hints;
+    }
+    text
 }

@@ -183,7 +183,10 @@ fn from_files_bases_with_one_replica_more_lead_to_settle() {
 fn a_plan_warns_of_bases_that_a_run_will_not_move() {
     let lab = Lab::new();
     let text = lab.stdout("decommission a:1 --down c:1 --plan plan.json", 0);
-    assert!(text.contains("16 bases") && text.contains("stays on c:1, which is down"), "{text}");
+    assert!(
+        text.contains("16 bases") && text.contains("have to wait for a peer that is down (c:1)"),
+        "{text}"
+    );
 }
 
 #[test]

@@ -388,7 +388,11 @@ fn restart_head(restart: &RollingRestart, named: &[String], stopped: usize) -> S
     let (never, asked) = (restart.never().len(), first_names(named));
     let of = if_any(named.len(), |_| format!(" of {asked}"));
     let stops = format!("the restart of {}{of} stops bases", plural(never, level));
-    let restarts = format!("can restart in {in_rounds}, and no base stops");
+    let already = agree(stopped, "base has", "bases have") + " no quorum already";
+    let restarts = match stopped {
+        0 => format!("can restart in {in_rounds}, and no base stops"),
+        _ => format!("can restart in {in_rounds}, but {already}"),
+    };
     let head = match (never, rounds) {
         (0, _) if named.is_empty() => format!("all {level}s {restarts}"),
         (0, _) => format!("{asked} {restarts}"),
@@ -396,10 +400,7 @@ fn restart_head(restart: &RollingRestart, named: &[String], stopped: usize) -> S
         (_, 0) => stops,
         _ => format!("{stops}\nthe others can restart in {in_rounds}"),
     };
-    let head = head
-        + &if_any(stopped, |stopped| {
-            format!("\n{} no quorum already", agree(stopped, "base has", "bases have"))
-        });
+    let head = if stopped > 0 && never > 0 { format!("{head}\n{already}") } else { head };
     match restart.at_least() {
         _ if rounds == 0 => head,
         least if least == rounds => head + "\nproven: no plan has fewer rounds",

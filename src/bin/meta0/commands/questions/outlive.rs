@@ -103,6 +103,10 @@ impl Outlived<'_> {
         let Risk { level, losses, stopped, .. } = self.risk;
         let lost = plural(losses, level);
         match stopped {
+            0 if self.risk.without_quorum > 0 => {
+                let have = agree(self.risk.without_quorum, "base has", "bases have");
+                format!("{have} stopped already; no loss of {lost} can stop another one now")
+            }
             0 if self.ways.is_empty() => {
                 format!("no loss of {lost} can stop a base now, but no rules guarantee this")
             }
@@ -165,8 +169,9 @@ impl Outlived<'_> {
         report.risks.push(("", self.risk));
         let hints = self.ways.iter().map(|way| self.hint(way, rules, now));
         let risk = Note::new("loss", self.risk_text()).hints(hints);
-        report.notes.push(if self.risk.stopped > 0 { risk.problem() } else { risk });
-        if self.risk.without_quorum > 0 {
+        let is_safe = self.risk.stopped == 0 && self.risk.without_quorum == 0;
+        report.notes.push(if is_safe { risk } else { risk.problem() });
+        if self.risk.stopped > 0 && self.risk.without_quorum > 0 {
             let text =
                 agree(self.risk.without_quorum, "base has", "bases have") + " stopped already";
             report.notes.push(Note::new("not_counted", text).problem());

@@ -96,14 +96,19 @@ impl PlayedRounds {
         let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
         let size = format!("{} and {}", plural(self.rounds.len(), "round"), plural(moves, "move"));
         let verdict = self.verdict();
-        let mut head = match self.rounds.last() {
-            Some(last) => format!("after {size}, {}\n", self.end(last)),
-            None => format!("after {size}\n"),
+        let end_line = match self.rounds.last() {
+            Some(last) => format!("after {size}, {}", self.end(last)),
+            None => format!("after {size}"),
         };
-        if let Some((name, warning)) = self.worst_warning().filter(|_| verdict.is_ok()) {
-            let first = fitting(format!("in the round \"{name}\", {warning}"), &warning.text);
-            head = format!("{first}\n{head}");
-        }
+        let is_clean = self.rounds.last().is_none_or(|last| last.outcome.report().is_clean());
+        let head = match self.worst_warning() {
+            Some((name, warning)) if verdict.is_ok() => {
+                let first = fitting(format!("in the round \"{name}\", {warning}"), &warning.text);
+                format!("{verdict}, BUT {first}\n{end_line}\n")
+            }
+            _ if verdict.is_ok() && !is_clean => format!("{verdict}, BUT {end_line}\n"),
+            _ => format!("{verdict}: {end_line}\n"),
+        };
         let mut report = Report::new(command, verdict, head).notes(self.notes()).warnings(warnings);
         report.sections.push(self.section());
         report.cluster = self.rounds.last().map(|last| {
