@@ -59,6 +59,7 @@
 //!    begins with the four operations: bootstrap, rebalance, decommission and check.
 //! 4. The operations plan for any valid input. For a real cluster, ask for a [`review`]: the plan
 //!    of the command line, with the [`Mistake`]s of the input, a verdict and advice.
+//!    [`approved_plan`](review::Review::approved_plan) says whether a program may carry it out.
 //! 5. Carry the plan out with [`run`]. Don't upload the new mapping: that copies no data.
 //!
 //! The modules have what other tasks need. The [`guide`] has a short program for each.

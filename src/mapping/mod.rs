@@ -56,6 +56,9 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 /// | find broken rules and uneven loads | [`check`](Self::check) |
 /// | read and write the format of meta0 | [`from_json`](Self::from_json), [`to_json`](Self::to_json) |
 ///
+/// These operations plan for any valid input, even if the plan makes the cluster less safe. Before you
+/// carry a plan out, get it from a [review](crate::review), which warns of this.
+///
 /// Other methods [build and edit](#build-and-edit) a mapping,
 /// [look up](#look-up-bases-and-services) its bases, make [other plans](#apply-diff-replace), and
 /// answer [what-ifs](#guards-and-what-ifs). The guide lists their

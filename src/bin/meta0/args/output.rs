@@ -87,7 +87,7 @@ pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub(crate) page: PageArgs,
 
-    /// Exit with status 1 if problems are left, or the cluster survives fewer losses than before
+    /// Exit with status 1 unless the verdict is OK: if problems are left, or the plan has a warning
     #[arg(long, help_heading = "Output")]
     pub(crate) strict: bool,
 

@@ -13,7 +13,7 @@ use crate::system::terminal::STRONG;
 use crate::text::words::{agree, if_any, plural};
 
 const EVERYDAY: &str =
-    "INPUT level weight spread add down drain max-moves max-per-service plan html format";
+    "INPUT level at-most weight add down drain max-moves max-per-service plan html format";
 
 const HELP: &str = "\
 Examples: first look at the result of draining a host, then write the plan:
