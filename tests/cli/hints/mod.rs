@@ -6,3 +6,4 @@ mod price;
 #[cfg(unix)]
 mod quoting;
 mod remedies;
+mod safety;

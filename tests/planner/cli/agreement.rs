@@ -103,14 +103,24 @@ impl<'a> Files<'a> {
         }
         assert_eq!(said["drawbacks"], json!(review.drawbacks), "{command}");
         let Instance { mapping, topology, .. } = self.instance;
-        let head = text(self.folder, &Self::line(command)).lines().next().unwrap().to_owned();
+        let printed = text(self.folder, &Self::line(command));
+        let warnings = printed.lines().filter(|line| line.starts_with("warning: ")).join("\n");
+        assert!(
+            review.drawbacks.iter().all(|drawback| !drawback.is_warning)
+                || !printed.starts_with("OK: "),
+            "{printed}"
+        );
         if let [Some(was), Some(is)] = [mapping, &review.after].map(|it| fatal_levels(it, topology))
         {
             let is_worse = is.iter().any(|level| !was.contains(level));
-            assert!(!is_worse || head.contains("and none before"), "{command}: {head}");
+            assert!(!is_worse || warnings.contains("(none before)"), "{command}: {printed}");
         }
         let blocked = review.plan.bases_without_steps(mapping, topology).unwrap();
-        assert_eq!(head.contains("have to wait"), !blocked.is_empty(), "{command}: {blocked:?}");
+        assert_eq!(
+            warnings.contains("have to wait"),
+            !blocked.is_empty(),
+            "{command}: {blocked:?}"
+        );
     }
 
     /// The questions answer with the plan of a rebalance.

@@ -137,6 +137,7 @@ fn is_kept(hint: &str, first: &Value, second: &Value) -> bool {
         (
             kinds.values().filter_map(Value::as_u64).sum::<u64>(),
             it["outside_band"].as_u64().unwrap_or(u64::MAX),
+            it["domains_outside_band"].as_u64().unwrap_or(u64::MAX),
         )
     };
     let promises = [

@@ -4,4 +4,5 @@ mod agreement;
 mod hard_hints;
 mod hints;
 mod safer_plans;
+mod shape;
 mod verdict;
