@@ -98,7 +98,11 @@ impl<'a> Case<'a> {
         let mut drawbacks = review.drawbacks.clone();
         for drawback in &mut drawbacks {
             let proposals = mem::take(&mut drawback.proposals);
-            if review.advice.iter().any(|advice| advice.concern == drawback.concern) {
+            // Any rebalance also repairs a damaged mapping, and that price would hide the one of even loads.
+            let can_wait = self.wish.is_check()
+                && !review.is_clean()
+                && matches!(drawback.concern, Concern::Unequal | Concern::Weight);
+            if can_wait || review.advice.iter().any(|advice| advice.concern == drawback.concern) {
                 continue;
             }
             match self.safest_trial(&review, drawback, proposals) {

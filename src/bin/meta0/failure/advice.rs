@@ -160,7 +160,7 @@ impl Wording<'_> {
 
 /// Whether advice only evens out loads. That is never worth a risk.
 pub(crate) const fn is_about_loads(advice: &Advice) -> bool {
-    matches!(advice.concern, Concern::Load | Concern::Unequal | Concern::Weight)
+    matches!(advice.concern, Concern::Load | Concern::Unequal | Concern::Weight | Concern::Balance)
 }
 
 /// The step that unlocks services with the score 0.

@@ -191,6 +191,9 @@ impl<'a> Assessment<'a> {
 
     /// What the reader of a plain `OK` wouldn't expect.
     fn caveat(&self) -> Option<String> {
+        if let Some(misread) = self.warnings.iter().find(|note| note.about == "location") {
+            return Some(misread.text.clone());
+        }
         let unmatched = self.drains().unmatched;
         if !unmatched.is_empty() {
             return Some(format!(

@@ -361,6 +361,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
             _ => continue,
         };
         let text = match survived {
+            0 if then > 0 => format!("no guarantee for the loss of one {level}"),
             0 => format!("the loss of one {level} can stop bases"),
             _ => format!("loss of any {}", plural(survived, level)),
         };
