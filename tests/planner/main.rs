@@ -25,6 +25,7 @@ mod placement;
 mod plan;
 mod questions;
 mod restricted;
+mod review;
 mod verify;
 
 #[path = "../../src/util/depth.rs"]

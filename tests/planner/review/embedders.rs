@@ -1,0 +1,249 @@
+//! What a program can rely on that knows only the documentation.
+
+use itertools::Itertools;
+use meta0::files::{RulesFile, Setup};
+use meta0::review::{Objection, Review, Verdict, Wish};
+use meta0::{BootstrapOptions, Mistake, PrefixMapping, RebalanceOptions, Rules, Topology};
+use serde_json::{Value, json};
+
+use super::sample::{advice_of, for_all_outcomes};
+use super::scene::{Operation, Outcome};
+use crate::notation::{self, digits, filled, topology};
+
+const THREE_SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v b1=b.r.h3.v b2=b.r.h4.v c1=c.r.h5.v c2=c.r.h6.v";
+
+fn options() -> RebalanceOptions {
+    RebalanceOptions::new(Rules::new(3).unwrap())
+}
+
+/// A setup with the first mapping of a cluster.
+fn balanced(cluster: &str) -> Setup {
+    let cluster = topology(cluster);
+    let first = BootstrapOptions::new(options().get_rules());
+    let mapping = PrefixMapping::bootstrap(&cluster, digits(2), &first).unwrap();
+    Setup::new(cluster, mapping, options())
+}
+
+fn list(cluster: &str) -> String {
+    serde_json::to_string(topology(cluster).services()).unwrap()
+}
+
+fn rules(file: Value) -> RulesFile {
+    serde_json::from_value(file).unwrap()
+}
+
+fn to_json(outcome: &Outcome) -> Value {
+    match outcome {
+        Ok(review) => serde_json::to_value(review).unwrap(),
+        Err(refusal) => serde_json::to_value(refusal).unwrap(),
+    }
+}
+
+fn keys(object: &Value) -> String {
+    object.as_object().unwrap().keys().sorted().join(" ")
+}
+
+fn load(review: &Review, service: &str) -> usize {
+    review.after.iter().flat_map(|(_, row)| row).filter(|&name| name == service).count()
+}
+
+/// The same cluster, in which every service has the opposite state.
+fn inverted(cluster: &Topology) -> Topology {
+    let services =
+        cluster.services().iter().map(|service| service.clone().with_up(!service.is_up()));
+    notation::with_services(cluster, services)
+}
+
+#[test]
+fn an_edited_setup_has_the_review_of_a_fresh_one() {
+    let mut with_dead_bases = 0;
+    for_all_outcomes(|scene, _| {
+        // Each scene takes three more reviews.
+        if scene.operation == Operation::Bootstrap || scene.seed % 4 > 0 {
+            return;
+        }
+        let cluster = scene.setup().topology;
+        let options = scene.rules.options().unwrap();
+        let fresh = Setup::new(cluster.clone(), scene.mapping.clone(), options.clone());
+        let expected = to_json(&fresh.review(&scene.wish));
+
+        let mut edited = Setup::new(inverted(&cluster), scene.mapping.clone(), options.clone());
+        edited.topology = cluster.clone();
+        assert_eq!(to_json(&edited.review(&scene.wish)), expected, "after a new topology");
+
+        let mut edited = fresh;
+        edited.options = options;
+        assert_eq!(to_json(&edited.review(&scene.wish)), expected, "after new options");
+        with_dead_bases += usize::from(!scene.mapping.dead_bases(&cluster).is_empty());
+    });
+    assert_if_deep!(with_dead_bases > 0);
+}
+
+#[test]
+fn dead_bases_keep_their_services_after_an_edit() {
+    let mut setup = balanced(THREE_SITES);
+    setup.topology = setup.topology.with_down_named(["a1", "b1", "c1"]).unwrap();
+    setup.options = options();
+    let is_dead = |base: &_| setup.mapping.services_of(*base).all(|name| name.ends_with('1'));
+    let dead = digits(2).bases().filter(is_dead).collect_vec();
+    assert!(!dead.is_empty());
+
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    assert!(review.plan.changed_bases().all(|base| !dead.contains(&base)));
+    assert!(review.approved_plan().is_err());
+
+    let review = setup.recreate_dead_bases().review(&Wish::rebalance()).unwrap();
+    assert_eq!(review.plan.starting_empty().collect_vec(), dead);
+    assert_ne!(review.verdict, Verdict::Ok);
+}
+
+#[test]
+fn bases_move_again_after_their_hosts_have_returned() {
+    let healthy = balanced(THREE_SITES);
+    let outage = healthy.topology.with_down_named(["a1", "b1", "c1"]).unwrap();
+    let mut setup = Setup::new(outage, healthy.mapping, options());
+    setup.topology = healthy.topology;
+    setup.options = setup.options.drain(["a1"]);
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    assert_eq!(load(&review, "a1"), 0);
+    assert_eq!(review.mistakes, []);
+}
+
+#[test]
+fn a_base_that_is_held_by_name_stays_held_after_its_hosts_have_returned() {
+    let healthy = balanced(THREE_SITES);
+    let outage = healthy.topology.with_down_named(["a1", "b1", "c1"]).unwrap();
+    let held = healthy.mapping.dead_bases(&outage)[0];
+    let mut setup = Setup::new(outage, healthy.mapping, options());
+    setup.topology = healthy.topology;
+    setup.options = setup.options.drain(["a1"]).hold_bases([held]);
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    assert!(!review.plan.changed_bases().contains(&held));
+    assert_eq!(load(&review, "a1"), 1);
+}
+
+#[test]
+fn the_reviews_of_advice_have_the_mistakes_of_the_input() {
+    let mut seen = 0;
+    for_all_outcomes(|_, outcome| {
+        let mistakes = match outcome {
+            Ok(review) => &review.mistakes,
+            Err(refusal) => &refusal.mistakes,
+        };
+        for advice in advice_of(outcome).into_iter().filter(|_| !mistakes.is_empty()) {
+            assert_eq!(&advice.review.mistakes, mistakes);
+            assert!(advice.review.approved_plan().is_err());
+            seen += 1;
+        }
+    });
+    assert_if_deep!(seen > 0);
+}
+
+#[test]
+fn a_short_list_of_services_is_a_mistake_in_the_advice_too() {
+    let mut setup = balanced(THREE_SITES);
+    setup.topology = setup.topology.without_named(["a1"]).unwrap();
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    assert!(matches!(review.mistakes[..], [Mistake::UnknownServices { .. }]));
+    assert!(!review.advice.is_empty());
+    for advice in &review.advice {
+        assert_eq!(advice.review.mistakes, review.mistakes);
+    }
+}
+
+#[test]
+fn a_mapping_without_half_of_its_bases_is_not_approved() {
+    let mut setup = balanced(THREE_SITES);
+    setup.mapping = PrefixMapping::from_rows(digits(2), setup.mapping.iter().take(128)).unwrap();
+    for wish in [Wish::rebalance(), Wish::check(), Wish::decommission(["a1"])] {
+        let review = setup.review(&wish).unwrap();
+        let objection = review.approved_plan().unwrap_err();
+        assert!(matches!(objection, Objection::Mistake(Mistake::MissingBases { .. })), "{wish:?}");
+        assert_ne!(review.verdict, Verdict::Ok, "{wish:?}");
+    }
+}
+
+#[track_caller]
+fn assert_is_ignored(setup: &Setup, wish: &Wish, name: &str) {
+    let review = setup.review(wish).unwrap();
+    let is_reported = |mistake: &Mistake| matches!(mistake, Mistake::IgnoredSetting { setting, .. } if *setting == name);
+    assert!(review.mistakes.iter().any(is_reported), "{wish:?}: {:?}", review.mistakes);
+    assert!(review.approved_plan().is_err(), "{wish:?}");
+}
+
+#[test]
+fn a_decommission_reports_that_it_ignores_limits() {
+    let mut setup = balanced(THREE_SITES);
+    let wish = Wish::decommission(["a1"]);
+    assert_eq!(setup.review(&wish).unwrap().mistakes, []);
+    setup.options = options().max_moves(1);
+    assert_is_ignored(&setup, &wish, "max_moves");
+    setup.options = options().max_moves_per_base(1);
+    assert_is_ignored(&setup, &wish, "max_moves_per_base");
+}
+
+#[test]
+fn only_a_decommission_takes_bases_and_the_others_report_them() {
+    let mut setup = balanced(THREE_SITES);
+    setup.topology = topology(&format!("{THREE_SITES} a3=a.r.h7.v"));
+    let is_on_a1 = |base: &_| setup.mapping.services_of(*base).contains("a1");
+    let bases = [digits(2).bases().find(is_on_a1).unwrap()];
+    for wish in [Wish::rebalance(), Wish::check(), Wish::replace([["a1", "a3"]], true)] {
+        assert_is_ignored(&setup, &wish.bases(bases), "bases");
+    }
+    let review = setup.review(&Wish::decommission(["a1"]).bases(bases)).unwrap();
+    assert_eq!(review.mistakes, []);
+
+    setup.mapping = PrefixMapping::new(digits(2));
+    assert_is_ignored(&setup, &Wish::bootstrap(0).bases(bases), "bases");
+}
+
+#[test]
+fn a_new_service_inherits_the_weight_of_the_one_that_it_replaces() {
+    let cluster = THREE_SITES.replace("h1.v", "h1.v*2");
+    let mut setup = balanced(&cluster);
+    setup.topology = topology(&format!("{cluster} a3=a.r.h7.v"));
+    let old_load =
+        setup.mapping.iter().flat_map(|(_, row)| row).filter(|&name| name == "a1").count();
+    for only in [false, true] {
+        let review = setup.review(&Wish::replace([["a1", "a3"]], only)).unwrap();
+        assert_eq!(load(&review, "a3"), old_load);
+        assert_eq!(review.approved_plan().unwrap().moves(), old_load);
+        review.plan.verify(&setup.mapping, &setup.topology).unwrap();
+    }
+}
+
+#[test]
+fn growing_from_3_services_is_no_mistake_if_the_rules_state_the_digits() {
+    let services = list("a=h1.v b=h2.v c=h3.v d=h4.v");
+    let dump = notation::short_json(&filled(1, &["a", "b", "c"], ""));
+    let mut setup = rules(json!({"digits": 1})).apply(&services, &dump).unwrap();
+    assert_eq!(setup.review(&Wish::rebalance()).unwrap().approved_plan().unwrap().moves(), 12);
+
+    setup.states_digits = false;
+    assert!(matches!(setup.mistakes(&Wish::rebalance())[..], [Mistake::FewerDigits { .. }]));
+}
+
+#[test]
+fn a_first_mapping_has_no_bases_on_a_drained_host() {
+    let file = rules(json!({"digits": 1, "drained": ["a.r.h1"]}));
+    let review = file.bootstrap(&list(THREE_SITES)).unwrap();
+    assert_eq!(load(&review, "a1"), 0);
+    assert!(digits(1).bases().all(|base| review.after.services_of(base).len() == 3));
+}
+
+#[test]
+fn reviews_advice_and_refusals_serialize_with_their_documented_keys() {
+    for_all_outcomes(|_, outcome| {
+        let object = to_json(outcome);
+        let expected = match outcome {
+            Ok(_) => "advice drawbacks mistakes plan safety verdict",
+            Err(_) => "advice cluster_changes error mistakes",
+        };
+        assert_eq!(keys(&object), expected);
+        for advice in object["advice"].as_array().unwrap() {
+            let expected = "concern drawback effect moves risks settings side_effect verdict";
+            assert_eq!(keys(advice), expected);
+        }
+    });
+}

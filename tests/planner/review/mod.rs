@@ -1,0 +1,13 @@
+//! Reviews on random unequal clusters: who takes `Ok` or any advice at its word is never worse off
+//! without having been told. `recount` judges them, and shares nothing with the library.
+
+mod advice;
+mod embedders;
+mod plans;
+mod verdict;
+
+mod claim;
+mod draw;
+mod recount;
+mod sample;
+mod scene;

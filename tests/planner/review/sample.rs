@@ -1,0 +1,81 @@
+//! The scenes that all properties share, so that each scene is reviewed only once.
+
+use std::collections::BTreeMap;
+use std::env;
+use std::fmt::Debug;
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::{LazyLock, OnceLock};
+
+use meta0::review::{Advice, Review};
+
+use super::draw;
+use super::scene::{Outcome, Scene};
+use crate::depth;
+
+struct Entry {
+    scene: Scene,
+    outcome: OnceLock<Outcome>,
+}
+
+static SAMPLE: LazyLock<Vec<Entry>> = LazyLock::new(|| {
+    let first = env::var("META0_SEED").map_or(0, |seed| seed.parse::<u64>().unwrap() << 32);
+    let seeds = first..first + depth::pick(200, 6000);
+    seeds.map(|seed| Entry { scene: draw::scene(seed), outcome: OnceLock::new() }).collect()
+});
+
+/// Runs a test on all scenes, and fails with the smallest scene that fails.
+#[track_caller]
+pub(super) fn for_all_outcomes(mut test: impl FnMut(&Scene, &Outcome)) {
+    let mut failed = Vec::new();
+    for Entry { scene, outcome } in SAMPLE.iter() {
+        let run = AssertUnwindSafe(|| test(scene, outcome.get_or_init(|| scene.review())));
+        if panic::catch_unwind(run).is_err() {
+            failed.push(scene);
+        }
+    }
+    let size = |scene: &&&Scene| (scene.mapping.num_bases(), scene.topology.services().len());
+    if let Some(smallest) = failed.iter().min_by_key(size) {
+        let seeds: Vec<_> = failed.iter().map(|scene| scene.seed).collect();
+        panic!("the scenes {seeds:?} have failed, in this order. The smallest one:\n{smallest}");
+    }
+}
+
+/// Runs a test on the scenes that have a plan.
+#[track_caller]
+pub(super) fn for_all_reviews(mut test: impl FnMut(&Scene, &Review)) {
+    for_all_outcomes(|scene, outcome| {
+        if let Ok(review) = outcome {
+            test(scene, review);
+        }
+    });
+}
+
+/// The advice of a review, or the remedies of a refusal.
+pub(super) fn advice_of(outcome: &Outcome) -> Vec<&Advice> {
+    match outcome {
+        Ok(review) => review.advice.iter().collect(),
+        Err(refusal) => refusal.remedies(),
+    }
+}
+
+/// How often each kind of case has occurred.
+#[derive(Debug)]
+pub(super) struct Tally<K>(BTreeMap<K, usize>);
+
+impl<K: Ord + Debug> Tally<K> {
+    pub(super) const fn new() -> Self {
+        Self(BTreeMap::new())
+    }
+
+    pub(super) fn add(&mut self, kind: K) {
+        *self.0.entry(kind).or_default() += 1;
+    }
+
+    /// Asserts that a deep run has met each of these kinds.
+    #[track_caller]
+    pub(super) fn assert_has(&self, kinds: impl IntoIterator<Item = K>) {
+        for kind in kinds {
+            assert_if_deep!(self.0.contains_key(&kind), "{kind:?} is not in {self:?}");
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! The verdict and the drawbacks of a review agree with the recount.
+
+use meta0::review::{Concern, Verdict};
+
+use super::claim::Claim;
+use super::recount::{Replicas, Restores};
+use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews};
+use super::scene::Operation;
+
+#[test]
+fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
+    let mut seen = Tally::new();
+    for_all_outcomes(|scene, outcome| {
+        let before = Replicas::new(&scene.mapping, &scene.topology);
+        let advised = advice_of(outcome).into_iter().map(|advice| &advice.review);
+        for review in outcome.iter().chain(advised).filter(|review| review.verdict == Verdict::Ok) {
+            seen.add(scene.operation);
+            let restores = Restores::new(&scene.mapping, &review.after, &scene.topology);
+            assert!(restores.from_nothing.is_empty(), "{restores:?}");
+            assert!(restores.from_minority.is_empty(), "{restores:?}");
+            assert!(review.drawbacks.iter().all(|drawback| !drawback.is_warning));
+            if scene.operation != Operation::Bootstrap {
+                assert_eq!(Replicas::after(review).grown_since(&before), []);
+            }
+        }
+    });
+    seen.assert_has(Operation::ALL);
+}
+
+#[test]
+fn a_plan_is_approved_exactly_if_it_is_ok_and_the_input_has_no_mistake() {
+    let mut seen = Tally::new();
+    for_all_reviews(|_, review| {
+        let is_ok = review.verdict == Verdict::Ok;
+        let has_mistakes = !review.mistakes.is_empty();
+        let expected = (is_ok && !has_mistakes).then_some(&review.plan);
+        assert_eq!(review.approved_plan().ok(), expected);
+        seen.add((is_ok, has_mistakes));
+    });
+    seen.assert_has([(true, false), (false, false), (false, true)]);
+}
+
+#[test]
+fn each_loss_has_the_number_of_bases_of_the_recount() {
+    let mut seen = Tally::new();
+    for_all_outcomes(|_, outcome| {
+        let mut lists: Vec<_> = outcome.iter().map(|review| (review, &review.drawbacks)).collect();
+        for advice in advice_of(outcome) {
+            lists.push((&advice.review, &advice.review.drawbacks));
+            lists.push((&advice.review, &advice.risks));
+        }
+        for (review, drawbacks) in lists {
+            let after = Replicas::after(review);
+            for claim in Claim::read_all(drawbacks).into_iter().filter(Claim::is_counted) {
+                assert_eq!(claim.drawback.bases, claim.recount(&after), "{}", claim.drawback);
+                seen.add(claim.drawback.concern);
+            }
+        }
+    });
+    seen.assert_has([
+        Concern::DataLoss,
+        Concern::QuorumLoss,
+        Concern::LargerLoss,
+        Concern::VitalHost,
+        Concern::VitalSite,
+        Concern::Degradation,
+        Concern::WorstLoss,
+    ]);
+}
+
+#[test]
+fn restored_and_empty_bases_have_a_warning_with_their_number() {
+    let mut seen = Tally::new();
+    for_all_reviews(|scene, review| {
+        let restores = Restores::new(&scene.mapping, &review.after, &scene.topology);
+        assert!(scene.recreates_dead_bases || restores.from_nothing.is_empty(), "{restores:?}");
+        for (concern, bases) in [
+            (Concern::EmptyStart, restores.from_nothing),
+            (Concern::LastCopies, restores.from_minority),
+        ] {
+            let warning = review.find(concern).filter(|drawback| drawback.is_warning);
+            let reported = warning.map_or(0, |warning| warning.bases);
+            assert_eq!(reported, bases.len() as u64, "{concern:?}");
+            if reported > 0 {
+                seen.add(concern);
+            }
+        }
+    });
+    seen.assert_has([Concern::EmptyStart, Concern::LastCopies]);
+}
+
+#[test]
+fn each_worst_loss_that_has_grown_is_named() {
+    let mut seen = Tally::new();
+    for_all_reviews(|scene, review| {
+        if scene.operation == Operation::Bootstrap {
+            return;
+        }
+        let before = Replicas::new(&scene.mapping, &scene.topology);
+        let after = Replicas::after(review);
+        let claims = Claim::read_all(&review.drawbacks);
+        for loss in after.grown_since(&before) {
+            assert!(claims.iter().any(|claim| claim.drawback.is_warning), "{loss:?} has grown");
+            assert!(
+                claims.iter().any(|claim| claim.covers(loss, &after)),
+                "{loss:?} grows from {} to {}: {:?}",
+                before.worst(loss),
+                after.worst(loss),
+                review.drawbacks.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            );
+            seen.add(scene.operation);
+        }
+    });
+    seen.assert_has([Operation::Rebalance, Operation::Decommission, Operation::Replace]);
+}
