@@ -2,6 +2,7 @@
 //! without having been told. `recount` judges them, and shares nothing with the library.
 
 mod advice;
+mod counterexamples;
 mod embedders;
 mod plans;
 mod verdict;
