@@ -102,10 +102,14 @@ impl<'a> Pair<'a> {
             let vital = self.newly_vital(Harm::WithoutQuorum);
             let bases = vital.first()?.intact.by(Harm::WithoutQuorum);
             let names = vital.iter().map(|domain| domain.name.to_string());
-            (names.collect(), Count { bases, is_exact: true })
+            (names.collect(), Count { domains: 1, bases, is_exact: true })
         };
-        let Count { bases, is_exact } = worst;
-        Some(ToleranceDrop { level: self.level, before, after, domains, bases, is_exact })
+        let bases = worst.bases;
+        let smallest = match after {
+            Some(after) if after + 1 < before => self.worst_of(after + 1, state),
+            _ => worst,
+        };
+        Some(ToleranceDrop { level: self.level, before, after, domains, bases, smallest })
     }
 
     /// The number of intact bases that the worst loss of `domains` domains stops in the later state.
@@ -113,7 +117,7 @@ impl<'a> Pair<'a> {
         if domains == 1 {
             let worst = self.after.worst(Harm::WithoutQuorum);
             let bases = worst.map_or(0, |domain| domain.intact.by(Harm::WithoutQuorum));
-            return Count { bases, is_exact: true };
+            return Count { domains, bases, is_exact: true };
         }
         let services = state.topology.by_location();
         let all_up = state.topology.with_each(services, |service| service.with_up(true));
@@ -121,7 +125,7 @@ impl<'a> Pair<'a> {
         let options = WorstOptions::new(self.level, count).examples(1).max_steps(SEARCH_STEPS);
         let losses = intact_bases(state).worst_losses(&all_up, &options);
         let bases = losses.worst().first().map_or(0, DomainsLost::hurt);
-        Count { bases, is_exact: losses.is_exact() }
+        Count { domains, bases, is_exact: losses.is_exact() }
     }
 
     fn confined(self) -> Option<Confined> {
@@ -194,7 +198,10 @@ impl<'a> Pair<'a> {
 }
 
 /// The result of a search for the worst loss.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Count {
+    /// The number of domains that fail.
+    domains: u32,
     bases: u32,
     /// Whether no loss stops more bases.
     is_exact: bool,
@@ -231,25 +238,35 @@ pub struct ToleranceDrop {
     pub domains: Vec<String>,
     /// The number of bases that the worst of these losses stops.
     pub bases: u32,
-    /// Whether this is certainly the worst loss.
+    /// The worst loss of the fewest domains that stops bases. The sentence names this one.
     #[serde(skip)]
-    is_exact: bool,
+    smallest: Count,
 }
 
 impl ToleranceDrop {
-    /// What is lost, such as `one rack`, `2 hosts` or `site paris`.
+    /// What the cluster survived before the plan, such as `one rack`, `2 hosts` or `site paris`.
     pub(crate) fn lost(&self) -> String {
+        self.described(self.before)
+    }
+
+    /// The number of bases that the sentence names.
+    pub(crate) const fn named_bases(&self) -> u32 {
+        self.smallest.bases
+    }
+
+    fn described(&self, count: u32) -> String {
         let level = self.level;
         match self.domains.first() {
             Some(name) => format!("{level} {}", Shown(name)),
-            None if self.before == 1 => format!("one {level}"),
-            None => plural(self.before.into(), &level.to_string()),
+            None if count == 1 => format!("one {level}"),
+            None => plural(count.into(), &level.to_string()),
         }
     }
 
     pub(crate) fn sentence(&self, baseline: Baseline) -> String {
-        let at_least = if self.is_exact { "" } else { "at least " };
-        let bases = plural(self.bases.into(), "base");
+        let lost = self.described(self.smallest.domains);
+        let at_least = if self.smallest.is_exact { "" } else { "at least " };
+        let bases = plural(self.smallest.bases.into(), "base");
         let others = match self.domains.len() {
             0 | 1 => String::new(),
             all => {
@@ -257,7 +274,7 @@ impl ToleranceDrop {
             }
         };
         let had = baseline.had(0);
-        format!("the loss of {} would stop {at_least}{bases} {had}{others}", self.lost())
+        format!("the loss of {lost} would stop {at_least}{bases} {had}{others}")
     }
 }
 

@@ -32,6 +32,8 @@ pub(super) struct Case<'a> {
 /// What a case has in common with all its alternatives.
 #[derive(Debug, Default)]
 pub(super) struct Shared {
+    /// The services that inherit a weight in a replacement, as the setup has them.
+    pub(super) heirs: Vec<Service>,
     pub(super) namespace: String,
     pub(super) run: Option<SeenRun>,
     /// The effects of losses before any plan.
@@ -67,13 +69,20 @@ impl Case<'_> {
     }
 
     fn set(&mut self, setting: &Setting) -> Option<()> {
-        let Self { topology, options, wish, .. } = self;
+        let Self { topology, options, wish, shared, .. } = self;
         let rules = &mut options.rules;
         match setting {
             Setting::Rebalance(drained) => {
                 options.drain.retain(|name| !drained.contains(name));
                 options.drain.extend_from_slice(drained);
                 *wish = Wish::rebalance().keep_tolerance(wish.keeps_tolerance);
+                // Only a replacement passes weights on.
+                for listed in &shared.heirs {
+                    let heir = Vec::from_iter(topology.find(listed.address()));
+                    *topology = topology
+                        .with_each(&heir, |heir| heir.with_default_weight(listed.weight()))
+                        .into();
+                }
             }
             Setting::Hold(names) => options.hold.extend_from_slice(names),
             Setting::NoHold => options.hold.clear(),

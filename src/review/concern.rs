@@ -15,7 +15,8 @@ pub enum Concern {
     DataLoss,
     /// A loss stops bases after the plan, and none before.
     QuorumLoss,
-    /// A loss stops or destroys more bases after the plan than before.
+    /// A loss stops or destroys more bases after the plan than before. This is only a note if the
+    /// loss stopped most bases already, and stops a single one more.
     LargerLoss,
     /// A run can't change some bases until a peer is up again.
     Waiting,

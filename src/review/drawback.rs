@@ -21,7 +21,7 @@ pub struct Drawback {
     /// Whether a person has to accept it, since the plan can leave the cluster worse off. A plan with
     /// a warning is never [`Ok`](super::Verdict::Ok). The other drawbacks are notes.
     pub is_warning: bool,
-    /// The number of bases that it affects; 0 if they aren't counted.
+    /// The number of bases that its text names; 0 if it names none.
     pub bases: u64,
     /// The services or domains that it is about.
     pub names: Vec<String>,

@@ -286,7 +286,11 @@ impl Setup {
             options.tolerance = Tolerance::ZERO;
             options.retain_holds(|_| false);
         }
+        let topology = self.topology_for(&wish);
+        let services = self.topology.services().iter().zip(topology.services());
+        let heirs = services.filter(|(listed, now)| listed.weight() != now.weight());
         let shared = Shared {
+            heirs: heirs.map(|(listed, _)| listed.clone()).collect(),
             namespace: self.namespace.clone().unwrap_or_default(),
             run: self.run.clone(),
             ..Shared::default()
@@ -294,7 +298,7 @@ impl Setup {
         work(&Case {
             mapping: &self.mapping.resolved(&self.topology),
             shared: &shared,
-            topology: self.topology_for(&wish).into(),
+            topology: topology.into(),
             options,
             wish,
             states_replicas: self.states_replicas,

@@ -71,7 +71,10 @@ impl Case<'_> {
         };
         let mut unlockings = Vec::from_iter(locked_among(&self.select(self.wish.joining())));
         unlockings.extend(locked_among(topology.by_location()));
-        unlockings.extend(topology.put_locked().next().map(|_| Setting::Unlock));
+        let is_put_locked =
+            |service| topology.at(service).is_put_locked() && !closed.contains(&service);
+        let has_put_locked = topology.by_location().iter().copied().any(is_put_locked);
+        unlockings.extend(has_put_locked.then_some(Setting::Unlock));
         unlockings.dedup();
         unlockings
     }

@@ -3,8 +3,9 @@
 use crate::cluster::{Level, Rules};
 use crate::guards::{Baseline, Decline};
 use crate::impact::Harm;
-use crate::review::findings::loss_warnings;
+use crate::review::findings::{has_level, loss_warnings};
 use crate::review::{Concern, Drawback, Review};
+use crate::util::plural;
 
 /// The risks of the `new` result that the `old` one doesn't have, the worst first.
 pub(super) fn beside(old: &Review, new: &Review) -> Vec<Drawback> {
@@ -43,8 +44,9 @@ fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
 /// The risks of a way out of a refusal, the worst first: its own warnings, and the safety that the
 /// `refused` rules would have guaranteed.
 pub(super) fn instead_of(refused: Rules, new: &Review) -> Vec<Drawback> {
-    let mut risks: Vec<_> = new.warnings().cloned().map(Drawback::without_proposals).collect();
-    if !risks.iter().any(|risk| risk.concern.is_loss()) {
+    let own = new.drawbacks.iter().filter(|own| own.is_warning || own.concern.is_loss());
+    let mut risks: Vec<_> = own.cloned().map(Drawback::without_proposals).collect();
+    if !new.warnings().any(|warning| warning.concern.is_loss()) {
         risks
             .extend(Level::ALL.into_iter().find_map(|level| broken_guarantee(refused, new, level)));
     }
@@ -66,14 +68,24 @@ fn broken_guarantee(refused: Rules, new: &Review, level: Level) -> Option<Drawba
     let keeps_a_replica = refused.cap(level) < refused.replicas();
     let confined = new.exposure.exposed(level, Harm::Dead);
     (keeps_a_replica && confined > 0).then(|| {
-        let text = format!("some bases would have all replicas in one {level}");
+        let text =
+            format!("some bases would have all replicas in one {level}, whose loss destroys data");
         Drawback::warning(Concern::DataLoss, text).with_bases(confined)
     })
 }
 
 fn vital_host(new: &Review) -> Option<Drawback> {
+    if !has_level(&new.target, Level::Host) {
+        return None;
+    }
+    let confined = new.exposure.exposed(Level::Host, Harm::Dead);
+    if confined > 0 && new.options.rules.replicas() > 1 {
+        let bases = plural(confined.into(), "base");
+        let text = format!("{bases} would have all replicas in one host, whose loss destroys data");
+        return Some(Drawback::warning(Concern::DataLoss, text).with_bases(confined));
+    }
     let loss = new.exposure.worst_loss(&new.exposure, Level::Host, Harm::WithoutQuorum)?;
     // Two replicas need both hosts for a quorum, wherever they are.
-    (new.options.rules.replicas() > 2)
-        .then(|| Drawback::warning(Concern::VitalHost, loss.effect()).with_bases(loss.bases))
+    let warning = Drawback::warning(Concern::QuorumLoss, loss.effect()).with_bases(loss.bases);
+    (new.options.rules.replicas() > 2).then(|| warning.with_names([loss.domain]))
 }

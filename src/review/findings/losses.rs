@@ -25,18 +25,26 @@ enum Loss<'a> {
 impl<'a> Loss<'a> {
     /// The losses of a comparison that are worth a sentence, the worst first.
     fn selected(decline: &'a Decline, topology: &Topology) -> Vec<Self> {
-        // A base in one host is in one rack too, so the finest level says the most.
-        let mut selected = Vec::from_iter(decline.confined.last().map(Self::Destroys));
+        // A base in one host is in one rack too, so a coarser level says more only with more bases.
+        let mut confined: Vec<_> = decline.confined.iter().rev().collect();
+        confined.dedup_by(|coarser, finer| coarser.bases <= finer.bases);
+        let mut selected: Vec<_> = confined.into_iter().map(Self::Destroys).collect();
         // Two levels with equally many domains have the same losses.
         let mut stops: Vec<_> = decline.losses.iter().collect();
         stops.dedup_by_key(|loss| topology.domains(loss.level).len());
         selected.extend(stops.into_iter().map(Self::Stops));
-        // Each finer loss is a part of a coarser one, which harms more bases.
-        let mut grown: Vec<_> = decline.grown.iter().collect();
-        grown.dedup_by_key(|loss| loss.harm);
-        // With a single replica, the bases that stop are those that are destroyed.
-        grown.dedup_by_key(|loss| (loss.level, loss.bases, loss.before));
-        selected.extend(grown.into_iter().map(Self::Grown));
+        // With the same numbers, the finest loss says the most, and to destroy more than to stop.
+        let is_implied = |loss: &WorstLoss| {
+            decline.grown.iter().any(|other| {
+                let is_worse = other.level >= loss.level
+                    && (other.harm == loss.harm || other.harm == Harm::Dead);
+                other != loss
+                    && is_worse
+                    && (other.bases, other.before) == (loss.bases, loss.before)
+            })
+        };
+        let grown = decline.grown.iter().filter(|loss| !is_implied(loss));
+        selected.extend(grown.map(Self::Grown));
         selected
     }
 
@@ -46,7 +54,7 @@ impl<'a> Loss<'a> {
                 .with_bases(loss.bases)
                 .with_names(&loss.domain),
             Self::Stops(loss) => Drawback::warning(Concern::QuorumLoss, loss.sentence(baseline))
-                .with_bases(loss.bases)
+                .with_bases(loss.named_bases())
                 .with_names(&loss.domains),
             Self::Grown(loss) => Drawback::warning(Concern::LargerLoss, loss.sentence(baseline))
                 .with_bases(loss.bases)
@@ -71,9 +79,13 @@ impl Case<'_> {
         let warning = |loss: Loss<'_>| {
             let warning = loss.warning(Baseline::Before);
             let proposal = match loss {
-                Loss::Destroys(finest) => self.against_data_loss(finest, &decline.confined),
+                Loss::Destroys(loss) => self.against_data_loss(loss, &decline.confined),
                 Loss::Stops(loss) => self.against_quorum_loss(loss),
-                Loss::Grown(loss) => return warning.with_proposals(self.against_all(loss, review)),
+                Loss::Grown(loss) => {
+                    let is_warning = !is_rounding(loss, self.mapping.num_bases());
+                    return Drawback { is_warning, ..warning }
+                        .with_proposals(self.against_all(loss, review));
+                }
             };
             match proposal {
                 Ok(proposal) => warning.with_proposals([proposal]),
@@ -123,7 +135,7 @@ impl Case<'_> {
     }
 
     /// The caps that keep a replica outside each domain that is new in `all`.
-    fn against_data_loss(&self, finest: &Confined, all: &[Confined]) -> Result<Proposal, String> {
+    fn against_data_loss(&self, named: &Confined, all: &[Confined]) -> Result<Proposal, String> {
         if self.options.rules.replicas() == 1 {
             return Err("a base needs 2 replicas to keep its data if a replica is lost".to_owned());
         }
@@ -132,8 +144,8 @@ impl Case<'_> {
             case.keep(self.exposure(), loss.level, Harm::Dead)
                 .map_err(|error| error.to_string())?;
         }
-        let effect = format!("keeps the loss of {} from destroying data", finest.lost());
-        Ok(Proposal::new([case.caps()], effect).at(finest.level))
+        let effect = format!("keeps the loss of {} from destroying data", named.lost());
+        Ok(Proposal::new([case.caps()], effect).at(named.level))
     }
 
     /// The cap with which no loss of one domain of the same level does this harm, if the cluster can
@@ -256,6 +268,13 @@ impl Case<'_> {
         }
         Some(caps)
     }
+}
+
+/// Whether a loss that stopped most bases already stops a single one more. The rounding of fair shares
+/// can cause that in any plan, so it is only a note.
+fn is_rounding(loss: &WorstLoss, bases: usize) -> bool {
+    let stopped_most = loss.harm == Harm::WithoutQuorum && loss.before as usize > bases / 2;
+    stopped_most && loss.bases == loss.before + 1
 }
 
 /// The sites whose loss stops bases, the worst first.

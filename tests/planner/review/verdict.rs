@@ -1,11 +1,21 @@
 //! The verdict and the drawbacks of a review agree with the recount.
 
+use meta0::questions::Harm;
 use meta0::review::{Concern, Verdict};
 
 use super::claim::Claim;
-use super::recount::{Replicas, Restores};
+use super::recount::{Loss, Replicas, Restores};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews};
-use super::scene::Operation;
+use super::scene::{Operation, Scene};
+
+/// Whether a loss that stopped most bases stops a single one more. Released versions call such a plan
+/// `Ok`, so the loss only has to be named.
+fn is_rounding(loss: Loss, before: &Replicas, after: &Replicas, scene: &Scene) -> bool {
+    let stopped = before.worst(loss);
+    loss.harm == Harm::WithoutQuorum
+        && 2 * stopped > scene.mapping.num_bases() as u64
+        && after.worst(loss) == stopped + 1
+}
 
 #[test]
 fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
@@ -20,7 +30,12 @@ fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
             assert!(restores.from_minority.is_empty(), "{restores:?}");
             assert!(review.drawbacks.iter().all(|drawback| !drawback.is_warning));
             if scene.operation != Operation::Bootstrap {
-                assert_eq!(Replicas::after(review).grown_since(&before), []);
+                let after = Replicas::after(review);
+                let claims = Claim::read_all(&review.drawbacks);
+                for loss in after.grown_since(&before) {
+                    assert!(is_rounding(loss, &before, &after, scene), "{loss:?}");
+                    assert!(claims.iter().any(|claim| claim.covers(loss, &after)), "{loss:?}");
+                }
             }
         }
     });
@@ -100,7 +115,8 @@ fn each_worst_loss_that_has_grown_is_named() {
         let after = Replicas::after(review);
         let claims = Claim::read_all(&review.drawbacks);
         for loss in after.grown_since(&before) {
-            assert!(claims.iter().any(|claim| claim.drawback.is_warning), "{loss:?} has grown");
+            let is_warned = claims.iter().any(|claim| claim.drawback.is_warning);
+            assert!(is_warned || is_rounding(loss, &before, &after, scene), "{loss:?} has grown");
             assert!(
                 claims.iter().any(|claim| claim.covers(loss, &after)),
                 "{loss:?} grows from {} to {}: {:?}",

@@ -201,8 +201,8 @@ impl<'a> Assessment<'a> {
                 first_n(2, unmatched.iter())
             ));
         }
-        let vital = self.review.find(Concern::VitalHost).or(self.review.find(Concern::VitalSite));
-        vital.map(ToString::to_string)
+        let losses = [Concern::LargerLoss, Concern::VitalHost, Concern::VitalSite];
+        losses.into_iter().find_map(|concern| self.review.find(concern)).map(ToString::to_string)
     }
 
     /// The state of the mapping for the first line, and the second line.
