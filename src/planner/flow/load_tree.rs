@@ -1,5 +1,7 @@
 //! The load tree: services, the domains above them, and the root.
 
+use std::ops::RangeInclusive;
+
 use crate::util::{Lists, Node};
 
 /// A node: its parent, its band, and the cost of each replica outside the band.
@@ -28,7 +30,7 @@ impl NodeSpec {
 /// The first nodes are the services, in location order. The last one is the root, and parents come
 /// after their children. `flow` is the load on the arc from each node to its parent. `excess` is
 /// the number of replicas that a node receives beyond this load.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct LoadTree {
     pub(super) nodes: Vec<NodeSpec>,
 
@@ -123,14 +125,34 @@ impl LoadTree {
         ranges
     }
 
-    /// Changes the band of a service, which then passes on as much of its load as the band allows.
-    pub(super) fn set_band(&mut self, service: usize, low: i64, high: i64) {
-        let (spec, flow) = (&mut self.nodes[service], self.flow[service]);
-        (spec.low, spec.high) = (low, high);
-        let shift = (flow + self.excess[service]).clamp(low, high) - flow;
-        self.flow[service] += shift;
-        self.excess[service] -= shift;
-        self.excess[spec.parent.index()] += shift;
+    /// The *free range* of a node: the loads that it reaches along tight arcs, and so at no cost.
+    pub(super) fn free_range(&self, node: Node) -> RangeInclusive<i64> {
+        let spec = &self.nodes[node.index()];
+        let flow = self.flow[node.index()];
+        if spec.parent.is_none() {
+            return flow..=flow;
+        }
+        match self.potential[spec.parent.index()] - self.potential[node.index()] {
+            0 => spec.low..=spec.high,
+            rise if rise == spec.weight => spec.high..=spec.limit,
+            rise if rise == -spec.weight => 0..=spec.low,
+            _ => flow..=flow,
+        }
+    }
+
+    /// Lets each node pass on its excess or deficit to its parent, as far as its free range allows.
+    pub(super) fn carry_excess(&mut self) {
+        for at in 0..self.nodes.len() {
+            let parent = self.nodes[at].parent;
+            if parent.is_some() {
+                let range = self.free_range(Node::new(at));
+                let load = self.flow[at] + self.excess[at];
+                let shift = load.clamp(*range.start(), *range.end()) - self.flow[at];
+                self.flow[at] += shift;
+                self.excess[at] -= shift;
+                self.excess[parent.index()] += shift;
+            }
+        }
     }
 
     /// The sum of the positive excesses.

@@ -155,6 +155,8 @@ impl<'a> Solver<'a> {
 
     /// Replaces the load tree. Bases may have changed since the last path.
     pub(crate) fn set_tree(&mut self, tree: LoadTree) {
+        self.layer.resize(tree.nodes.len(), Layer::NONE);
+        self.cursor.resize(tree.nodes.len(), Cursor::START);
         self.tree = tree;
         self.outdate_index();
     }

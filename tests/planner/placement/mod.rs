@@ -5,4 +5,5 @@ mod put_locked;
 mod remedy;
 pub(crate) mod share;
 mod spread;
+mod tolerance;
 mod weights;
