@@ -411,7 +411,7 @@ impl Before<'_> {
 
     /// Whether a cell still has its fixed service.
     #[inline]
-    pub(super) fn is_fixed(&self, base: usize, cell: usize, place: Place) -> bool {
+    pub(crate) fn is_fixed(&self, base: usize, cell: usize, place: Place) -> bool {
         let is = |name: &MappingIndex| self.fixed.get(name.index()) == Some(&place);
         !self.fixed.is_empty() && self.names(base).get(cell).is_some_and(is)
     }

@@ -315,6 +315,15 @@ impl<'a> Draft<'a> {
         None
     }
 
+    /// Makes a repair with one move: the base keeps the services of `row`, and gets the service `to`.
+    pub(super) fn repair_with(&mut self, repair: Repair, mut row: Vec<Place>, to: Place) {
+        let cell = row.iter_mut().find(|cell| cell.is_none());
+        *cell.expect("the base lacks a replica") = to;
+        // The row may keep other services than the start of the flow did.
+        self.solver.bases.change(self.base_of(repair).base.into(), Changed::Anywhere);
+        self.swap_state(repair, BaseState { moves: Some(repair.moves), row, waiver: None });
+    }
+
     /// Returns a base to its state in a snapshot, if there are moves for that state. Returns the state
     /// that the base had.
     pub(super) fn undo(&mut self, repair: Repair, to: &Snapshot) -> Option<BaseState> {

@@ -48,6 +48,16 @@ impl Loads {
         &self.load[..self.services]
     }
 
+    /// The load of a node.
+    pub(super) fn of(&self, node: Node) -> i64 {
+        self.load[node.index()]
+    }
+
+    /// The places below a node.
+    pub(super) fn places(&self, node: Node) -> Range<usize> {
+        self.places[node.index()].clone()
+    }
+
     /// The load and the bounds of each node.
     pub(super) fn with_bounds(&self) -> impl Iterator<Item = (i64, &NodeSpec)> {
         self.load.iter().copied().zip(&self.bounds)
@@ -143,7 +153,7 @@ impl Loads {
 
     /// The node of a place; the root if the place doesn't take part in the balance.
     #[inline]
-    fn node(&self, place: Place) -> Node {
+    pub(super) fn node(&self, place: Place) -> Node {
         let takes_part = self.bounds.get(place.index()).is_some_and(|node| node.parent.is_some());
         if takes_part { place.into() } else { Node::new(self.bounds.len() - 1) }
     }

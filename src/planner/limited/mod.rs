@@ -14,7 +14,8 @@
 //! 2. Choose a set of repairs, and let a flow make room for it ([`repair`]). The set has all repairs or
 //!    the cheapest ones, if they fit. Otherwise, [`prices`] for loads and moves [`select`] it.
 //! 3. Spend the remaining moves on the loads, the cheapest paths first ([`balance`]).
-//! 4. If something is held and bases stay invalid, repeat steps 2 and 3 with wider bounds for the
+//! 4. If moves are still left, make the single moves that are [`harmless`] and help.
+//! 5. If something is held and bases stay invalid, repeat steps 2 to 4 with wider bounds for the
 //!    loads ([`Problem::search`]). [`held`] bases that need no move don't count as a hold.
 //!
 //! [`draft`] has the plan under construction. [`curve`] uses the same repairs to find the best
@@ -23,6 +24,7 @@
 mod balance;
 mod curve;
 mod draft;
+mod harmless;
 mod held;
 mod invalid;
 mod loads;
@@ -190,7 +192,7 @@ impl<'a> Problem<'a> {
             if bound == LoadBound::UpToMaximum && !draft.invalid.iter().all(|it| it.can_be_valid) {
                 return None;
             }
-            repair::repair_all(&mut draft).then(|| Self::finish(draft))
+            repair::repair_all(&mut draft).then(|| self.finish(draft))
         })
     }
 
@@ -226,7 +228,7 @@ impl<'a> Problem<'a> {
     fn attempt(&self, limits: MoveLimits, bound: LoadBound, allows_partial: bool) -> Attempt<'a> {
         let mut draft = self.draft(limits, self.loads(bound));
         let lacks_room = repair::repair(&mut draft, allows_partial);
-        Attempt { lacks_room, ..Self::finish(draft) }
+        Attempt { lacks_room, ..self.finish(draft) }
     }
 
     fn draft(&self, limits: MoveLimits, loads: Loads) -> Draft<'a> {
@@ -234,8 +236,9 @@ impl<'a> Problem<'a> {
     }
 
     /// Spends the moves that are left after the repairs.
-    fn finish(mut draft: Draft<'a>) -> Attempt<'a> {
+    fn finish(&self, mut draft: Draft<'a>) -> Attempt<'a> {
         let potentials = balance::balance(&mut draft);
+        harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
         let unrepaired = draft.unrepaired();
         let is_repaired = unrepaired.incomplete == 0;
         if is_repaired {

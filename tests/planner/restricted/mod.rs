@@ -2,6 +2,7 @@
 
 mod budget;
 mod fewest_broken;
+mod harmless;
 mod holds;
 mod limited;
 mod limits;
