@@ -148,8 +148,10 @@ impl Balancer<'_, '_> {
     /// A move within a domain changes neither the load of this domain nor that of any coarser one. So
     /// each replica goes to the nearest service that lacks one.
     fn move_nearby(&mut self) {
-        let solver = &mut self.draft.solver;
-        let mut lacking = Lacking::new(solver.lacking_services().collect(), solver.caps.places());
+        let Draft { solver, loads, .. } = &mut *self.draft;
+        // Beside a hold, a service can lack replicas that its bounds don't allow. Each base would try it.
+        let with_room = solver.lacking_services().filter(|&place| !loads.is_full(place));
+        let mut lacking = Lacking::new(with_room.collect(), solver.caps.places());
         solver.outdate_index();
         if lacking.places.is_empty() || solver.tree.total_excess() == 0 {
             return;
@@ -239,7 +241,7 @@ impl Balancer<'_, '_> {
         solver.bases.set(base, cell, to);
         solver.tree.excess[from.index()] -= 1;
         solver.tree.excess[to.index()] += 1;
-        if solver.tree.excess[to.index()] == 0 {
+        if solver.tree.excess[to.index()] == 0 || loads.is_full(to) {
             lacking.remove(to);
         }
     }

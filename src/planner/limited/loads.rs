@@ -53,6 +53,11 @@ impl Loads {
         self.load[node.index()]
     }
 
+    /// Whether a service is at the upper end of its bounds, or above it.
+    pub(super) fn is_full(&self, place: Place) -> bool {
+        self.load[place.index()] >= self.bounds[place.index()].high
+    }
+
     /// The places below a node.
     pub(super) fn places(&self, node: Node) -> Range<usize> {
         self.places[node.index()].clone()
