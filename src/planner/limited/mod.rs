@@ -83,9 +83,11 @@ impl Task<'_> {
         let mut problem = Problem::new(self, survey);
         let (bases, potentials) = problem.solve(Mixing::None);
         let (needed, after) = (bases.total_moves(), self.final_loads(&bases));
+        let keeps_base_limit = bases.max_moves() <= limits.per_base;
         drop(bases);
 
-        let complete = (needed <= limits.total(count)).then(|| problem.complete(limits.per_base));
+        let complete = (needed <= limits.total(count))
+            .then(|| problem.complete(limits.per_base, keeps_base_limit));
         let complete = match complete.flatten() {
             Some((solution, false)) => return solution,
             harmful => harmful.map(|(solution, _)| solution),
@@ -166,9 +168,15 @@ impl<'a> Problem<'a> {
 
     /// A complete plan with at most `per_base` moves of each base, if the solver finds one. Also
     /// returns whether it makes a load worse, which can happen only if something is held.
-    fn complete(&self, per_base: usize) -> Option<(Solution, bool)> {
-        let mixings = [Mixing::Free, Mixing::FewMovesPerBase, Mixing::None];
-        let mut flows = mixings.into_iter().map(|mixing| self.solve(mixing));
+    /// `is_unmixed_enough` tells whether the flow without mixing keeps this limit.
+    fn complete(&self, per_base: usize, is_unmixed_enough: bool) -> Option<(Solution, bool)> {
+        // Each replica that a base lacks is a move in every complete plan.
+        if self.start.lacking().any(|lacking| lacking > per_base) {
+            return None;
+        }
+        let unmixed = is_unmixed_enough.then_some(Mixing::None);
+        let mixings = [Mixing::Free, Mixing::FewMovesPerBase].into_iter().chain(unmixed);
+        let mut flows = mixings.map(|mixing| self.solve(mixing));
         let (bases, potentials) = flows.find(|(bases, _)| bases.max_moves() <= per_base)?;
         let Self { task, load_nodes, before, .. } = self;
         let is_harmful = task.may_miss_bands
