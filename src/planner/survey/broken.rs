@@ -41,6 +41,8 @@
 //! A flow can't also choose between several waivers with equally few broken rules, since the
 //! independent sets of several matroids don't form a matroid together.
 
+use std::collections::HashMap;
+
 use super::{Broken, Survey};
 use crate::cluster::RuleSet;
 use crate::mapping::{PrefixMapping, Tally, distinct};
@@ -63,6 +65,18 @@ pub(super) struct BrokenBases<'a> {
     pub(super) room: usize,
     /// The role, place and state of each name. Empty if no replica is fixed.
     names: Vec<NameState>,
+    /// The results of [`BrokenBases::choose_waiver`], by row. The choice is slow, and small clusters
+    /// have few different rows.
+    waived: HashMap<&'a [MappingIndex], Waived>,
+}
+
+/// The result for a base without room.
+#[derive(Debug, Clone, Copy)]
+struct Waived {
+    /// The number of replicas that it places.
+    placed: usize,
+    /// The rules that it waives.
+    rules: RuleSet,
 }
 
 /// The role, place and state of the replicas of a name.
@@ -90,12 +104,12 @@ impl<'a> BrokenBases<'a> {
         let names = if is_any_fixed { ids.by_name.iter().map(state).collect() } else { vec![] };
         let capacity = Capacity::new(caps);
         let room = capacity.fill(&mut Vec::new(), replicas + mapping.width(), None);
-        Self { mapping, roles, capacity, replicas, room, names }
+        Self { mapping, roles, capacity, replicas, room, names, waived: HashMap::new() }
     }
 
     /// Adds the bases that lose replicas in a decommission. All replicas of other bases are fixed,
     /// and are counted by name.
-    pub(super) fn add_decommissioned(&self, survey: &mut Survey<'_>) {
+    pub(super) fn add_decommissioned(&mut self, survey: &mut Survey<'_>) {
         let is_leaving = |state: &NameState| state.role == Role::Leaving;
         let Tally { mut loads, marked } = self.mapping.tally(self.names.iter().map(is_leaving));
         // A leaving service keeps only its frozen bases, which the next loop counts.
@@ -119,7 +133,7 @@ impl<'a> BrokenBases<'a> {
     }
 
     /// Finds how many replicas a base should place and how many fit, and adds it to the survey.
-    pub(super) fn add(&self, survey: &mut Survey<'_>, base: usize) {
+    pub(super) fn add(&mut self, survey: &mut Survey<'_>, base: usize) {
         let counts = self.place_fixed(survey, base);
         // If fixed replicas are down, the quorum may need more replicas than the rules want.
         let lacking_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
@@ -135,9 +149,17 @@ impl<'a> BrokenBases<'a> {
             need = self.capacity.fill(&mut located, wanted, None);
         }
         if need < wanted && !self.roles.is_decommission {
-            let (placed, waiver) = self.choose_waiver(self.mapping.row(base), counts, wanted);
-            need = placed;
-            if !waiver.rules.is_empty() {
+            let row = self.mapping.row(base);
+            let known = self.waived.get(row).copied();
+            let choice = known.unwrap_or_else(|| self.choose_waiver(row, counts, wanted));
+            if known.is_none() {
+                self.waived.insert(row, choice);
+            }
+            need = choice.placed;
+            if !choice.rules.is_empty() {
+                let places = distinct(row).map(|name| self.names[name.index()].place);
+                let had = places.filter(|place| place.is_some()).collect();
+                let waiver = Waiver { rules: choice.rules, had, stays: Vec::new() };
                 survey.bases.waivers.insert(base, waiver);
             }
         }
@@ -179,14 +201,9 @@ impl<'a> BrokenBases<'a> {
         counts
     }
 
-    /// Returns the number of replicas that a base places, and the rules that it waives. `row` has
-    /// its services before the plan, and `wanted` is the number that it lacks.
-    fn choose_waiver(
-        &self,
-        row: &[MappingIndex],
-        counts: Counts,
-        wanted: usize,
-    ) -> (usize, Waiver) {
+    /// The result for a base without room. `row` has its services before the plan, and `wanted` is the
+    /// number that it lacks.
+    fn choose_waiver(&self, row: &[MappingIndex], counts: Counts, wanted: usize) -> Waived {
         let caps = self.capacity.caps;
         let had: Vec<NameState> = distinct(row).map(|name| self.names[name.index()]).collect();
         let least = counts.all.min(self.replicas).saturating_sub(counts.fixed);
@@ -222,10 +239,10 @@ impl<'a> BrokenBases<'a> {
             let fits = room_up >= stay_up && room_up + add(&leaving_down) + unlocated >= stay;
             let is_miscounted = counts.fixed + placed + stay != self.replicas;
             let wrong = rules.or(broken_anyway).len() as usize + stay + usize::from(is_miscounted);
-            fits.then_some((wrong, placed, waiver))
+            fits.then_some((wrong, Waived { placed, rules }))
         });
-        let best = outcomes.min_by_key(|(wrong, ..)| *wrong);
-        let (_, placed, waiver) = best.expect("the base may stay as it is");
-        (placed, waiver)
+        let best = outcomes.min_by_key(|(wrong, _)| *wrong);
+        let (_, waived) = best.expect("the base may stay as it is");
+        waived
     }
 }

@@ -67,7 +67,7 @@ impl<'a> Survey<'a> {
             loads: vec![0; places],
             fixed_loads: vec![0; places],
         };
-        let broken = BrokenBases::new(mapping, ids, roles, caps, replicas.into());
+        let mut broken = BrokenBases::new(mapping, ids, roles, caps, replicas.into());
         // If nothing is fixed and the cluster has room for all replicas of a base, it also has room
         // for those that a base lacks.
         let may_lack = roles.fixed_place.is_empty() && broken.room >= usize::from(replicas);

@@ -3,6 +3,8 @@
 //! If loads may miss their bands, the bound is on the moves plus a penalty for these loads. The check
 //! returns the penalty of the plan. The difference is a bound on the moves alone.
 
+use std::collections::HashMap;
+
 use super::Numbers;
 use super::greedy::{Greedy, MinTerm};
 use super::savings::Savings;
@@ -129,6 +131,8 @@ impl Terms<'_> {
         others: impl IntoIterator<Item = usize>,
     ) {
         let mut waivers = Waivers::new(self, prices);
+        // The choice of a waiver is slow, and small clusters have few different rows.
+        let mut waived_by_row = HashMap::new();
         let mut split = Replicas::default();
         for base in others {
             let is_frozen = self.roles.is_frozen(base);
@@ -136,7 +140,8 @@ impl Terms<'_> {
             let want = split.counts.wanted(self.replicas, is_frozen, self.roles.is_decommission);
             let mut least = greedy.least(&split.own, &split.fixed, want);
             if least.placed < want {
-                let waived = waivers.choose(&split, want);
+                let known = waived_by_row.entry(self.mapping.row(base));
+                let waived = known.or_insert_with(|| waivers.choose(&split, want));
                 least = MinTerm { cost: waived.cost, placed: waived.placed };
             }
             bases.least += least.cost;
