@@ -19,7 +19,7 @@ const FEW: usize = 8;
 ///
 /// The base has reached the cap in each of them. There are at most as many intervals as the base
 /// has replicas, and none is within another. If the base breaks a cap of 1, an interval may be
-/// listed twice.
+/// listed twice. Up to [`FEW`] intervals may also be within those of [`FullDomains::confine`].
 #[derive(Debug, Default)]
 pub(crate) struct FullDomains {
     /// The first place of each interval, and the one after its last.
@@ -91,7 +91,10 @@ impl FullDomains {
         let (first, end) = domain.interval();
         self.intervals.extend((first.bits() > 0).then_some((Place::new(0), first.bits())));
         self.intervals.extend((end < u16::MAX).then(|| (Place::new(end.into()), u16::MAX)));
-        self.remove_inner();
+        // Only the binary search of `around` needs an order.
+        if self.intervals.len() > FEW {
+            self.remove_inner();
+        }
     }
 
     /// Sorts the intervals, and removes those within others.
