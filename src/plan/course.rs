@@ -3,7 +3,7 @@
 //! The services that are up decide how the base can follow its course: by ordinary moves, by a
 //! restore, or not at all. If none is up, there is nothing to copy, and the base starts empty.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
 use serde::Serialize;
@@ -89,6 +89,109 @@ impl Courses {
         let senders = (0..waves.len()).map(sender).collect();
         Course { rows, waves, senders, has_copies: self.plan.has_copies }
     }
+}
+
+/// Finds out why bases have no steps.
+///
+/// The *shape* of a course is its services and changes, with a [`Part`] in place of each name. Courses
+/// of the same shape have the same [`Method`], and a plan has few shapes. So only the first base of each
+/// shape needs a [`Course`], which is slow to build.
+#[derive(Debug)]
+struct Obstacles<'a> {
+    courses: &'a Courses,
+    /// The service of each name of the mapping.
+    in_mapping: Vec<Peer<'a>>,
+    /// The service of each name of the plan.
+    in_plan: Vec<Peer<'a>>,
+    by_shape: HashMap<Vec<Part>, Example<'a>>,
+}
+
+/// A service of a mapping or a plan.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Peer<'a> {
+    /// Equal names have the same number.
+    Up(usize),
+    Down(&'a str),
+}
+
+/// A part of a shape.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+enum Part {
+    /// The number of services before the plan. These follow, and then the two sides of each change.
+    Replicas(usize),
+    NoService,
+    /// A service that is up, by its first position in the course.
+    Up(usize),
+    /// A service that is down, by the rank of its name. A reason names the first of several services.
+    Down(usize),
+}
+
+/// The first base of a shape.
+#[derive(Debug)]
+struct Example<'a> {
+    /// The services of its course that are down, ascending.
+    down: Vec<&'a str>,
+    reason: Option<WithoutSteps>,
+}
+
+impl<'a> Obstacles<'a> {
+    fn new(courses: &'a Courses, down: &Peers) -> Self {
+        let mut numbers = HashMap::new();
+        let mut peer = |name: &'a str| {
+            if down.contains(name) {
+                return Peer::Down(name);
+            }
+            let next = numbers.len();
+            Peer::Up(*numbers.entry(name).or_insert(next))
+        };
+        let in_mapping = courses.before.boxed_names().iter().map(|name| peer(name)).collect();
+        let in_plan = courses.plan.names.iter().map(|name| peer(name)).collect();
+        Self { courses, in_mapping, in_plan, by_shape: HashMap::new() }
+    }
+
+    /// The reason why a base has no steps, if there is one. Its changes have these numbers.
+    fn of(&mut self, base: Base, numbers: &[usize]) -> Option<WithoutSteps> {
+        let courses = self.courses;
+        let row = courses.before.row(base.index());
+        let changes = numbers.iter().map(|&number| courses.plan.changes[number]);
+        let sides = changes.flat_map(|change| [change.from, change.to]);
+        let before = row.iter().map(|name| self.in_mapping.get(name.index()).copied());
+        let peers: Vec<_> =
+            before.chain(sides.map(|name| self.in_plan.get(name.index()).copied())).collect();
+        let (shape, down) = shape(row.len(), &peers);
+
+        let example = self.by_shape.entry(shape).or_insert_with(|| {
+            let course = courses.get(base);
+            let reason = course.method(&course.rows[0], 0, |name| !down.contains(&name)).err();
+            Example { down: down.clone(), reason }
+        });
+        let mut reason = example.reason.clone()?;
+        if let WithoutSteps::Down { service } | WithoutSteps::PeerDown { service } = &mut reason {
+            let rank = example.down.partition_point(|&name| name < service.as_str());
+            down[rank].clone_into(service);
+        }
+        Some(reason)
+    }
+}
+
+/// The shape of a course, and its services that are down, ascending. `peers` has the `replicas`
+/// services before the plan, and then the two sides of each change.
+fn shape<'a>(replicas: usize, peers: &[Option<Peer<'a>>]) -> (Vec<Part>, Vec<&'a str>) {
+    let mut down = Vec::new();
+    for peer in peers {
+        if let Some(Peer::Down(name)) = *peer {
+            down.push(name);
+        }
+    }
+    down.sort_unstable();
+    down.dedup();
+    let part = |peer: &Option<Peer<'_>>| match *peer {
+        None => Part::NoService,
+        Some(Peer::Up(_)) => Part::Up(peers.iter().take_while(|&other| other != peer).count()),
+        Some(Peer::Down(name)) => Part::Down(down.partition_point(|&other| other < name)),
+    };
+    let shape = [Part::Replicas(replicas)].into_iter().chain(peers.iter().map(part)).collect();
+    (shape, down)
 }
 
 /// The course of one base.
@@ -228,11 +331,13 @@ impl Plan {
             return Ok(Vec::new());
         }
         let courses = Courses::starting_at(self.clone(), mapping.into_owned());
-        let reason = |base| {
-            let course = courses.get(base);
-            Some((base, course.method(&course.rows[0], 0, |name| !down.contains(name)).err()?))
+        let mut obstacles = Obstacles::new(&courses, &down);
+        let base_of = |number: &usize| self.base(self.changes[*number].base);
+        let reason = |numbers: &[usize]| {
+            let base = base_of(&numbers[0]);
+            Some((base, obstacles.of(base, numbers)?))
         };
-        Ok(self.changed_bases().filter_map(reason).collect())
+        Ok(courses.order.chunk_by(|a, b| base_of(a) == base_of(b)).filter_map(reason).collect())
     }
 
     /// The services of the plan and of the mapping that are down, or not in the topology.
