@@ -58,3 +58,18 @@ row '1000x3, stricter rules; 49,000 moves' rebalance-tighten-1000x3 $limited-tig
 row '1000x3, a site is drained; 30,000 moves' rebalance-drain-site-1000x3 $limited-drain-site-1000x3
 row '50x3, weights, caps and a held rack; 30,000 moves' $limited-held-complete-50x3 $limited-held-50x3
 row '500x9, weights and tight caps; 1 move for each base' $limited-thirds-complete-500x9 $limited-thirds-500x9
+row '8x3, the end of a series beside a held host; 8,000 moves' $limited-series-end-complete-8x3 $limited-series-end-8x3
+
+cat <<END
+
+## Small, unequal clusters
+
+\`cargo bench --bench slow\` finds its slowest cases among such clusters.
+
+| case | instructions |
+|---|--:|
+END
+row '9x5, two more replicas' rebalance-unequal-exact-9x5
+row '9x5, the same with a tolerance of 10 %' rebalance-unequal-tolerance-9x5
+row '8x3, a held site leaves no room for the rules' $limited-no-room-8x3
+row '8x3, the bases without steps after the loss of a rack' lose-rack-steps-8x3

@@ -14,6 +14,7 @@ mod lose;
 mod plan;
 mod rebalance;
 mod scenario;
+mod unequal;
 
 use std::any::Any;
 
@@ -94,6 +95,7 @@ pub(crate) fn all() -> Vec<Case> {
     cases.extend(answers::CASES);
     cases.extend(rebalance::CASES);
     cases.extend(limited::CASES);
+    cases.extend(unequal::CASES);
     cases.extend(decommission::CASES);
     cases.extend(explain::CASES);
     cases.extend(lose::CASES);
