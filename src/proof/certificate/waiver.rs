@@ -13,16 +13,16 @@
 //! # Which services matter
 //!
 //! Trying every service for every base would take too long, so the greedy choice uses short lists.
-//! There is a list for the whole cluster, and one for each domain that the base was in. A list has
-//! the services that the greedy choice takes first if only the caps *within* its domain count. A
-//! service that is in no list is never needed. It is missing from the list of the cluster for one
-//! of two reasons:
+//! There is a list for the whole cluster, and one for each domain in which the base exceeded a cap. A
+//! list has the services that the greedy choice takes first if only the caps *within* its domain
+//! count. A service that is in no list is never needed. It is missing from the list of the cluster for
+//! one of two reasons:
 //!
 //! - The list has as many services as the widest base has replicas. Then cheaper services fill the
 //!   base.
 //! - Cheaper services fill a domain around the service up to its cap. If the base has to keep this
-//!   cap, they leave no room for the service. Otherwise the base was in this domain, which has its
-//!   own list. The same argument applies to that list.
+//!   cap, they leave no room for the service. Otherwise the base exceeded the cap, so the domain has
+//!   its own list. The same argument applies to that list.
 
 use std::collections::BTreeMap;
 
@@ -163,13 +163,14 @@ impl<'a> Waivers<'a> {
             .iter()
             .map(|&place| Priced { cost: -self.prices[place.index()], place })
             .collect();
-        let around = |level: Level| had.iter().map(move |place| (level, place.index()));
-        let mut lists: Vec<_> = Level::ALL
-            .into_iter()
-            .flat_map(around)
-            .map(|(level, place)| Some((level, self.domains[level.index()][place])))
-            .chain([None])
-            .collect();
+        let mut lists = vec![None];
+        for cap in self.caps {
+            for &place in had {
+                if self.count(had, place, cap.level) > self.cap_at(cap, place) {
+                    lists.push(Some((cap.level, self.domains[cap.level.index()][place.index()])));
+                }
+            }
+        }
         lists.sort_unstable();
         lists.dedup();
         for list in lists {
