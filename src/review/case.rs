@@ -179,8 +179,8 @@ impl Case<'_> {
     /// The largest domains down to a level that are down, and neither held nor drained.
     pub(super) fn down_domains(&self, finest: Level) -> Vec<String> {
         let topology = &*self.topology;
-        let named = [self.leaving(), self.options.hold.clone()].concat();
-        let mut taken = BTreeSet::from_iter(self.select(&named));
+        let excepted = [self.leaving(), self.options.hold.clone()].concat();
+        let mut taken = BTreeSet::from_iter(self.select(&excepted));
         let mut names = Vec::new();
         for &level in &Level::ALL[..=finest.index()] {
             for domain in topology.domains(level).iter().filter(|domain| domain.name() != "-") {

@@ -230,6 +230,10 @@ impl Setup {
     /// # Errors
     ///
     /// A [`Refusal`] with the reason why there is no plan, and the changes that give one.
+    #[expect(
+        clippy::redundant_closure_for_method_calls,
+        reason = "the method has a fixed lifetime"
+    )]
     pub fn review(&self, wish: &Wish) -> Result<Review, Box<Refusal>> {
         let mistakes = self.mistakes(wish);
         let result = match self.resolve(wish) {
@@ -260,6 +264,10 @@ impl Setup {
 
     /// A review without mistakes, advice, and the drawbacks that don't affect plan or verdict. The
     /// wish must have exact names.
+    #[expect(
+        clippy::redundant_closure_for_method_calls,
+        reason = "the method has a fixed lifetime"
+    )]
     pub(crate) fn settle(&self, wish: &Wish) -> Result<Review, ReplaceError> {
         self.with_case(wish.clone(), |case| case.settle())
     }

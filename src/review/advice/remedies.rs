@@ -60,8 +60,8 @@ impl Case<'_> {
     /// ones. OpenIO registers a new service as locked, so this is the most likely remedy.
     fn unlockings(&self) -> Vec<Setting> {
         let topology = &*self.topology;
-        let named = [self.leaving(), self.options.hold.clone()].concat();
-        let closed = BTreeSet::from_iter(self.select(&named));
+        let excepted = [self.leaving(), self.options.hold.clone()].concat();
+        let closed = BTreeSet::from_iter(self.select(&excepted));
         let locked_among = |services: &[ServiceIndex]| {
             let open = services.iter().filter(|service| !closed.contains(service));
             let open = open.map(|&service| topology.at(service));

@@ -101,7 +101,7 @@ impl Case<'_> {
         for harm in Harm::ALL {
             for level in Level::ALL {
                 case.keep(of, level, harm).map_err(|error| {
-                    InputError::new(too_few_replicas(&error, level)).under("keep_tolerance")
+                    InputError::new(too_few_replicas(error, level)).under("keep_tolerance")
                 })?;
             }
         }
@@ -127,7 +127,7 @@ impl Case<'_> {
                     let rules = &mut case.options.rules;
                     *rules = rules.tolerating(level, most).unwrap_or(*rules);
                 }
-                kept => kept.map_err(|error| too_few_replicas(&error, level))?,
+                kept => kept.map_err(|error| too_few_replicas(error, level))?,
             }
         }
         let effect = format!("keeps the loss of {} harmless", loss.lost());
@@ -284,8 +284,8 @@ fn vital_sites(mapping: &PrefixMapping, cluster: &Topology) -> Vec<DomainsLost> 
     losses.worst().iter().filter(|site| site.hurt() > 0).cloned().collect()
 }
 
-fn too_few_replicas(error: &RulesError, level: Level) -> String {
-    let RulesError::TooMuchDegradation { degradation, replicas, .. } = *error else {
+fn too_few_replicas(error: RulesError, level: Level) -> String {
+    let RulesError::TooMuchDegradation { degradation, replicas, .. } = error else {
         return error.to_string();
     };
     let replicas = plural(replicas.into(), "replica");

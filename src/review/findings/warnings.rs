@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::check::{BreachKind, CheckOptions};
+use crate::check::{
+    ServiceLoad, {BreachKind, CheckOptions},
+};
 use crate::cluster::Level;
 use crate::plan::WithoutSteps;
 use crate::review::case::Case;
@@ -46,7 +48,7 @@ impl Case<'_> {
     }
 
     fn waiting(&self, review: &Review) -> Option<Drawback> {
-        if review.safety.check_before.loads().iter().all(|load| load.is_up()) {
+        if review.safety.check_before.loads().iter().all(ServiceLoad::is_up) {
             return None;
         }
         let mut peers = BTreeSet::new();

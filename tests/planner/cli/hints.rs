@@ -56,7 +56,7 @@ pub(super) fn follow(command: &str, hints: &str) -> Vec<String> {
                 None if word == "out" || word == "add" => is_left_out = word == "out",
                 None => {}
                 Some(option) if is_left_out => {
-                    parts.retain(|part| part.split(' ').next() != Some(option))
+                    parts.retain(|part| part.split(' ').next() != Some(option));
                 }
                 Some(option) if FLAGS.contains(&word) => parts.push(option.to_owned()),
                 Some(option) => parts.push(format!("{option} {value}")),

@@ -116,21 +116,21 @@ fn assert_agree(command: &str, printed: &str, json: &Value) {
         "{command}"
     );
 
-    let mut wanted = String::new();
+    let mut wanted = Vec::new();
     for note in json["notes"].as_array().into_iter().flatten() {
         let [severity, text] = ["severity", "text"].map(|key| note[key].as_str().unwrap());
-        wanted += &format!("{severity}: {text}\n");
+        wanted.push(format!("{severity}: {text}"));
         for line in note["hint"].as_str().unwrap_or_default().lines() {
             let label = if line.starts_with(' ') { "  " } else { "  hint: " };
-            wanted += &format!("{label}{line}\n");
+            wanted.push(format!("{label}{line}"));
         }
     }
     let printed = printed.replace("\n  cause:", ":");
     let labels = ["problem: ", "warning: ", "note: ", "  hint: ", "    less safe: "];
     for line in printed.lines().filter(|line| labels.iter().any(|label| line.starts_with(label))) {
-        assert!(wanted.lines().any(|other| other == line), "{command}: the JSON lacks {line}");
+        assert!(wanted.iter().any(|other| other == line), "{command}: the JSON lacks {line}");
     }
-    for line in wanted.lines() {
+    for line in wanted {
         assert!(printed.lines().any(|other| other == line), "{command}: the text lacks {line}");
     }
 }

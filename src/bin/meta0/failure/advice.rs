@@ -154,7 +154,8 @@ impl Wording<'_> {
     fn without_limits(self) -> String {
         let in_all = self.options.get_max_moves().map(|_| "--max-moves");
         let per_base = self.options.get_max_moves_per_base().map(|_| "--max-moves-per-base");
-        format!("leave out {}", Vec::from_iter(in_all.into_iter().chain(per_base)).join(" and "))
+        let limits: Vec<_> = in_all.into_iter().chain(per_base).collect();
+        format!("leave out {}", limits.join(" and "))
     }
 }
 

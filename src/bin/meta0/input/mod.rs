@@ -296,7 +296,7 @@ impl Input {
         };
         Failure::new(format!("{self} {}: expected {}{shown}", mistake.what, wanted.name))
             .of_kind(Kind::Input)
-            .hints(mistake.advice.as_deref().into_iter().chain(wanted.source.lines()))
+            .hints(mistake.advice.into_iter().chain(wanted.source.lines()))
     }
 
     fn unreadable(&self, kind: FileKind, error: ReadError) -> Failure {

@@ -72,7 +72,7 @@ pub(crate) struct Report<'a> {
     pub(crate) insists: bool,
 }
 
-impl<'a> Report<'a> {
+impl Report<'_> {
     pub(crate) fn new(command: &'static str, verdict: Verdict, head: String) -> Self {
         Self {
             command,

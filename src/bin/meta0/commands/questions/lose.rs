@@ -213,8 +213,8 @@ impl LoseArgs {
             hurt => Verdict::ok_if(hurt == [0, 0]),
         };
         let effects = effects(loss);
-        let lost = fitting_names(&self.what, loss.services().len());
-        let text = format!("without {lost}, {}", effects[0]);
+        let names = fitting_names(&self.what, loss.services().len());
+        let text = format!("without {names}, {}", effects[0]);
         let already =
             if_any(down, |down| agree(down, "service is", "services are") + " down already; ");
         let head = format!("{verdict}: {}\n", fitting(already + &text, text));
