@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -92,9 +93,10 @@ use crate::util::{plural, serialize_object};
 pub struct CheckReport {
     breaches: Breaches,
     tolerated: [Option<u32>; 4],
-    loads: Vec<ServiceLoad>,
+    // Plans and reviews keep copies of reports, which share these large parts.
+    loads: Arc<Vec<ServiceLoad>>,
     outside_band: Option<u64>,
-    domain_loads: [Vec<DomainLoad>; 4],
+    domain_loads: Arc<[Vec<DomainLoad>; 4]>,
     domains_outside_band: Option<u64>,
     unsatisfiable: Option<Unsatisfiable>,
 }
@@ -122,9 +124,9 @@ impl CheckReport {
             breaches,
             tolerated: tolerated.0,
             outside_band: outside,
-            loads,
+            loads: Arc::new(loads),
             domains_outside_band: domains_outside,
-            domain_loads,
+            domain_loads: Arc::new(domain_loads),
             unsatisfiable,
         }
     }
@@ -320,7 +322,7 @@ impl Serialize for CheckReport {
             outside_band: summary.outside_band,
             domains_outside_band: summary.domains_outside_band,
             tolerated: summary.tolerated,
-            services: self.loads,
+            services: self.loads(),
             domains: BTreeMap::from(domains),
         })
     }

@@ -156,8 +156,10 @@ impl<'a> Obstacles<'a> {
         let changes = numbers.iter().map(|&number| courses.plan.changes[number]);
         let sides = changes.flat_map(|change| [change.from, change.to]);
         let before = row.iter().map(|name| self.in_mapping.get(name.index()).copied());
-        let peers: Vec<_> =
-            before.chain(sides.map(|name| self.in_plan.get(name.index()).copied())).collect();
+        let peers = before.chain(sides.map(|name| self.in_plan.get(name.index()).copied()));
+        // Only a service that is down can be an obstacle.
+        peers.clone().find(|peer| matches!(peer, Some(Peer::Down(_))))?;
+        let peers: Vec<_> = peers.collect();
         let (shape, down) = shape(row.len(), &peers);
 
         let example = self.by_shape.entry(shape).or_insert_with(|| {

@@ -56,7 +56,7 @@ impl Case<'_> {
     }
 
     /// The review of a plan, with the drawbacks that decide on plan and verdict.
-    pub(super) fn judge(&self, Feasible { plan, immovable }: Feasible) -> Review {
+    pub(super) fn judge(&self, Feasible { plan, immovable, blocked }: Feasible) -> Review {
         let after = self.apply(&plan);
         let options = self.holding(&immovable).drain(self.wish.emptied());
         let target = plan.target(&self.open_topology());
@@ -79,9 +79,10 @@ impl Case<'_> {
             target,
             exposure,
             immovable,
+            blocked: blocked.len(),
             needs_unlocking: self.needs_unlocking,
         };
-        review.drawbacks = self.decisive_drawbacks(&review);
+        review.drawbacks = self.decisive_drawbacks(&review, blocked);
         review.verdict = self.verdict(&review);
         review
     }
@@ -120,10 +121,11 @@ impl Case<'_> {
         }
         let changes = stricter.plan(&review.immovable).ok()?;
         let plan = review.plan.with_changes_of(&changes, self.mapping, &self.topology)?;
-        if self.blocked(&plan).len() > self.blocked(&review.plan).len() {
+        let feasible = self.with_obstacles(plan, review.immovable.clone());
+        if feasible.blocked.len() > review.blocked {
             return None;
         }
-        let other = self.judge(Feasible { plan, immovable: review.immovable.clone() });
+        let other = self.judge(feasible);
         let old_flaws = Flaw::all(&review.safety);
         let new_flaws = Flaw::all(&other.safety);
         let is_better = new_flaws != old_flaws || drawback.concern == Concern::VitalSite;

@@ -107,6 +107,8 @@ pub struct Review {
     exposure: Exposure,
     /// The bases to which no plan for this wish gives a master.
     immovable: Vec<Base>,
+    /// The number of bases of the plan that a run can't change now.
+    blocked: usize,
     /// Whether the plan takes locked services as unlocked.
     needs_unlocking: bool,
 }

@@ -22,35 +22,35 @@ const TRIES: usize = 4;
 pub(super) struct Feasible {
     pub(super) plan: Plan,
     pub(super) immovable: Vec<Base>,
+    /// The bases of the plan that a run can't change now, with the reasons.
+    pub(super) blocked: Vec<(Base, WithoutSteps)>,
 }
 
 impl Case<'_> {
     /// Plans until each changed base has a way to elect a master.
     pub(super) fn feasible_plan(&self) -> Result<Feasible, ReplaceError> {
         let mut stopped = self.mapping.bases_without_quorum(&self.topology);
-        let mut immovable = Vec::new();
-        let mut plan = self.plan(&immovable)?;
+        let mut feasible = self.with_obstacles(self.plan(&[])?, Vec::new());
         for tries in 1..=TRIES {
-            let blocked = self.without_master(&plan, &stopped);
+            let blocked = self.without_master(&feasible, &stopped);
             if blocked.is_empty() {
                 break;
             }
             let is_last = tries == TRIES;
+            let mut immovable = feasible.immovable;
             immovable.extend(stopped.extract_if(.., |base| is_last || blocked.contains(base)));
-            plan = self.plan(&immovable)?;
+            feasible = self.with_obstacles(self.plan(&immovable)?, immovable);
         }
-        Ok(Feasible { plan, immovable })
+        Ok(feasible)
     }
 
     /// The bases that have to be left out of a plan. Empty if all `stopped` bases that it changes
     /// get a master.
-    fn without_master(&self, plan: &Plan, stopped: &[Base]) -> BTreeSet<Base> {
-        if stopped.is_empty() {
-            return BTreeSet::new();
-        }
-        let blocked = self.blocked(plan).into_iter();
+    fn without_master(&self, feasible: &Feasible, stopped: &[Base]) -> BTreeSet<Base> {
+        let Feasible { plan, blocked, .. } = feasible;
+        let blocked = blocked.iter();
         let blocked = blocked.filter(|(_, reason)| *reason == WithoutSteps::NoElection);
-        let mut blocked: BTreeSet<_> = blocked.map(|(base, _)| base).collect();
+        let mut blocked: BTreeSet<_> = blocked.map(|(base, _)| *base).collect();
         if !stopped.iter().any(|base| blocked.contains(base)) {
             return BTreeSet::new();
         }
@@ -159,9 +159,9 @@ impl Case<'_> {
         self.mapping.apply(plan).expect("the plan is for this mapping")
     }
 
-    /// The bases of a plan that a run can't change now, with the reasons.
-    pub(super) fn blocked(&self, plan: &Plan) -> Vec<(Base, WithoutSteps)> {
+    /// Finds the bases of a plan that a run can't change now.
+    pub(super) fn with_obstacles(&self, plan: Plan, immovable: Vec<Base>) -> Feasible {
         let blocked = plan.bases_without_steps(self.mapping, &self.topology);
-        blocked.expect("the plan is for this mapping")
+        Feasible { blocked: blocked.expect("the plan is for this mapping"), plan, immovable }
     }
 }

@@ -1,7 +1,6 @@
 //! The warnings of a plan that was made earlier.
 
 use super::case::{Case, Shared};
-use super::planning::Feasible;
 use super::{Concern, Drawback, Wish};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
@@ -34,7 +33,7 @@ impl Plan {
             states_replicas: true,
             needs_unlocking: false,
         };
-        let review = case.judge(Feasible { plan: self.clone(), immovable: Vec::new() });
+        let review = case.judge(case.with_obstacles(self.clone(), Vec::new()));
         let mut warnings: Vec<_> =
             review.warnings().cloned().map(Drawback::without_proposals).collect();
         // Crowding is defined by rules.

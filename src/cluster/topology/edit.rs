@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
+use std::sync::Arc;
 
 use super::{Topology, TopologyError};
 use crate::cluster::service::{Service, ServiceIndex};
@@ -89,8 +90,12 @@ impl Topology {
         edit: impl Fn(Service) -> Service,
     ) -> Self {
         let mut edited = self.clone();
+        if services.is_empty() {
+            return edited;
+        }
+        let all = Arc::make_mut(&mut edited.services);
         for index in services {
-            if let Some(service) = edited.services.get_mut(index.index()) {
+            if let Some(service) = all.get_mut(index.index()) {
                 *service = edit(service.clone());
             }
         }
@@ -103,8 +108,8 @@ impl Topology {
         values: &[T],
         set: impl Fn(Service, &T) -> Service,
     ) -> Self {
-        self.services =
-            self.services.into_iter().zip(values).map(|(it, value)| set(it, value)).collect();
+        let services = Arc::unwrap_or_clone(self.services).into_iter().zip(values);
+        self.services = Arc::new(services.map(|(service, value)| set(service, value)).collect());
         self
     }
 
@@ -221,7 +226,7 @@ impl Topology {
     /// The value that most services have; the largest of equally frequent ones.
     pub(crate) fn usual<T: Ord>(&self, value: impl Fn(&Service) -> T) -> Option<T> {
         let mut counts = BTreeMap::<_, usize>::new();
-        for service in &self.services {
+        for service in self.services() {
             *counts.entry(value(service)).or_default() += 1;
         }
         counts.into_iter().max_by_key(|(_, count)| *count).map(|(value, _)| value)
@@ -287,7 +292,7 @@ impl Topology {
             return self;
         }
         for (heir, weight) in in_order(new).into_iter().zip(weights.into_iter().cycle()) {
-            let service = &mut self.services[heir.index()];
+            let service = &mut Arc::make_mut(&mut self.services)[heir.index()];
             if !service.has_own_weight() {
                 *service = service.clone().with_default_weight(weight);
             }

@@ -55,7 +55,8 @@ pub struct Topology {
     //    address of another service.
     // 2. `by_location` has each service once, ascending by location, then by address.
     // 3. The domains of each level divide `by_location` into ranges, in this order.
-    services: Vec<Service>,
+    /// Shared with all topologies that differ only in their caps.
+    services: Arc<Vec<Service>>,
     /// Shared with all topologies that differ only in the state of services, as after a drain.
     places: Arc<Places>,
     caps: Arc<NamedCaps>,
@@ -102,7 +103,7 @@ impl Places {
 
 impl Serialize for Topology {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.services.serialize(serializer)
+        self.services().serialize(serializer)
     }
 }
 
@@ -152,7 +153,7 @@ impl Topology {
         for level in Level::ALL {
             places.find_domains(&services, level);
         }
-        Self { services, places: Arc::new(places), caps: Arc::default() }
+        Self { services: Arc::new(services), places: Arc::new(places), caps: Arc::default() }
     }
 
     /// All services, ascending by address. A [`ServiceIndex`] is an index into this slice.

@@ -13,12 +13,19 @@ pub(super) use shares::more_even_loads;
 
 use super::case::Case;
 use super::{Drawback, Review};
+use crate::cluster::Base;
+use crate::plan::WithoutSteps;
 
 impl Case<'_> {
     /// The drawbacks that decide on plan and verdict: all warnings, whether problems are left, and a
     /// vital site, which a safer plan may cure.
-    pub(super) fn decisive_drawbacks(&self, review: &Review) -> Vec<Drawback> {
+    pub(super) fn decisive_drawbacks(
+        &self,
+        review: &Review,
+        blocked: Vec<(Base, WithoutSteps)>,
+    ) -> Vec<Drawback> {
         let mut drawbacks = self.losses(review);
+        drawbacks.extend(warnings::waiting(blocked));
         drawbacks.extend(self.warnings(review));
         drawbacks.extend(self.vital_site(review));
         drawbacks.extend(self.unfinished(review));

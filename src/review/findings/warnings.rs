@@ -3,10 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::check::{
-    ServiceLoad, {BreachKind, CheckOptions},
-};
-use crate::cluster::Level;
+use crate::check::{BreachKind, CheckOptions};
+use crate::cluster::{Base, Level};
 use crate::plan::WithoutSteps;
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
@@ -29,7 +27,6 @@ impl Case<'_> {
                 "will start empty on new services, and only old copies have the data",
             ),
             self.new_bases(review),
-            self.waiting(review),
             self.without_quorum(review),
             missing(review),
             self.running(review),
@@ -45,27 +42,6 @@ impl Case<'_> {
         let missing = self.mapping.missing_bases();
         let placed = missing.filter(|&base| review.after.services_of(base).len() > 0);
         Drawback::about_bases(Concern::NewBases, placed, "that the mapping lacks will start empty")
-    }
-
-    fn waiting(&self, review: &Review) -> Option<Drawback> {
-        if review.safety.check_before.loads().iter().all(ServiceLoad::is_up) {
-            return None;
-        }
-        let mut peers = BTreeSet::new();
-        let mut bases = 0_u64;
-        for (_, reason) in self.blocked(&review.plan) {
-            if let WithoutSteps::PeerDown { service } = reason {
-                peers.insert(service);
-                bases += 1;
-            }
-        }
-        if bases == 0 {
-            return None;
-        }
-        let some = plural(bases, "base");
-        let down = first_few(peers.iter().map(|peer| Shown(peer)), 1);
-        let text = format!("the changes of {some} have to wait for a peer that is down ({down})");
-        Some(Drawback::warning(Concern::Waiting, text).with_bases(bases).with_names(peers))
     }
 
     fn without_quorum(&self, review: &Review) -> Option<Drawback> {
@@ -187,4 +163,23 @@ fn missing(review: &Review) -> Option<Drawback> {
     }
     let predicate = "will still be missing, so OpenIO rejects all changes";
     Drawback::about_bases(Concern::Missing, review.after.missing_bases(), predicate)
+}
+
+/// The changes that have to wait for a peer, among those that a run can't make now.
+pub(super) fn waiting(blocked: Vec<(Base, WithoutSteps)>) -> Option<Drawback> {
+    let mut peers = BTreeSet::new();
+    let mut bases = 0_u64;
+    for (_, reason) in blocked {
+        if let WithoutSteps::PeerDown { service } = reason {
+            peers.insert(service);
+            bases += 1;
+        }
+    }
+    if bases == 0 {
+        return None;
+    }
+    let some = plural(bases, "base");
+    let down = first_few(peers.iter().map(|peer| Shown(peer)), 1);
+    let text = format!("the changes of {some} have to wait for a peer that is down ({down})");
+    Some(Drawback::warning(Concern::Waiting, text).with_bases(bases).with_names(peers))
 }
