@@ -157,8 +157,11 @@ impl<'a> Obstacles<'a> {
         let sides = changes.flat_map(|change| [change.from, change.to]);
         let before = row.iter().map(|name| self.in_mapping.get(name.index()).copied());
         let peers = before.chain(sides.map(|name| self.in_plan.get(name.index()).copied()));
-        // Only a service that is down can be an obstacle.
-        peers.clone().find(|peer| matches!(peer, Some(Peer::Down(_))))?;
+        // Nothing blocks a base that gets a replica, and whose services are all up.
+        let gets_replica = numbers.iter().any(|&number| courses.plan.changes[number].to.is_some());
+        if gets_replica && !peers.clone().any(|peer| matches!(peer, Some(Peer::Down(_)))) {
+            return None;
+        }
         let peers: Vec<_> = peers.collect();
         let (shape, down) = shape(row.len(), &peers);
 

@@ -1,5 +1,7 @@
 //! Losses of domains that harm bases, and the caps that may prevent this.
 
+use std::collections::BTreeSet;
+
 use crate::cluster::{InputError, Level, RulesError, Topology};
 use crate::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
@@ -155,7 +157,10 @@ impl Case<'_> {
         let rules = self.options.rules;
         let cap = rules.replicas() - harm.needed(rules.replicas());
         let capped = rules.at_most(level, cap).ok()?;
-        if rules.cap(level) <= cap || !review.target.can_keep(capped) {
+        if rules.cap(level) <= cap
+            || !review.target.can_keep(capped)
+            || !self.has_room_beside_holds(review, level, cap)
+        {
             return None;
         }
         let effect = match harm {
@@ -163,6 +168,32 @@ impl Case<'_> {
             Harm::Dead => format!("keeps the loss of one {level} from destroying data"),
         };
         Some(Proposal::new([Setting::caps(capped, &self.topology)], effect).at(level))
+    }
+
+    /// Whether all replicas fit under a cap, although held services get no further ones. If not, a plan
+    /// would have to waive the cap for most bases, which is slow.
+    fn has_room_beside_holds(&self, review: &Review, level: Level, cap: u16) -> bool {
+        if !self.has_holds() {
+            return true;
+        }
+        let target = &review.target;
+        let bases = self.mapping.num_bases() as u64;
+        let held = BTreeSet::from_iter(self.select(&self.options.hold));
+        let mut room = vec![0; target.domains(level).len()];
+        for load in review.safety.check_before.loads() {
+            let Some(service) = load.service() else { continue };
+            let is_held = held.contains(&service) || target.at(service).is_put_locked();
+            let is_open = !is_held && target.at(service).is_available();
+            room[target.domain_at(level, service)] += if is_open {
+                bases
+            } else if is_held {
+                load.load()
+            } else {
+                0
+            };
+        }
+        let total: u64 = room.into_iter().map(|room| room.min(bases * u64::from(cap))).sum();
+        total >= bases * u64::from(self.options.rules.replicas())
     }
 
     /// The worst losses that no other drawback names: at each level of a warning, and at the

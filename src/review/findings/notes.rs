@@ -80,8 +80,13 @@ impl Case<'_> {
             ways.extend((raised.len() > 1).then_some(raised));
         }
         let raised = ways.into_iter().map(|way| Proposal::new(way, "allows the first ones"));
-        let unlimited = Proposal::new([Setting::NoLimit], "allows them");
-        let note = Drawback::note(Concern::Limit, "the remaining moves have to be made together");
+        let unlimited = Proposal::new([Setting::NoLimit], "allows the remaining moves");
+        let text = if in_all.is_none() && per_base.is_none() {
+            "only a plan without a limit gets further, since a limited plan makes no load worse"
+        } else {
+            "the remaining moves have to be made together"
+        };
+        let note = Drawback::note(Concern::Limit, text);
         Some(note.with_proposals(raised.chain([unlimited])))
     }
 
