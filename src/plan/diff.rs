@@ -10,7 +10,7 @@ use std::ops::Range;
 use thiserror::Error;
 
 use super::Plan;
-use crate::cluster::Digits;
+use crate::cluster::{Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
 
@@ -33,6 +33,35 @@ impl PrefixMapping {
     /// [`DiffError`] when the two mappings have different digits, or together more names than a
     /// mapping can have.
     pub fn diff(&self, other: &Self) -> Result<Plan, DiffError> {
+        self.diff_in_order(other, |_, _| {})
+    }
+
+    /// Like [`diff`](Self::diff), for a cluster in which services may be down.
+    ///
+    /// The services that are down leave each base first, since a run can't replace another service of
+    /// the base while they stay. The plan also knows which bases [start empty](Plan::starting_on).
+    ///
+    /// # Errors
+    ///
+    /// Those of [`diff`](Self::diff).
+    pub fn diff_on(&self, other: &Self, topology: &Topology) -> Result<Plan, DiffError> {
+        let plan = self.diff_in_order(other, |names, changes| {
+            let is_up = topology.are_up(&topology.locate(names));
+            if is_up.contains(&false) {
+                changes
+                    .chunk_by_mut(|a, b| a.base == b.base)
+                    .for_each(|base| down_first(base, &is_up));
+            }
+        })?;
+        Ok(plan.starting_on(self, topology))
+    }
+
+    /// `order` gets the names of the plan, and may reorder the changes of each base.
+    fn diff_in_order(
+        &self,
+        other: &Self,
+        order: impl FnOnce(&[Box<str>], &mut [RawChange<PlanIndex>]),
+    ) -> Result<Plan, DiffError> {
         if self.digits() != other.digits() {
             return Err(DiffError::OtherDigits { old: self.digits(), new: other.digits() });
         }
@@ -45,8 +74,9 @@ impl PrefixMapping {
             cells: mapping.widened(width),
             places: places(mapping.boxed_names(), &names),
         });
-        let changes = compare(&old, &new, width);
-        let names = names.into_iter().map(Box::from).collect();
+        let mut changes = compare(&old, &new, width);
+        let names: Vec<_> = names.into_iter().map(Box::from).collect();
+        order(&names, &mut changes);
         let plan = Plan::new(self, names, changes, super::Origin::Diff);
         Ok(plan.with_aliases(self.replaced_in_either(other)))
     }
@@ -87,6 +117,15 @@ fn places(some: &[Box<str>], all: &[&str]) -> Vec<PlanIndex> {
         found.expect("all has the names of both, in their order").0
     };
     some.iter().map(|name| PlanIndex::new(place(name))).collect()
+}
+
+/// Reorders the services that leave one base. A change without such a service stays at the end.
+fn down_first(changes: &mut [RawChange<PlanIndex>], is_up: &[bool]) {
+    let mut leaving: Vec<_> = changes.iter().map(|change| change.from).collect();
+    leaving.sort_by_key(|name| is_up.get(name.index()) != Some(&false));
+    for (change, from) in changes.iter_mut().zip(leaving) {
+        change.from = from;
+    }
 }
 
 /// The changes from one table to another; rows of both have `width` cells.

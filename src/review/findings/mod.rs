@@ -5,6 +5,7 @@ mod losses;
 mod notes;
 mod rules;
 mod shares;
+mod vital_site;
 mod warnings;
 
 pub(super) use losses::loss_warnings;

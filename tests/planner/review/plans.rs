@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
+use meta0::review::Review;
 use meta0::{Change, Plan, Topology};
 
 use super::recount::is_up;
@@ -24,8 +25,13 @@ fn no_change_waits_for_a_dead_peer_if_another_order_avoids_this() {
     let mut seen = Tally::new();
     for_all_outcomes(|scene, outcome| {
         let advised = advice_of(outcome).into_iter().map(|advice| &advice.review);
-        for review in outcome.iter().chain(advised) {
-            let all = review.plan.changes().collect_vec();
+        let with_diff = |review: &Review| {
+            let diff = scene.mapping.diff_on(&review.after, &review.topology).unwrap();
+            assert!(scene.mapping.apply(&diff).unwrap() == review.after);
+            [review.plan.clone(), diff].map(|plan| (plan, review.topology.clone()))
+        };
+        for (plan, topology) in outcome.iter().chain(advised).flat_map(with_diff) {
+            let all = plan.changes().collect_vec();
             for (base, row) in &scene.mapping {
                 let row = row.collect_vec();
                 let changes = all.iter().filter(|change| change.base == base).collect_vec();
@@ -35,9 +41,9 @@ fn no_change_waits_for_a_dead_peer_if_another_order_avoids_this() {
                     continue;
                 }
                 let mut orders = changes.iter().copied().permutations(changes.len());
-                if orders.any(|order| !waits(&row, &order, &review.topology)) {
+                if orders.any(|order| !waits(&row, &order, &topology)) {
                     let shown = changes.iter().join(", ");
-                    assert!(!waits(&row, &changes, &review.topology), "{row:?}: {shown}");
+                    assert!(!waits(&row, &changes, &topology), "{row:?}: {shown}");
                     seen.add(scene.operation);
                 }
             }

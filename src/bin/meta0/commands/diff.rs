@@ -107,7 +107,7 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     let files = files.named_by(Some(&args.rules)).checked_against(&args.inputs())?;
     let (old, mut new, cluster) = args.read()?;
     let up = cluster.clone().map_or_else(|| assumed_cluster(&old, &new), Ok)?;
-    let mut plan = old.diff(&new).map_err(|error| Failure::because("no plan", &error))?;
+    let mut plan = old.diff_on(&new, &up).map_err(|error| Failure::because("no plan", &error))?;
     let confirm = args.confirm;
     let inspector = Inspector { confirm, cluster: &up, mapping: &old };
     let changed: Vec<_> = plan.changed_bases().collect();
