@@ -11,11 +11,15 @@ pub enum Concern {
     EmptyStart,
     /// Bases that the mapping lacks start empty.
     NewBases,
+    /// Bases are restored from replicas that may lack the latest writes.
+    LastCopies,
     /// A loss destroys bases after the plan, and none before.
     DataLoss,
+    /// A loss destroys more bases after the plan than before.
+    LargerDataLoss,
     /// A loss stops bases after the plan, and none before.
     QuorumLoss,
-    /// A loss stops or destroys more bases after the plan than before. This is only a note if the
+    /// A loss stops more bases after the plan than before. This is only a note if the
     /// loss stopped most bases already, and stops a single one more.
     LargerLoss,
     /// A run can't change some bases until a peer is up again.
@@ -28,8 +32,6 @@ pub enum Concern {
     Running,
     /// The plan removes replicas.
     Removals,
-    /// Bases are restored from replicas that may lack the latest writes.
-    LastCopies,
     /// The plan crowds bases.
     Crowding,
     /// A rebalance empties a site or rack that is down, and may return.
@@ -73,7 +75,9 @@ impl Concern {
         match self {
             Self::EmptyStart => "dead",
             Self::NewBases => "new_bases",
+            Self::LastCopies => "last_copies",
             Self::DataLoss => "data_loss",
+            Self::LargerDataLoss => "larger_data_loss",
             Self::QuorumLoss => "quorum_loss",
             Self::LargerLoss => "larger_loss",
             Self::Waiting => "waiting",
@@ -81,7 +85,6 @@ impl Concern {
             Self::Missing => "missing",
             Self::Running => "running",
             Self::Removals => "removals",
-            Self::LastCopies => "last_copies",
             Self::Crowding => "crowding",
             Self::Absent => "absent",
             Self::Waves => "waves",
@@ -110,7 +113,7 @@ impl Concern {
 
     /// Whether this is a result of the comparison of two states.
     pub(super) const fn is_loss(self) -> bool {
-        matches!(self, Self::DataLoss | Self::QuorumLoss | Self::LargerLoss)
+        matches!(self, Self::DataLoss | Self::LargerDataLoss | Self::QuorumLoss | Self::LargerLoss)
     }
 }
 

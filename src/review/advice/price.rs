@@ -35,13 +35,29 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let mut side_effect = if is_complete { uneven_loads(was, is) } else { None };
     // Otherwise a cap looks free, and one wonders why the plan doesn't keep it anyway.
     if side_effect.is_none() && new_moves == old_moves && advice.concern < Concern::Load {
-        let bands = |check: &CheckReport| -> Vec<_> {
-            check.loads().iter().filter_map(ServiceLoad::band).collect()
-        };
-        side_effect = (bands(was) != bands(is)).then(|| "the fair shares change".to_owned());
+        side_effect = other_shares(was, is);
     }
     advice.proposal.effect += &price;
     Advice { side_effect, ..advice }
+}
+
+/// A sentence if the fair shares differ, with the highest one if that rises.
+fn other_shares(was: &CheckReport, is: &CheckReport) -> Option<String> {
+    let shares = |check: &CheckReport| -> Vec<_> {
+        check.loads().iter().filter_map(ServiceLoad::band).map(|band| band.ceil).collect()
+    };
+    let old = shares(was);
+    let new = shares(is);
+    let old_most = *old.iter().max()?;
+    let new_most = *new.iter().max()?;
+    if new_most > old_most {
+        return Some(format!(
+            "the highest load is {} instead of {}",
+            plural(new_most, "base"),
+            grouped(old_most)
+        ));
+    }
+    (old != new).then(|| "the fair shares change".to_owned())
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.

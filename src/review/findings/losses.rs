@@ -51,9 +51,15 @@ impl<'a> Loss<'a> {
             Self::Stops(loss) => Drawback::warning(Concern::QuorumLoss, loss.sentence(baseline))
                 .with_bases(loss.named_bases())
                 .with_names(&loss.domains),
-            Self::Grown(loss) => Drawback::warning(Concern::LargerLoss, loss.sentence(baseline))
-                .with_bases(loss.bases)
-                .with_names([&loss.domain]),
+            Self::Grown(loss) => {
+                let concern = match loss.harm {
+                    Harm::Dead => Concern::LargerDataLoss,
+                    Harm::WithoutQuorum => Concern::LargerLoss,
+                };
+                Drawback::warning(concern, loss.sentence(baseline))
+                    .with_bases(loss.bases)
+                    .with_names([&loss.domain])
+            }
         }
     }
 }

@@ -6,7 +6,8 @@ use meta0::review::{Concern, Drawback};
 
 use super::recount::{LEVELS, Loss, Replicas};
 
-const LOSS_CONCERNS: [Concern; 7] = [
+const LOSS_CONCERNS: [Concern; 8] = [
+    Concern::LargerDataLoss,
     Concern::DataLoss,
     Concern::QuorumLoss,
     Concern::LargerLoss,

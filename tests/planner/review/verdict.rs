@@ -76,6 +76,7 @@ fn each_loss_has_the_number_of_bases_of_the_recount() {
         Concern::DataLoss,
         Concern::QuorumLoss,
         Concern::LargerLoss,
+        Concern::LargerDataLoss,
         Concern::VitalHost,
         Concern::VitalSite,
         Concern::Degradation,
