@@ -145,8 +145,8 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     wanted["waves"] = json!(plan.waves().len());
     wanted["notes"] = json!([
         "new_bases",
-        "quorum_loss",
         "last_copies",
+        "quorum_loss",
         "mapping",
         "worst_loss",
         "load",

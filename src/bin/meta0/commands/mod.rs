@@ -74,7 +74,7 @@ Exit status:
 // Users append the options of a hint to their command, which may have them already.
 #[command(args_override_self = true)]
 pub(crate) struct Cli {
-    /// Print no report, only set the exit status
+    /// Print only warnings and errors, and set the exit status
     #[arg(short, long, global = true, help_heading = "Output", hide_short_help = true)]
     #[arg(display_order = 99)]
     pub(crate) quiet: bool,

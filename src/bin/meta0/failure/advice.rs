@@ -15,6 +15,9 @@ use crate::text::words::{
 /// The maximum number of services that a command in a hint names.
 const IN_COMMAND: usize = 4;
 
+/// The end of a hint that names another command without its input.
+pub(crate) const KEEP_OPTIONS: &str = " (keep your other options)";
+
 /// The values of `--max-load` and of the rules file. The last value of a name counts.
 pub(super) type MaxLoads = [(String, NonZeroU32)];
 
@@ -62,7 +65,8 @@ impl Wording<'_> {
         } else {
             format!("{}. That {effect}", instructions.imperative())
         };
-        Hint { text, caveats: caveats(advice) }
+        let keep = if instructions.options.starts_with('`') { KEEP_OPTIONS } else { "" };
+        Hint { text: text + keep, caveats: caveats(advice) }
     }
 
     /// Advice as one of several ways to a plan.

@@ -24,15 +24,23 @@ pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wor
         (Concern::Refill, _) => {
             Some(repeated_option("--drain", names) + " keeps this from happening")
         }
-        (Concern::Crowding, Some(obstacle)) => Some(format!("spreading is no way out: {obstacle}")),
+        (Concern::Crowding, Some(obstacle)) => {
+            Some(format!("spreading is no way out: {}", without_details(obstacle)))
+        }
         (Concern::DataLoss | Concern::QuorumLoss, Some(obstacle)) => {
-            Some(format!("a cap is no way out: {obstacle}"))
+            Some(format!("a cap is no way out: {}", without_details(obstacle)))
         }
         _ => general_hint(*concern).map(Into::into),
     };
     hints.extend(other.map(Hint::from));
     let note = Note::new(concern.name(), text).hints(hints);
     if drawback.is_warning { note.warning() } else { note }
+}
+
+/// The first clause of an obstacle. The rest is about rules that the user hasn't set.
+fn without_details(obstacle: &str) -> &str {
+    let clause = obstacle.split_once(": ").map_or(obstacle, |(clause, _)| clause);
+    clause.split_once("; ").map_or(clause, |(clause, _)| clause)
 }
 
 /// Whether an earlier note about loads has the same hint.

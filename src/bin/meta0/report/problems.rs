@@ -35,7 +35,12 @@ impl Problems {
         let running: Vec<_> = stopped.into_iter().chain(reduced.phrases()).map(note).collect();
         let mut invalid: Vec<_> = invalid_phrases(state, rules).into_iter().map(note).collect();
         if running.is_empty() && invalid.is_empty() && state.breaches() > 0 {
-            invalid.push(note(plural(state.breaches(), "problem")));
+            invalid.push(note(match state.count(BreachKind::Unavailable) {
+                0 => plural(state.breaches(), "problem"),
+                replicas => {
+                    agree(replicas, "replica stays", "replicas stay") + " on services that are down"
+                }
+            }));
         }
         let loads = match state.unsatisfiable() {
             Some(proof) => {

@@ -3,6 +3,7 @@
 use meta0::{DomainsLost, Harm, Level, WorstLosses, WorstOptions};
 use serde::Serialize;
 
+use crate::failure::advice::KEEP_OPTIONS;
 use crate::input::Placement;
 use crate::report::table::{Cell, Table};
 use crate::report::verdict::Verdict;
@@ -43,7 +44,7 @@ impl Worst {
         let worst = worst_text(losses);
         let already = not_counted(losses);
         let first = match &already {
-            Some(note) if verdict.is_ok() => format!("{verdict}: {worst}; {}\n", note.text),
+            Some(note) if verdict.is_ok() => format!("{verdict}: {}; {worst}\n", note.text),
             _ => format!("{verdict}: {worst}\n"),
         };
         let mut report = Report::new("lose", verdict, first);
@@ -99,7 +100,7 @@ fn percent(part: u64, whole: u64) -> String {
 /// The hint for a loss of some domains that stops bases.
 pub(crate) fn outlive_hint(count: usize, level: Level) -> String {
     format!(
-        "`meta0 outlive {count} {level}` looks for changes with which no such loss stops a base"
+        "`meta0 outlive {count} {level}` looks for changes with which no such loss stops a base{KEEP_OPTIONS}"
     )
 }
 

@@ -55,8 +55,8 @@ impl CompareArgs {
     fn old_rules_file(&self) -> Result<Input, Failure> {
         let file = self.from_rules.clone().or_else(|| default_rules_file().map(Input::File));
         file.or_else(|| self.input.rules.file.clone()).ok_or_else(|| {
-            Failure::new("--from-rules <FILE> is missing").of_kind(Kind::Usage).hints([
-                "store the old rules, as in `meta0 rules --min-dist 2 -o rules.json`",
+            Failure::new("the old rules are missing: --rules <FILE> or --from-rules <FILE>").of_kind(Kind::Usage).hints([
+                "`meta0 rules -o rules.json` stores the old rules, with the options of the bootstrap",
                 "then add --rules rules.json, and the options that change",
             ])
         })

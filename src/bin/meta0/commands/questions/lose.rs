@@ -215,8 +215,9 @@ impl LoseArgs {
         let effects = effects(loss);
         let names = fitting_names(&self.what, loss.services().len());
         let text = format!("without {names}, {}", effects[0]);
-        let already =
-            if_any(down, |down| agree(down, "service is", "services are") + " down already; ");
+        let already = if_any(down, |down| {
+            agree(down, "of these services is", "of these services are") + " down already; "
+        });
         let head = format!("{verdict}: {}\n", fitting(already + &text, text));
         let mut report = Report::new("lose", verdict, head);
         if !verdict.is_ok() {

@@ -144,12 +144,17 @@ impl PlayedRounds {
         let mut missed = Vec::new();
         let mut others = Vec::new();
         for PlayedRound { name, outcome, missed: differences } in &self.rounds {
+            // Alone, "now" would read as the state before any plan.
+            let name = if name == "now" { "after a rebalance now" } else { name };
             let note = |about, text: &dyn Display| Note::new(about, name).because(text.to_string());
             missed.extend(differences.iter().map(|text| note("unexpected", text).problem()));
             let warnings = outcome.drawbacks().iter();
             others.extend(warnings.map(|warning| note(warning.concern.name(), warning).warning()));
             let left = shortfall(outcome).filter(|_| !outcome.report().is_clean());
             others.extend(left.map(|left| note("unfinished", left)));
+        }
+        if let Some(first) = others.iter_mut().find(|note| note.is_warning()) {
+            first.hints.push("`meta0 rebalance` plans a single round, with hints for its warnings. Name new services with --add".into());
         }
         [missed, others].concat()
     }
