@@ -73,7 +73,7 @@ impl Proxy {
     #[track_caller]
     fn assert_refused(&self, trusted: &str, reason: &str) {
         let text = complaint(&mut self.dump(trusted), 2);
-        let (error, hint) = text.split_once("\nhint: ").unwrap();
+        let (error, hint) = text.split_once("\n  hint: ").unwrap();
         assert!(error.contains("invalid peer certificate") && error.contains(reason), "{text}");
         assert!(hint.contains("SSL_CERT_FILE"), "{text}");
         assert_eq!(self.paths.try_iter().count(), 0);
