@@ -143,12 +143,14 @@ impl Case<'_> {
 
     /// The rebalance that empties the same services, unless the wish repairs and balances anyway.
     pub(super) fn as_rebalance(&self) -> Option<Setting> {
-        let does_less = self.wish.moves_nothing_else() || self.wish.is_check();
-        (does_less && self.wish.bases.is_none()).then(|| {
-            let mut names = self.wish.leaving().to_vec();
-            names.retain(|name| !self.options.drain.contains(name));
-            Setting::Rebalance([names, self.options.drain.clone()].concat())
-        })
+        if self.wish.is_check() {
+            return Some(Setting::Rebalance(Vec::new()));
+        }
+        let mut names = self.wish.leaving().to_vec();
+        names.retain(|name| !self.options.drain.contains(name));
+        names.extend_from_slice(&self.options.drain);
+        (self.wish.moves_nothing_else() && self.wish.bases.is_none())
+            .then_some(Setting::Rebalance(names))
     }
 
     /// The names of the services that the wish takes replicas from, and of the drained ones.
