@@ -20,7 +20,7 @@ pub enum Concern {
     /// A loss stops bases after the plan, and none before.
     QuorumLoss,
     /// A loss stops more bases after the plan than before. This is only a note if the
-    /// loss stopped most bases already, and stops a single one more.
+    /// loss stopped bases already, and stops a single one more.
     LargerLoss,
     /// A run can't change some bases until a peer is up again.
     Waiting,

@@ -83,7 +83,7 @@ impl Case<'_> {
                 Loss::Destroys(loss) => self.against_data_loss(loss, &decline.confined),
                 Loss::Stops(loss) => self.against_quorum_loss(loss),
                 Loss::Grown(loss) => {
-                    let is_warning = !is_rounding(loss, self.mapping.num_bases());
+                    let is_warning = !is_rounding(loss);
                     return Drawback { is_warning, ..warning }
                         .with_proposals(self.against_all(loss, review));
                 }
@@ -240,11 +240,10 @@ impl Case<'_> {
     }
 }
 
-/// Whether a loss that stopped most bases already stops a single one more. The rounding of fair shares
-/// can cause that in any plan, so it is only a note.
-fn is_rounding(loss: &WorstLoss, bases: usize) -> bool {
-    let stopped_most = loss.harm == Harm::WithoutQuorum && loss.before as usize > bases / 2;
-    stopped_most && loss.bases == loss.before + 1
+/// Whether a loss that stopped bases already stops a single one more. The rounding of fair shares can
+/// cause that in any plan, so it is only a note.
+fn is_rounding(loss: &WorstLoss) -> bool {
+    loss.harm == Harm::WithoutQuorum && loss.before > 0 && loss.bases == loss.before + 1
 }
 
 fn too_few_replicas(error: RulesError, level: Level) -> String {

@@ -6,15 +6,13 @@ use meta0::review::{Concern, Verdict};
 use super::claim::Claim;
 use super::recount::{Loss, Replicas, Restores};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews};
-use super::scene::{Operation, Scene};
+use super::scene::Operation;
 
-/// Whether a loss that stopped most bases stops a single one more. Released versions call such a plan
+/// Whether a loss that stopped bases stops a single one more. Released versions call such a plan
 /// `Ok`, so the loss only has to be named.
-fn is_rounding(loss: Loss, before: &Replicas, after: &Replicas, scene: &Scene) -> bool {
+fn is_rounding(loss: Loss, before: &Replicas, after: &Replicas) -> bool {
     let stopped = before.worst(loss);
-    loss.harm == Harm::WithoutQuorum
-        && 2 * stopped > scene.mapping.num_bases() as u64
-        && after.worst(loss) == stopped + 1
+    loss.harm == Harm::WithoutQuorum && stopped > 0 && after.worst(loss) == stopped + 1
 }
 
 #[test]
@@ -33,7 +31,7 @@ fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
                 let after = Replicas::after(review);
                 let claims = Claim::read_all(&review.drawbacks);
                 for loss in after.grown_since(&before) {
-                    assert!(is_rounding(loss, &before, &after, scene), "{loss:?}");
+                    assert!(is_rounding(loss, &before, &after), "{loss:?}");
                     assert!(claims.iter().any(|claim| claim.covers(loss, &after)), "{loss:?}");
                 }
             }
@@ -117,7 +115,7 @@ fn each_worst_loss_that_has_grown_is_named() {
         let claims = Claim::read_all(&review.drawbacks);
         for loss in after.grown_since(&before) {
             let is_warned = claims.iter().any(|claim| claim.drawback.is_warning);
-            assert!(is_warned || is_rounding(loss, &before, &after, scene), "{loss:?} has grown");
+            assert!(is_warned || is_rounding(loss, &before, &after), "{loss:?} has grown");
             assert!(
                 claims.iter().any(|claim| claim.covers(loss, &after)),
                 "{loss:?} grows from {} to {}: {:?}",
