@@ -33,7 +33,12 @@ pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wor
         _ => general_hint(*concern).map(Into::into),
     };
     hints.extend(other.map(Hint::from));
-    let note = Note::new(concern.name(), text).hints(hints);
+    // The layout gives a long reason its own line.
+    let note = match text.split_once(": ") {
+        Some((fact, reason)) => Note::new(concern.name(), fact).because(reason),
+        None => Note::new(concern.name(), text),
+    };
+    let note = note.hints(hints);
     if drawback.is_warning { note.warning() } else { note }
 }
 

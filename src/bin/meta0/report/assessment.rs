@@ -169,7 +169,13 @@ impl<'a> Assessment<'a> {
         let (first, second) = match (worst, self.caveat()) {
             (Some(warning), _) => {
                 let colon = if self.review.verdict == review::Verdict::OkBut { "" } else { ":" };
-                (format!("{verdict}{colon} {}", escaped(&warning.text)), self.plan_line())
+                (
+                    format!(
+                        "{verdict}{colon} {}",
+                        escaped(&fitting(warning.sentence(), &warning.text))
+                    ),
+                    self.plan_line(),
+                )
             }
             (None, Some(caveat)) if verdict.word == Verdict::OK.word => {
                 (format!("{verdict}: every base is valid, but {caveat}"), self.plan_line())
