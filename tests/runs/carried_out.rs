@@ -21,6 +21,7 @@ mod operator;
 mod player;
 mod progress;
 mod rare;
+mod request_log;
 mod schedule;
 mod stage;
 mod tally;

@@ -9,6 +9,7 @@ use meta0::{
 
 use super::defect::Defect;
 use super::judge::{Verdict, fail};
+use super::request_log::RequestLog;
 use super::schedule::Incident;
 use super::stage::{Stage, short_link, short_list};
 use super::watch::Watch;
@@ -54,6 +55,7 @@ pub(super) struct Player {
     /// The bodies of `meta0_list` so far, and what they mean.
     listings: Vec<(String, Answer)>,
     dice: Dice,
+    log: RequestLog,
 }
 
 /// A call that the run has made, until it gets the answer.
@@ -127,6 +129,7 @@ impl Player {
             watch: Watch::default(),
             listings: Vec::new(),
             dice: Dice::new(u64::from(seed) << 32),
+            log: RequestLog::default(),
         }
     }
 
@@ -189,6 +192,7 @@ impl Player {
                 }
                 Next::Done(outcome) => {
                     self.note(|| format!("the run ends: {outcome:?}"));
+                    self.log.add(|| format!("{outcome:?}"));
                     return Ok(Some(outcome));
                 }
             }
@@ -341,6 +345,7 @@ impl Player {
             self.stage.namespace.rdirs.iter().position(|it| Some(&*it.address) == call.rdir());
         let proxy = rdir.map_or(call.proxy(), |rdir| PROXIES + rdir);
         let request = Request { proxy, method: call.method(), path, body };
+        self.log.add(|| (self.stage.namespace.now(), proxy, path, body));
         if let Some(sent) = &mut self.sent {
             sent.push([request.method, request.path, body].map(str::to_owned));
         }
