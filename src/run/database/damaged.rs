@@ -7,6 +7,7 @@ use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
 
+/// Copies a database without a quorum from a survivor, and links the row `next`.
 pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
     let View { facts, goal, row } = *view;
     check_dead(facts, goal)?;
@@ -16,15 +17,19 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
     if facts.depth < Depth::Elections && !receivers.is_empty() {
         // Up to OpenIO 7, a read makes the service join the election, which can replace a kept copy.
         // Without a master, the read then fails after a long wait.
-        let read = match &receivers & &facts.holders() {
-            with_file if with_file.is_empty() => Peers::new(),
-            with_file if goal.has_local_reads => &survivors | &with_file,
-            _ => survivors,
+        let with_old_file = &receivers & &facts.holders();
+        let read = if with_old_file.is_empty() {
+            Peers::new()
+        } else if goal.has_local_reads {
+            &survivors | &with_old_file
+        } else {
+            survivors
         };
         return Ok(Step::inspect(Inspection::Elections(read)));
     }
     // A receiver that is a peer already can have writes that the survivors lack.
-    if let Some(receiver) = receivers.iter().find(|it| !facts.is_peer_of(it, &survivors)) {
+    if let Some(receiver) = receivers.iter().find(|service| !facts.is_peer_of(service, &survivors))
+    {
         // A service that an earlier plan dropped can be in the election, and name the receiver.
         let naming = facts.members(|peers| peers.contains(receiver));
         if !naming.is_empty() {
@@ -51,7 +56,10 @@ pub(super) fn start_empty(view: &View<'_>) -> Decision {
 pub(super) fn readdress(view: &View<'_>) -> Decision {
     let View { facts, goal, .. } = *view;
     let next = goal.course.last();
-    let link = Link::first(&facts.row, next).map_or_else(|| Link::readdress(facts, goal), Ok)?;
+    let link = match Link::first(&facts.row, next) {
+        Some(link) => link,
+        None => Link::readdress(facts, goal)?,
+    };
     let mut actions = vec![Action::Link(link)];
     if !facts.holders().is_empty() {
         actions.extend(view.favour_receiver(next));

@@ -1,16 +1,18 @@
 //! The step for each situation.
 
+use super::change::{change, link_pair};
 use super::damaged::{readdress, restore, return_to_data, start_empty};
-use super::facts::{Depth, Effect, Fact, Facts, Lead, is_adjacent, only};
+use super::ending::{end_unused, finish};
+use super::facts::{Depth, Facts, Lead, only, single};
 use super::goal::{Goal, Kind};
-use super::permit::{self, Check, FetchFile, Link, RemoveFile, StorePeers};
+use super::memory::Succession;
+use super::permit::{self, FetchFile, Link, StorePeers};
 use super::situation::{Situation, situation};
-use super::step::{Action, Decision, Inspection, Step, Then};
-use super::succession::Succession;
+use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::Fetch;
-use crate::run::report::{Hindrance, Retention};
+use crate::run::report::Hindrance;
 
 /// Returns the next step for a database.
 pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
@@ -25,9 +27,13 @@ pub(in crate::run) fn decide(facts: &Facts, goal: &Goal<'_>) -> Step {
 /// itself, and a remaining master would overwrite them.
 fn guard_single(view: &View<'_>, step: Step) -> Decision {
     let View { facts, row, .. } = *view;
-    let Some(single) = row.first().filter(|_| row.len() == 1) else { return Ok(step) };
-    let mut others = &(&facts.members(|_| true) | facts.cached(single).unwrap_or(row)) - row;
-    let hanging = others.intersection(&facts.hanging).find(|it| !facts.is_dead(it)).cloned();
+    let Some(single) = single(row) else { return Ok(step) };
+    let mut others = facts.all_members();
+    others.extend(facts.cached(single).into_iter().flatten().cloned());
+    others.remove(single);
+    // A service that hangs can't be made to leave, and may continue as the master.
+    let mut hanging = others.intersection(&facts.hanging);
+    let hanging = hanging.find(|service| !facts.is_dead(service)).cloned();
     let mut actions = Vec::new();
     for action in step.actions {
         match action {
@@ -35,7 +41,8 @@ fn guard_single(view: &View<'_>, step: Step) -> Decision {
                 if let Some(service) = hanging {
                     return Err(Hindrance::Down { service });
                 }
-                actions.extend([&(&others | &services) - row, row.clone()].map(Action::Leave));
+                actions.push(Action::Leave(&(&others | &services) - row));
+                actions.push(Action::Leave(row.clone()));
             }
             Action::Leave(ref services) => {
                 others = &others - services;
@@ -90,141 +97,27 @@ fn examine(view: &View<'_>, services: Peers) -> Step {
     Step::inspect(Inspection::Master(services))
 }
 
-fn end_unused(view: &View<'_>) -> Decision {
-    if view.facts.depth < Depth::Elections {
-        return Ok(Step::inspect(Inspection::Elections(Peers::new())));
-    }
-    // A candidate without a majority creates no file, but keeps others from being elected.
-    let stale = view.facts.members(|peers| peers != view.row);
-    if !stale.is_empty() {
-        return Ok(Step::of(vec![Action::Leave(stale)]));
-    }
-    wait_for_late_peers(view.facts)?;
-    Ok(Step::end(Vec::new(), Vec::new()))
-}
-
-/// A database has not arrived while a late request can give it other peers or a property.
-fn wait_for_late_peers(facts: &Facts) -> Check<()> {
-    permit::refuse_late(facts, |effect| !matches!(effect, Effect::File(_)))
-}
-
 fn find_master(view: &View<'_>) -> Decision {
-    let step = || Step::against(Hindrance::NoMaster, view.favour_receiver(view.row));
-    Ok(link_pair(view)?.unwrap_or_else(step))
-}
-
-/// The step for a single replica whose election names a second peer that has not joined. Before
-/// OpenIO 5.2.2, that peer votes only if the row names it.
-fn link_pair(view: &View<'_>) -> Check<Option<Step>> {
-    let View { facts, goal, row } = *view;
-    let pair = row.first().filter(|_| row.len() == 1).and_then(|single| facts.cached(single));
-    let is_absent = |service: &String| facts.is_idle(service) && !facts.is_current(service);
-    let pair = pair.filter(|pair| *pair != row && goal.passes(pair));
-    let pair = pair.filter(|pair| pair.difference(row).all(is_absent));
-    pair.map(|pair| Ok(Step::of(vec![Action::Link(Link::check(facts, goal, pair)?)]))).transpose()
+    if let Some(step) = link_pair(view)? {
+        return Ok(step);
+    }
+    Ok(Step::against(Hindrance::NoMaster, view.favour_receiver(view.row)))
 }
 
 /// Gives a slave the peers of the master, although their versions are the same.
 fn outdate(view: &View<'_>, lead: &Lead<'_>, slave: String) -> Decision {
+    let View { facts, goal, .. } = *view;
     // A raise makes the slave fetch, but reaches no other copy. Slaves that lack the new address of the
     // master could go on without it, and its higher version would later overwrite their writes.
-    let is_readdressed = view.goal.kind == Kind::Readdress;
-    let action = if is_readdressed || view.facts.memory.is_raised == Fact::Known(false) {
-        Action::StorePeers(StorePeers::again(
-            view.facts,
-            view.facts.memory.attempts.is_multiple_of(2),
-        )?)
-    } else {
+    let action = if goal.kind != Kind::Readdress && facts.memory.can_raise() {
         Action::Raise(lead.master.clone())
+    } else {
+        // The same text again would be no write, so each attempt takes the other order.
+        let permit = StorePeers::again(facts)?;
+        let is_reversed = facts.memory.attempts.is_multiple_of(2);
+        Action::StorePeers(if is_reversed { permit.reversed() } else { permit })
     };
     Ok(Step::against(Hindrance::Behind { service: slave }, vec![action]))
-}
-
-/// Changes the peers to `next`, which is adjacent to the row and to the lists of the master.
-fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
-    let View { facts, goal, row } = *view;
-    if let Some(step) = prepare(view, lead, next)? {
-        return Ok(step);
-    }
-    let raise = |service: &String| {
-        (facts.memory.is_raised != Fact::Known(false)).then(|| Action::Raise(service.clone()))
-    };
-    // The master has to be ahead of the copy. The next look has the evidence.
-    let must_raise = lead.cached.len() == 1 && next.len() > 1;
-    let named = &(row | &lead.stored) | &lead.cached;
-    if let Some(receiver) = next.difference(&named).find(|receiver| !facts.is_copied(receiver)) {
-        let mut actions = vec![Action::Announce(receiver.clone())];
-        if row.len() == 1 && lead.content.peers.is_none() {
-            // The peers tell this file from the one that replaces it if it fails its check.
-            actions.push(Action::StorePeers(StorePeers::again(facts, false)?));
-        }
-        actions.push(view.copy_to(receiver)?);
-        // A copy is useless if the peers can't change afterwards.
-        permit::check_lists(facts, goal, next)?;
-        actions.extend(raise(lead.master).filter(|_| must_raise));
-        let then = if must_raise { Then::LookAgain } else { Then::Copied(receiver.clone()) };
-        return Ok(Step { actions, then });
-    }
-    if must_raise && facts.memory.is_raised == Fact::Unknown {
-        return Ok(Step::of(Vec::from_iter(raise(lead.master))));
-    }
-    let single = next.first().filter(|_| next.len() == 1);
-    if single.is_some() && next != row {
-        // A master sends its file to a dropped peer, so an unchecked survivor would spoil the kept file.
-        let is_unchecked = goal.surplus(row).is_some() && facts.memory.checked.as_ref() != single;
-        let resign =
-            (is_unchecked && single == Some(lead.master)).then(|| Action::Leave(next.clone()));
-        // A single peer takes writes without an election, so clients must reach no other.
-        let link = Action::Link(Link::check(facts, goal, next)?);
-        return Ok(Step::of(resign.into_iter().chain([link]).collect()));
-    }
-    if single.is_some_and(|single| single != lead.master) && !facts.is_flushed {
-        // A master outside the row refuses clients, and this change may have to wait for long.
-        return Ok(Step::against(Hindrance::Unflushed, vec![Action::Leave(only(lead.master))]));
-    }
-    // The election changes the peers too, so it needs this check even if they are stored.
-    let store = StorePeers::check(facts, goal, next)?;
-    let mut actions = Vec::from_iter((lead.stored != *next).then_some(Action::StorePeers(store)));
-    if next != row {
-        actions.push(Action::Link(Link::check(facts, goal, next)?));
-    }
-    actions.extend(view.elect(lead, next));
-    // The old copy must never win an election, and the writes of a single replica raise no version.
-    actions.extend(single.and_then(raise));
-    let is_elected = matches!(actions.last(), Some(Action::Join(_)));
-    Ok(Step { actions, then: if is_elected { Then::Elected } else { Then::LookAgain } })
-}
-
-/// The step that has to come before the peers change to `next`, if there is one.
-fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>> {
-    let View { facts, goal, row } = *view;
-    // An old list can also name the receiver, which then is a voter during its copy.
-    let receivers = &(&(next - row) - &lead.stored) - &lead.cached;
-    let is_distant = |peers: &Peers| !is_adjacent(peers, next) || !peers.is_disjoint(&receivers);
-    // A copy with such peers is behind, and gets the right ones when it joins.
-    let mut outdated = facts.services(|_| true);
-    outdated.retain(|service| facts.stored(service).is_some_and(is_distant));
-    let distant = &facts.members(is_distant) | &outdated;
-    if !distant.is_empty() {
-        let behind = outdated.first().cloned().map(|service| Hindrance::Behind { service });
-        let actions = [Action::Leave(distant)]
-            .into_iter()
-            .chain(outdated.into_iter().map(Action::Join))
-            .collect();
-        return Ok(Some(Step { actions, then: behind.map_or(Then::LookAgain, Then::Hindered) }));
-    }
-    view.wait_for(&(row | next))?;
-    if let Some(service) = next.difference(row).find(|service| !facts.is_up(service)) {
-        return Err(Hindrance::Down { service: service.clone() });
-    }
-    let is_single = lead.cached.len() == 1 && next.len() > 1;
-    if is_single && facts.memory.is_raised == Fact::Known(false) && !goal.clients_stopped {
-        return Err(Hindrance::SingleReplica);
-    }
-    let drops = [row, &lead.stored, &lead.cached].iter().any(|peers| !peers.is_subset(next));
-    // A peer that is behind would fetch from the source too, and so double any unseen damage.
-    let staying = Some(row & &goal.target).filter(|_| !receivers.is_empty());
-    Ok(link_pair(view)?.or_else(|| view.catch_up(lead, drops.then_some(next).or(staying.as_ref()))))
 }
 
 /// Makes the source the master, and then makes the heir fetch its file.
@@ -235,23 +128,28 @@ fn inherit(view: &View<'_>, lead: &Lead<'_>, Succession { source, heir }: Succes
         return Err(behind);
     }
     permit::check_lists(facts, goal, row)?;
-    if let Some(step) = view.catch_up(lead, Some(&(row & &goal.target))) {
+    if let Some(step) = view.catch_up(lead, &(row & &goal.target)) {
         return Ok(step);
     }
     if source != *lead.master {
         // The source stays in the election, so no client can make another service overtake it.
-        let slaves = &(&facts.members(|_| true) - &only(&source)) - &only(lead.master);
+        let slaves = &(&facts.all_members() - &only(&source)) - &only(lead.master);
         return Ok(Step::of(vec![Action::Leave(slaves), Action::Leave(only(lead.master))]));
     }
     let fetch = Action::Fetch(FetchFile::check(facts, &heir)?);
-    let announce = lead.content.receiver.is_none().then_some(Action::Announce(heir));
-    Ok(Step::against(behind, announce.into_iter().chain([fetch]).collect()))
+    let mut actions = Vec::new();
+    if lead.content.receiver.is_none() {
+        // The name tells this database from a new one, if the check renames its files.
+        actions.push(Action::Announce(heir));
+    }
+    actions.push(fetch);
+    Ok(Step::against(behind, actions))
 }
 
 /// Takes a row forward to the peers that the database uses.
 fn follow_master(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     let View { facts, row, .. } = *view;
-    if let Some(step) = view.catch_up(lead, None) {
+    if let Some(step) = view.catch_up(lead, &Peers::new()) {
         return Ok(step);
     }
     let mut actions = Vec::new();
@@ -271,7 +169,7 @@ fn depose(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     let View { facts, goal, .. } = *view;
     let Lead { stored, cached, .. } = lead;
     view.wait_for(next)?;
-    if let Some(step) = view.catch_up(lead, Some(&(next & cached))) {
+    if let Some(step) = view.catch_up(lead, &(next & cached)) {
         return Ok(step);
     }
     let mut actions = Vec::new();
@@ -281,78 +179,21 @@ fn depose(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     }
     if next == stored {
         actions.extend(view.elect(lead, next));
-        actions.extend(next.iter().find(|it| facts.is_current(it)).cloned().map(Action::Join));
+        let candidate = next.iter().find(|peer| facts.is_current(peer));
+        actions.extend(candidate.cloned().map(Action::Join));
     } else {
         actions.extend(view.favour_receiver(next));
     }
     Ok(Step::against(Hindrance::NoMaster, actions))
 }
 
+/// Stores a row that was linked without a master.
 fn store_row(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     let View { facts, goal, row } = *view;
-    if let Some(step) = view.catch_up(lead, Some(&(row & &lead.cached))) {
+    if let Some(step) = view.catch_up(lead, &(row & &lead.cached)) {
         return Ok(step);
     }
     let mut actions = vec![Action::StorePeers(StorePeers::after_link(facts, goal)?)];
     actions.extend(view.elect(lead, row));
     Ok(Step::of(actions))
-}
-
-/// Checks the copies of a database that has its peers, and removes those of other services.
-fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
-    let View { facts, goal, row } = *view;
-    let kept = facts.kept(lead.content);
-    if kept != lead.content.kept {
-        return Ok(Step::of(vec![Action::StorePeers(StorePeers::again(facts, false)?)]));
-    }
-    let mut others = &(&goal.former | &kept) - row;
-    // The receiver of an interrupted copy that no change of this plan needs.
-    let is_needless = |it: &String| {
-        goal.kind == Kind::Move
-            && facts.has_file(it)
-            && !row.contains(it)
-            && !goal.course.services().contains(it)
-    };
-    others.extend(lead.content.receiver.clone().filter(is_needless));
-    view.wait_for(&(row | &others))?;
-    if let Some(step) = view.catch_up(lead, Some(row)) {
-        return Ok(step);
-    }
-    wait_for_late_peers(facts)?;
-    let (mut removable, mut old_copies) = (Peers::new(), Vec::new());
-    for service in others.into_iter().filter(|service| !facts.lacks_file(service)) {
-        if permit::is_kept(facts, goal, lead, &service) {
-            old_copies.push((service, Retention::Kept));
-        } else if !row.iter().all(|peer| facts.is_up(peer)) {
-            old_copies.push((service, Retention::PeerDown));
-        } else if !facts.is_up(&service) {
-            old_copies.push((service, Retention::Down));
-        } else {
-            removable.insert(service);
-        }
-    }
-    let remove = |service| RemoveFile::check(facts, goal, service).map(Action::Remove);
-    let mut actions = removable.iter().map(remove).collect::<Check<Vec<_>>>()?;
-    actions.extend(forget_receiver(view, lead)?);
-    // The database has to forget the kept copies that are removed.
-    let is_last = actions.is_empty() || kept.is_empty();
-    Ok(if is_last { Step::end(actions, old_copies) } else { Step::of(actions) })
-}
-
-/// The action that deletes the stored name of the receiver. Otherwise each later run would wait for
-/// a copy to that receiver.
-fn forget_receiver(view: &View<'_>, lead: &Lead<'_>) -> Check<Option<Action>> {
-    let View { facts, goal, row } = *view;
-    // A repair can run beside a move, and must not delete the name of that move's receiver.
-    let is_own = goal.kind != Kind::Repair;
-    let Some(receiver) = lead.content.receiver.as_ref().filter(|_| is_own) else { return Ok(None) };
-    // A silent receiver may hold its copy in a socket, or have a file that a later run has to find.
-    if !facts.is_up(receiver)
-        && !row.contains(receiver)
-        && (row.len() == 1 || !facts.late.is_empty())
-    {
-        return Ok(None);
-    }
-    permit::refuse_late(facts, |effect| matches!(effect, Effect::File(it) if it == receiver))?;
-    Ok(Some(Action::Announce(String::new())))
 }

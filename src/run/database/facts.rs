@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::memory::{Copied, Memory};
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::History;
-use crate::run::report::Damage;
 
 /// The result of a question. An error, a time-out or a question that was not asked is `Unknown`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -127,53 +127,6 @@ pub(in crate::run) enum Effect {
     Unknown,
 }
 
-/// What a job knows from its own requests, and no look shows.
-#[derive(Debug, Clone, Default)]
-pub(in crate::run) struct Memory {
-    /// The copies that it has sent, by receiver.
-    pub(in crate::run) copies: BTreeMap<String, Copied>,
-    /// The source of the latest copy or fetch. Its file has passed the check if the heir has it.
-    pub(in crate::run) checked: Option<String>,
-    /// The services whose files are known to have passed.
-    pub(in crate::run) passed: Peers,
-    /// The source and the heir of a fetch, until a look shows its result.
-    pub(in crate::run) fetching: Option<(String, String)>,
-    /// The services that were seen to have fetched a file.
-    pub(in crate::run) fetchers: Peers,
-    /// The services that have renamed their files.
-    pub(in crate::run) renamed: Peers,
-    /// The services that have failed to send or to remove their files.
-    pub(in crate::run) refused: Peers,
-    /// The services of the row that were seen with a file, and the highest version of a majority.
-    pub(in crate::run) holders: Peers,
-    pub(in crate::run) writes: u64,
-    /// Whether it has named a receiver in the database.
-    pub(in crate::run) has_announced: bool,
-    /// What the directory records.
-    pub(in crate::run) damage: Option<Damage>,
-    /// Services with kept copies that the database doesn't name yet.
-    pub(in crate::run) kept: Peers,
-    /// For each service whose copy it has read: the lists of peers that the service had then, and
-    /// those that were stored since. A service that goes silent returns with one of them.
-    pub(in crate::run) lists: BTreeMap<String, BTreeSet<Peers>>,
-    /// The row that it has linked, or that the directory has confirmed.
-    pub(in crate::run) confirmed: Option<Peers>,
-    /// Whether the version of the master has risen since the latest copy and the latest change of
-    /// its peers. False if it can't rise.
-    pub(in crate::run) is_raised: Fact<bool>,
-    /// The number of failures so far. Each attempt takes another survivor or candidate.
-    pub(in crate::run) attempts: usize,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::run) enum Copied {
-    Done,
-    /// It ran out of time. `overwrites` says whether the receiver had a file before.
-    Slow {
-        overwrites: bool,
-    },
-}
-
 impl Content {
     /// Whether the file has no trace of a move. A single replica that has lost its file creates such a one.
     pub(super) const fn is_new(&self) -> bool {
@@ -190,8 +143,25 @@ pub(super) struct Lead<'a> {
     pub(super) cached: Peers,
 }
 
+impl Lead<'_> {
+    /// Whether both lists of the master are these peers.
+    pub(super) fn has_only(&self, peers: &Peers) -> bool {
+        self.stored == *peers && self.cached == *peers
+    }
+
+    /// Whether the master is a single replica, and `next` gives it a peer.
+    pub(super) fn gets_first_peer(&self, next: &Peers) -> bool {
+        self.cached.len() == 1 && next.len() > 1
+    }
+}
+
 pub(in crate::run) fn only(service: &str) -> Peers {
     Peers::from([service.to_owned()])
+}
+
+/// The service of a list that has exactly one.
+pub(in crate::run) fn single(peers: &Peers) -> Option<&String> {
+    if peers.len() == 1 { peers.first() } else { None }
 }
 
 /// Whether two lists differ by at most one service, so that their majorities overlap.
@@ -224,7 +194,13 @@ impl Facts {
     }
 
     pub(in crate::run) fn services(&self, test: impl Fn(&Replica) -> bool) -> Peers {
-        self.replicas.iter().filter(|(_, it)| test(it)).map(|(name, _)| name.clone()).collect()
+        let passing = self.replicas.iter().filter(|(_, replica)| test(replica));
+        passing.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// The services that were asked.
+    pub(in crate::run) fn asked(&self) -> Peers {
+        self.replicas.keys().cloned().collect()
     }
 
     pub(in crate::run) fn is_up(&self, service: &str) -> bool {
@@ -260,17 +236,22 @@ impl Facts {
         self.services(|replica| replica.cached().is_some_and(&test))
     }
 
+    /// The services in the election.
+    pub(super) fn all_members(&self) -> Peers {
+        self.services(|replica| replica.cached().is_some())
+    }
+
     pub(in crate::run) fn cached(&self, service: &str) -> Option<&Peers> {
         self.replicas.get(service)?.cached()
     }
 
     /// Whether a service was seen outside the election.
     pub(in crate::run) fn is_idle(&self, service: &str) -> bool {
-        self.replicas.get(service).is_some_and(|it| it.election == Fact::Known(None))
+        self.replicas.get(service).is_some_and(|replica| replica.election == Fact::Known(None))
     }
 
     pub(super) fn history(&self, service: &str) -> History {
-        self.replicas.get(service).map(|it| it.history).unwrap_or_default()
+        self.replicas.get(service).map(|replica| replica.history).unwrap_or_default()
     }
 
     pub(in crate::run) fn content(&self, service: &str) -> Option<&Content> {
@@ -278,7 +259,8 @@ impl Facts {
     }
 
     pub(in crate::run) fn is_frozen(&self) -> bool {
-        self.replicas.values().filter_map(|it| it.content.known()).any(|it| it.is_frozen)
+        let mut contents = self.replicas.values().filter_map(|replica| replica.content.known());
+        contents.any(|content| content.is_frozen)
     }
 
     pub(super) fn has_version(&self, service: &str, version: Version) -> bool {
@@ -293,7 +275,7 @@ impl Facts {
 
     /// Whether one of some services was seen with `service` among its peers.
     pub(super) fn is_peer_of(&self, service: &str, services: &Peers) -> bool {
-        let lists = services.iter().flat_map(|it| [self.cached(it), self.stored(it)]);
+        let lists = services.iter().flat_map(|other| [self.cached(other), self.stored(other)]);
         lists.flatten().any(|peers| peers.contains(service))
     }
 
@@ -306,29 +288,42 @@ impl Facts {
         let cached = cached.unwrap_or_else(|| only(master));
         let stored = content.peers.clone().unwrap_or_else(|| cached.clone());
         // If a master has peers and is in no election, it has just left the election.
-        let has_left = cached.len() == 1
-            && (stored.len() > 1 && stored.contains(master) || self.row.known()?.len() > 2);
+        if cached.len() == 1 {
+            let stores_peers = stored.len() > 1 && stored.contains(master);
+            if stores_peers || self.row.known()?.len() > 2 {
+                return None;
+            }
+        }
         // A master keeps its role when it loses its majority.
-        let can_write = !has_left && has_quorum(&cached, |service| self.is_up(service));
-        can_write.then_some(Lead { master, content, stored, cached })
+        if !has_quorum(&cached, |service| self.is_up(service)) {
+            return None;
+        }
+        Some(Lead { master, content, stored, cached })
+    }
+
+    /// The peers in the file of the master.
+    fn peers_of_master(&self) -> Option<&Peers> {
+        self.content(self.master.known()?)?.peers.as_ref()
     }
 
     /// Whether a service was seen with the file of the master: its version and its peers.
     pub(in crate::run) fn is_current(&self, service: &str) -> bool {
-        let peers = |service: &str| self.content(service).and_then(|it| it.peers.as_ref());
-        let master = self.master.known().and_then(|master| peers(master));
-        self.has_file(service)
-            && self.has_version(service, Version::Same)
-            && peers(service).zip(master).is_none_or(|(own, master)| own == master)
+        let own_peers = self.content(service).and_then(|content| content.peers.as_ref());
+        let has_same_peers = match (own_peers, self.peers_of_master()) {
+            (Some(own), Some(of_master)) => own == of_master,
+            _ => true,
+        };
+        self.has_file(service) && self.has_version(service, Version::Same) && has_same_peers
     }
 
     /// The services whose files may have writes that the master lacks, by what `content` names.
     pub(super) fn kept(&self, content: &Content) -> Peers {
         let mut kept = &content.kept | &self.memory.kept;
+        kept.retain(|service| !self.lacks_file(service));
         // A peer that has the file of the master has no old copy to keep.
-        let peers = self.master.known().and_then(|master| self.content(master)?.peers.as_ref());
-        let is_peer = |service: &str| peers.is_some_and(|peers| peers.contains(service));
-        kept.retain(|it| !(self.lacks_file(it) || is_peer(it) && self.is_current(it)));
+        if let Some(peers) = self.peers_of_master() {
+            kept.retain(|service| !(peers.contains(service) && self.is_current(service)));
+        }
         kept
     }
 
@@ -343,22 +338,24 @@ impl Facts {
     /// A service of the row that is up, and lacks the version of the master.
     pub(in crate::run) fn lagging(&self) -> Option<&String> {
         self.lead()?;
-        self.row.known()?.iter().find(|it| self.is_up(it) && !self.is_current(it))
+        self.row.known()?.iter().find(|peer| self.is_up(peer) && !self.is_current(peer))
     }
 
     /// Whether the lists of the master differ from the row. Unknown without a master.
     pub(in crate::run) fn is_changing(&self) -> Fact<bool> {
         match (self.row.known(), self.lead()) {
-            (Some(row), Some(lead)) => Fact::Known(lead.stored != *row || lead.cached != *row),
+            (Some(row), Some(lead)) => Fact::Known(!lead.has_only(row)),
             _ => Fact::Unknown,
         }
     }
 
     /// The lists of peers that a service uses or will use. `None` unless the look has shown them all.
     pub(in crate::run) fn lists_of(&self, service: &str) -> Option<BTreeSet<Peers>> {
+        if !self.lacks_file(service) && self.content(service).is_none() {
+            return None;
+        }
         let lists = [self.cached(service), self.stored(service).or(self.row.known())];
-        (self.lacks_file(service) || self.content(service).is_some())
-            .then(|| lists.into_iter().flatten().cloned().collect())
+        Some(lists.into_iter().flatten().cloned().collect())
     }
 
     /// Whether a service has not answered since the start, and the plan takes it out of the row.
@@ -366,9 +363,25 @@ impl Facts {
         self.is_dead(service) && !last.contains(service)
     }
 
+    /// The first of some services that the run waits for, unless the plan replaces it as dead.
+    /// `last` is the row after the plan.
+    pub(super) fn first_awaited<'a>(
+        &self,
+        services: &'a Peers,
+        last: &Peers,
+    ) -> Option<&'a String> {
+        services.iter().find(|service| self.is_awaited(service) && !self.is_given_up(service, last))
+    }
+
+    /// Whether any of the [lists](Self::lists) names a service.
+    pub(super) fn is_listed(&self, service: &str) -> bool {
+        self.lists().iter().any(|list| list.contains(service))
+    }
+
     /// All lists of peers that a service was seen to use, or to store for its next election.
     pub(super) fn lists(&self) -> Vec<Peers> {
-        let seen = self.replicas.keys().flat_map(|it| [self.cached(it), self.stored(it)]);
+        let seen =
+            self.replicas.keys().flat_map(|service| [self.cached(service), self.stored(service)]);
         let of_master = self.lead().into_iter().flat_map(|lead| [lead.stored, lead.cached]);
         seen.flatten().cloned().chain(of_master).collect()
     }

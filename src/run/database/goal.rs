@@ -70,10 +70,16 @@ impl Goal<'_> {
 
     /// The service that leaves this row next, if no receiver replaces it.
     pub(super) fn surplus<'a>(&self, row: &'a Peers) -> Option<&'a String> {
-        let is_reduction =
-            self.course.rows.windows(2).any(|it| it[0] == *row && it[1] == self.target)
-                && self.target.is_subset(row);
-        row.iter().find(|it| is_reduction && !self.target.contains(*it))
+        let is_reduction = self.has_change(row, &self.target) && self.target.is_subset(row);
+        if !is_reduction {
+            return None;
+        }
+        row.iter().find(|service| !self.target.contains(*service))
+    }
+
+    /// Whether one change of the plan leads from the row `before` to the row `after`.
+    pub(super) fn has_change(&self, before: &Peers, after: &Peers) -> bool {
+        self.course.rows.windows(2).any(|rows| rows[0] == *before && rows[1] == *after)
     }
 
     /// The number of changes for which a service stays in this row.

@@ -60,11 +60,14 @@
 //! | `Ready` | all lists agree, and are not the target | copy, store peers, link, elect |
 //! | `Arrived` | all lists are the target | remove old copies, end |
 
+mod change;
 mod damaged;
 mod decide;
+mod ending;
 mod facts;
 mod goal;
 mod loss;
+mod memory;
 pub(super) mod permit;
 mod situation;
 mod step;
@@ -75,8 +78,9 @@ mod view;
 
 pub(super) use decide::decide;
 pub(super) use facts::{
-    Content, Copied, Depth, Effect, Fact, Facts, Late, Memory, Presence, Replica, Version, only,
+    Content, Depth, Effect, Fact, Facts, Late, Presence, Replica, Version, only, single,
 };
 pub(super) use goal::{Goal, Kind};
+pub(super) use memory::{Copied, Memory, Raise, Succession};
 pub(super) use situation::{earlier_effects, is_starting_empty};
 pub(super) use step::{Action, Inspection, Step, Then};

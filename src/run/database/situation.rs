@@ -1,8 +1,9 @@
 //! Names the situation of a database. The documentation of the parent module has their table.
 
-use super::facts::{Depth, Effect, Fact, Facts, Lead, Version, is_adjacent, only};
+use super::facts::{Depth, Effect, Fact, Facts, Lead, Version, is_adjacent, only, single};
 use super::goal::{Goal, Kind};
-use super::succession::{self, Succession};
+use super::memory::Succession;
+use super::succession;
 use crate::plan::{Method, Peers, has_quorum};
 use crate::run::report::Hindrance;
 
@@ -37,16 +38,19 @@ pub(super) enum Situation {
 }
 
 pub(super) fn situation(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Situation {
-    by_services(facts, goal, row)
+    let before_election = by_services(facts, goal, row)
         .or_else(|| by_files(facts, goal, row))
-        .or_else(|| by_election(facts, goal, row))
-        .unwrap_or_else(|| match facts.lead() {
-            Some(lead) => by_lists(facts, goal, row, &lead),
-            None if facts.holders().is_disjoint(row) && !is_created(facts, goal, row) => {
-                Situation::Stranded
-            }
-            None => Situation::Leaderless,
-        })
+        .or_else(|| by_election(facts, goal, row));
+    if let Some(situation) = before_election {
+        return situation;
+    }
+    match facts.lead() {
+        Some(lead) => by_lists(facts, goal, row, &lead),
+        None if facts.holders().is_disjoint(row) && !must_be_created(facts, goal, row) => {
+            Situation::Stranded
+        }
+        None => Situation::Leaderless,
+    }
 }
 
 /// The situations in which the services that are up allow no ordinary change.
@@ -58,7 +62,7 @@ fn by_services(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation>
     if goal.is_advancing && goal.target != *row {
         match (goal.kind, goal.course.method(row, point.done, is_up)) {
             (Kind::Return, _) => return Some(Situation::Returning),
-            (Kind::StartEmpty, _) if row.iter().any(|it| is_up(it)) => {
+            (Kind::StartEmpty, _) if row.iter().any(|peer| is_up(peer)) => {
                 return Some(Situation::Blocked(Hindrance::Returned));
             }
             (_, Err(reason)) => return Some(Situation::Blocked(reason.into())),
@@ -71,19 +75,22 @@ fn by_services(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation>
         }
     }
     // An empty file counts for a majority, so a candidate has to hear from the newest copy.
-    if let Some(service) = row.iter().find(|it| goal.kind == Kind::Repair && !is_up(it)) {
+    if goal.kind == Kind::Repair
+        && let Some(service) = row.iter().find(|peer| !is_up(peer))
+    {
         return Some(Situation::Blocked(Hindrance::Down { service: service.clone() }));
     }
-    let is_untouched = row == goal.original && facts.holders().is_subset(row);
-    match (has_quorum(row, is_up), is_untouched) {
-        (true, _) => None,
-        (false, true) => Some(Situation::Untouched),
-        (false, false) => Some(Situation::Blocked(Hindrance::NoQuorum)),
+    if has_quorum(row, is_up) {
+        return None;
     }
+    if row == goal.original && facts.holders().is_subset(row) {
+        return Some(Situation::Untouched);
+    }
+    Some(Situation::Blocked(Hindrance::NoQuorum))
 }
 
 /// Whether a database without a file has to be created: only a file can name the kept copies.
-fn is_created(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> bool {
+fn must_be_created(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> bool {
     goal.is_lazy
         && goal.target == *row
         && (goal.has_two_histories() || !facts.memory.kept.is_empty())
@@ -91,26 +98,20 @@ fn is_created(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> bool {
 
 /// The situations in which no service of the row has a file.
 fn by_files(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
-    let mut holders = facts.holders();
+    let holders = facts.holders();
     if !holders.is_disjoint(row) {
         return None;
     }
-    let single = row.first().filter(|_| row.len() == 1).cloned();
-    if is_created(facts, goal, row) {
-        return single.map(Situation::Uncreated);
+    if must_be_created(facts, goal, row) {
+        // With several replicas, the election creates the files.
+        return single(row).cloned().map(Situation::Uncreated);
     }
-    holders.retain(|_| goal.kind != Kind::Readdress);
-    if holders.is_empty() && !goal.is_lazy {
-        return Some(Situation::Blocked(Hindrance::NoFile));
-    }
-    if holders.is_empty() {
-        // If a client created a single replica during its move, no version would show its writes.
-        let single = single.filter(|_| goal.target != *row).map(Situation::Uncreated);
-        return single.or_else(|| Some(Situation::Unused(one_nearer(row, &goal.target))));
+    if holders.is_empty() || goal.kind == Kind::Readdress {
+        return Some(without_files(goal, row));
     }
     // The row may be old, and these may be the live copies.
     let is_held =
-        |peers: &&Peers| goal.passes(peers) && has_quorum(peers, |it| holders.contains(it));
+        |peers: &&Peers| goal.passes(peers) && has_quorum(peers, |peer| holders.contains(peer));
     match goal.course.rows.iter().rfind(is_held) {
         Some(_) if facts.depth == Depth::Master => None,
         Some(peers) => Some(Situation::Unexamined(peers & &holders)),
@@ -118,51 +119,52 @@ fn by_files(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
     }
 }
 
+/// The situation of a database that has no file at all.
+fn without_files(goal: &Goal<'_>, row: &Peers) -> Situation {
+    if !goal.is_lazy {
+        return Situation::Blocked(Hindrance::NoFile);
+    }
+    match single(row) {
+        // If a client created a single replica during its move, no version would show its writes.
+        Some(service) if goal.target != *row => Situation::Uncreated(service.clone()),
+        _ => Situation::Unused(one_nearer(row, &goal.target)),
+    }
+}
+
 /// The situations before the election is started.
 fn by_election(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
-    let outsiders = &facts.members(|_| true) - row;
+    let outsiders = &facts.all_members() - row;
     if goal.has_two_histories() && !outsiders.is_empty() {
         return Some(Situation::Mixed(outsiders));
     }
+    if facts.depth == Depth::Master {
+        return None;
+    }
     // Services without a file must not elect each other. Services with a file invite their peers.
     let holders = row & &facts.holders();
-    let is_outnumbered = !holders.is_empty() && has_quorum(row, |it| facts.lacks_file(it));
-    let asked = if is_outnumbered { holders } else { row.clone() };
-    (facts.depth < Depth::Master).then_some(Situation::Unexamined(asked))
+    let is_outnumbered = !holders.is_empty() && has_quorum(row, |peer| facts.lacks_file(peer));
+    Some(Situation::Unexamined(if is_outnumbered { holders } else { row.clone() }))
 }
 
 /// The situations of a database with a master.
 fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Situation {
-    let Lead { stored, cached, .. } = lead;
-    let is_settled = stored == row && cached == row;
+    let is_settled = lead.has_only(row);
     if goal.kind == Kind::Repair && !is_settled {
         return Situation::Blocked(Hindrance::OtherPeers);
     }
-    // The next write would overwrite the newer copy.
-    if let Some(service) = row.iter().find(|it| facts.has_version(it, Version::Ahead)) {
-        return Situation::Overtaken(service.clone());
+    if let Some(situation) = by_versions(facts, row, lead) {
+        return situation;
     }
-    let has_other_peers = |it: &&String| {
-        facts.has_file(it) && facts.has_version(it, Version::Same) && !facts.is_current(it)
-    };
-    if let Some(service) = cached.iter().find(has_other_peers) {
-        // A master that isn't among its own peers has a copy from before it was added.
-        let names_master = facts.stored(service).is_some_and(|it| it.contains(lead.master));
-        let is_newer = names_master && !stored.contains(lead.master);
-        return if is_newer {
-            Situation::Overtaken(service.clone())
-        } else {
-            Situation::SameVersionOtherPeers(service.clone())
-        };
-    }
-    let (all, common) = (&(row | stored) | cached, &(row & stored) & cached);
-    if !is_adjacent(&all, &common) {
+    let in_any_list = &(row | &lead.stored) | &lead.cached;
+    let in_all_lists = &(row & &lead.stored) & &lead.cached;
+    if !is_adjacent(&in_any_list, &in_all_lists) {
         return by_distant_lists(facts, goal, row, lead);
     }
     if !is_settled {
-        let next = if (&all - &common).is_subset(&goal.target) { all } else { common };
+        let is_adding = (&in_any_list - &in_all_lists).is_subset(&goal.target);
+        let next = if is_adding { in_any_list } else { in_all_lists };
         // If only the election is left, it comes first: a dropped service refuses the master's writes.
-        let is_open = stored != row && goal.passes(&next);
+        let is_open = lead.stored != *row && goal.passes(&next);
         return Situation::Changing(if is_open { next } else { row.clone() });
     }
     if !facts.members(|peers| peers != row).is_empty() {
@@ -175,46 +177,78 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
     }
 }
 
+/// The situations in which a copy differs from that of the master, and is not simply behind.
+fn by_versions(facts: &Facts, row: &Peers, lead: &Lead<'_>) -> Option<Situation> {
+    // The next write would overwrite the newer copy.
+    if let Some(service) = row.iter().find(|peer| facts.has_version(peer, Version::Ahead)) {
+        return Some(Situation::Overtaken(service.clone()));
+    }
+    let has_other_peers = |slave: &&String| {
+        facts.has_file(slave) && facts.has_version(slave, Version::Same) && !facts.is_current(slave)
+    };
+    let slave = lead.cached.iter().find(has_other_peers)?.clone();
+    // A master that isn't among its own peers has a copy from before it was added.
+    let names_master = facts.stored(&slave).is_some_and(|peers| peers.contains(lead.master));
+    if names_master && !lead.stored.contains(lead.master) {
+        return Some(Situation::Overtaken(slave));
+    }
+    Some(Situation::SameVersionOtherPeers(slave))
+}
+
 /// The situations in which the lists differ by more than one service.
 fn by_distant_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Situation {
-    let Lead { stored, cached, content, .. } = lead;
-    let all = &(row | stored) | cached;
+    let Lead { stored, cached, .. } = lead;
     // A restored database gets its row before its peers. Its old services must not join again.
     let is_restored = cached == row && (stored - row).is_subset(goal.original);
-    let are_up =
-        |services: &Peers| services.iter().all(|it| facts.is_up(it) || facts.is_awaited(it));
     if !is_restored {
-        let is_between =
-            [row, stored, cached].iter().all(|it| it.len() > 1 && is_adjacent(it, &all));
-        let extra = &all - row;
-        // The master of a pair can store nothing if its dropped peer refuses the database. It needs
-        // only an election, since the peer that stays is in each majority of both lists.
-        let is_refused = stored == row
-            && !has_quorum(cached, |it| row.contains(it) || facts.content(it).is_some());
-        if is_between
-            && !is_refused
-            && goal.passes(&all)
-            && extra.is_disjoint(&facts.kept(content))
-            && are_up(&extra)
-        {
-            return Situation::Replaced(all);
+        if let Some(joint) = joint_list(facts, goal, row, lead) {
+            return Situation::Replaced(joint);
         }
         if is_adjacent(stored, cached) && goal.passes(cached) {
             return Situation::FellBack;
         }
-        let is_held = has_quorum(stored, |it| !facts.lacks_file(it));
-        if stored == row || goal.passes(stored) && is_held && are_up(&(stored - cached)) {
+        let are_stored_usable = goal.passes(stored)
+            && has_quorum(stored, |peer| !facts.lacks_file(peer))
+            && are_expected(facts, &(stored - cached));
+        if stored == row || are_stored_usable {
             return Situation::MasterHasWrongPeers(stored.clone());
         }
     }
     // Old peers of a restored database can return, and elect a master before the row is stored.
-    if (cached - row).iter().all(|it| !facts.is_up(it)) && has_quorum(row, |it| cached.contains(it))
-        || goal.kind == Kind::Readdress
-    {
+    let are_others_down = cached.difference(row).all(|service| !facts.is_up(service));
+    let votes_within_row = are_others_down && has_quorum(row, |peer| cached.contains(peer));
+    if votes_within_row || goal.kind == Kind::Readdress {
         Situation::Relinked
     } else {
         Situation::MasterHasWrongPeers(row.clone())
     }
+}
+
+/// The list with the services of all lists, if the database can change to it in one safe step.
+fn joint_list(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Option<Peers> {
+    let Lead { stored, cached, content, .. } = lead;
+    let joint = &(row | stored) | cached;
+    let is_one_step = |list: &Peers| list.len() > 1 && is_adjacent(list, &joint);
+    if ![row, stored, cached].into_iter().all(is_one_step) || !goal.passes(&joint) {
+        return None;
+    }
+    // The master of a pair can store nothing if its dropped peer refuses the database. It needs
+    // only an election, since the peer that stays is in each majority of both lists.
+    let takes_writes = |peer: &str| row.contains(peer) || facts.content(peer).is_some();
+    if stored == row && !has_quorum(cached, takes_writes) {
+        return None;
+    }
+    // A service that joins again fetches the database, and so loses a kept copy.
+    let returning = &joint - row;
+    if !returning.is_disjoint(&facts.kept(content)) || !are_expected(facts, &returning) {
+        return None;
+    }
+    Some(joint)
+}
+
+/// Whether each of these services is up, or the run still waits for it.
+fn are_expected(facts: &Facts, services: &Peers) -> bool {
+    services.iter().all(|service| facts.is_up(service) || facts.is_awaited(service))
 }
 
 /// The next peers: adds one service of the target, or else drops one other service. `None` if the
@@ -242,23 +276,26 @@ pub(in crate::run) fn earlier_effects(
     if goal.kind == Kind::Repair {
         // A stray file can be the old copy of such a change. A late link would name it again.
         let has_stray = goal.former.difference(row).any(|service| facts.has_file(service));
-        return Vec::from_iter(has_stray.then_some(Effect::Unknown));
+        return if has_stray { vec![Effect::Unknown] } else { Vec::new() };
     }
-    let others = &goal.course.services() - row;
-    // Without a master, the database can't show the receiver that it names.
-    let is_hidden = matches!(situation(facts, goal, row), Situation::WithoutQuorum(_));
-    let mut receivers = if is_hidden { others.clone() } else { &others & announced };
-    let named = facts.lead().and_then(|it| it.content.receiver.as_ref());
-    receivers.extend(named.filter(|it| !row.contains(*it)).cloned());
+    let outsiders = &goal.course.services() - row;
+    let named = facts.lead().and_then(|lead| lead.content.receiver.as_ref());
+    let mut receivers = match situation(facts, goal, row) {
+        // Without a master, the database can't show the receiver that it names.
+        Situation::WithoutQuorum(_) => outsiders.clone(),
+        _ => &outsiders & announced,
+    };
+    receivers.extend(named.filter(|receiver| !row.contains(*receiver)).cloned());
+    let has_old_copy = outsiders.iter().any(|service| facts.has_file(service));
     let is_interrupted = !receivers.is_empty()
         || named.is_some_and(|receiver| goal.adds(row, receiver))
         || !facts.memory.kept.is_empty()
         || goal.course.point(row).is_some_and(|point| point.is_joined)
         || facts.is_changing() == Fact::Known(true)
-        || goal.course.has_copies && others.iter().any(|service| facts.has_file(service));
-    receivers
-        .into_iter()
-        .map(Effect::File)
-        .chain(is_interrupted.then_some(Effect::Unknown))
-        .collect()
+        || (goal.course.has_copies && has_old_copy);
+    let mut effects: Vec<_> = receivers.into_iter().map(Effect::File).collect();
+    if is_interrupted {
+        effects.push(Effect::Unknown);
+    }
+    effects
 }

@@ -22,8 +22,9 @@ pub(in crate::run) enum Action {
     Fetch(FetchFile),
     Remove(RemoveFile),
     /// Names the receiver of a file in the database, since a later run can't see a file on its way.
-    /// An empty name deletes the entry.
     Announce(String),
+    /// Deletes that name.
+    ForgetReceiver,
     /// Raises the version of the master, so that every other copy is behind.
     Raise(String),
     /// Makes the directory name the files of these services as kept, until the database does.

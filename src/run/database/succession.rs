@@ -19,66 +19,90 @@ use std::cmp::Reverse;
 
 use super::facts::{Facts, Lead, Version, only};
 use super::goal::{Goal, Kind};
+use super::memory::Succession;
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::Fetch;
 use crate::run::report::Hindrance;
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Succession {
-    pub(super) source: String,
-    pub(super) heir: String,
+impl Succession {
+    /// Whether the source has passed its check, and the heir has followed it since its fetch.
+    fn is_done(&self, facts: &Facts, lead: &Lead<'_>) -> bool {
+        let has_passed = facts.memory.checked.as_ref() == Some(&self.source);
+        let is_in_election = facts.cached(&self.heir).is_some();
+        let fetch = facts.history(&self.heir).fetch;
+        let has_fetched = matches!(fetch, Fetch::FromMaster | Fetch::Unlogged);
+        self.source == *lead.master && has_passed && is_in_election && has_fetched
+    }
 }
 
 /// The fetch that a database still needs before its change goes on.
 pub(super) fn pending(facts: &Facts, goal: &Goal<'_>) -> Result<Option<Succession>, Hindrance> {
-    let (Some(row), Some(lead)) = (facts.row.known(), facts.lead()) else { return Ok(None) };
-    if goal.kind != Kind::Move || !goal.is_advancing || lead.stored != *row || lead.cached != *row {
+    let Some(row) = facts.row.known() else { return Ok(None) };
+    let Some(lead) = facts.lead() else { return Ok(None) };
+    if goal.kind != Kind::Move || !goal.is_advancing || !lead.has_only(row) {
         return Ok(None);
     }
     // A peer that is restarting may have the only whole file.
-    let is_awaited =
-        |it: &&String| facts.is_awaited(it) && !facts.is_given_up(it, goal.course.last());
-    if let Some(service) = row.iter().find(is_awaited).cloned() {
-        return Err(Hindrance::Down { service });
+    if let Some(service) = facts.first_awaited(row, goal.course.last()) {
+        return Err(Hindrance::Down { service: service.clone() });
     }
-    let is_done = |Succession { source, heir }: &Succession| {
-        source == lead.master
-            && facts.memory.checked.as_ref() == Some(source)
-            && facts.cached(heir).is_some()
-            && matches!(facts.history(heir).fetch, Fetch::FromMaster | Fetch::Unlogged)
+    let required = match goal.surplus(row) {
+        Some(leaver) => for_reduction(facts, goal, row, leaver)?,
+        None => for_receiver(facts, goal, row, &lead)?,
     };
-    Ok(required(facts, goal, row, &lead)?.filter(|it| !is_done(it)))
+    Ok(required.filter(|succession| !succession.is_done(facts, &lead)))
 }
 
-fn required(
+/// The fetch that checks a remaining file before `leaver` is dropped without a replacement.
+fn for_reduction(
+    facts: &Facts,
+    goal: &Goal<'_>,
+    row: &Peers,
+    leaver: &String,
+) -> Result<Option<Succession>, Hindrance> {
+    if row.len() == 2 {
+        // After a rename, both files of a pair are the same. A further check could rename both.
+        if let Some(service) = facts.memory.renamed.first().cloned() {
+            return Err(Hindrance::MayBeDamaged { service });
+        }
+        // The last service to leave keeps its file. Only a fully checked file may replace that, and
+        // only if no service that left before could serve as the heir.
+        let mut earlier_leavers = goal.course.rows[0].difference(row);
+        if !goal.has_check_types || earlier_leavers.any(|service| facts.is_up(service)) {
+            return Ok(None);
+        }
+    }
+    if !is_fit(facts, leaver) {
+        return Ok(None);
+    }
+    let source = source(facts, goal, row)?;
+    // If another peer has to stand in as the source, the survivor needs its file.
+    let stay = |service: &String| goal.changes_until_gone(row, service);
+    let outlasting = row.iter().filter(|service| stay(service) > stay(&source));
+    let survivor = outlasting.max_by_key(|service| stay(service));
+    let heir = survivor.unwrap_or(leaver).clone();
+    Ok(Some(Succession { source, heir }))
+}
+
+/// The fetch that gives its file to a receiver that has just become a peer.
+fn for_receiver(
     facts: &Facts,
     goal: &Goal<'_>,
     row: &Peers,
     lead: &Lead<'_>,
 ) -> Result<Option<Succession>, Hindrance> {
-    if let Some(leaver) = goal.surplus(row) {
-        // After a rename, both files of a pair are the same. A further check could rename both.
-        if let Some(service) = facts.memory.renamed.first().filter(|_| row.len() == 2).cloned() {
-            return Err(Hindrance::MayBeDamaged { service });
-        }
-        // The last service to leave keeps its file. Only a fully checked file may replace that, and
-        // only if no service that left before could serve as the heir.
-        let is_first = !goal.course.rows[0].difference(row).any(|it| facts.is_up(it));
-        if !is_fit(facts, leaver) || row.len() == 2 && !(goal.has_check_types && is_first) {
-            return Ok(None);
-        }
-        let source = source(facts, goal, row)?;
-        let stay = |service: &String| goal.changes_until_gone(row, service);
-        // If another peer has to stand in as the source, the survivor needs its file.
-        let survivor = row.iter().filter(|it| stay(it) > stay(&source)).max_by_key(|it| stay(it));
-        return Ok(Some(Succession { heir: survivor.unwrap_or(leaver).clone(), source }));
-    }
     // Only the database knows its receiver: a run that goes back sees the two services swapped.
-    let heir =
-        lead.content.receiver.clone().filter(|it| goal.adds(row, it) && goal.target.contains(it));
+    let Some(heir) = lead.content.receiver.clone() else { return Ok(None) };
+    if !goal.adds(row, &heir) || !goal.target.contains(&heir) {
+        return Ok(None);
+    }
     // Beside a single replica, a receiver can't have got another file.
-    let Some(heir) = heir.filter(|_| row.len() > 2) else { return Ok(None) };
-    Ok(Some(Succession { source: source(facts, goal, &(row - &only(&heir)))?, heir }))
+    if row.len() <= 2 {
+        return Ok(None);
+    }
+    let earlier_row = row - &only(&heir);
+    let source = source(facts, goal, &earlier_row)?;
+    Ok(Some(Succession { source, heir }))
 }
 
 /// Whether a service may have all writes. A failed read must not rule out the only whole file.
@@ -86,33 +110,80 @@ fn is_fit(facts: &Facts, service: &str) -> bool {
     facts.has_file(service) && !facts.has_version(service, Version::Behind)
 }
 
+/// Whether a failed check of this service would begin a chain of renames. The service has used up
+/// its fetch without a check, and no file is known to end the chain.
+fn may_begin_chain(facts: &Facts, goal: &Goal<'_>, service: &str) -> bool {
+    let memory = &facts.memory;
+    let has_good_file = !memory.passed.is_subset(&memory.renamed);
+    goal.has_check_types && !has_good_file && memory.fetchers.contains(service)
+}
+
 /// Chooses the source of the change that begins with the row `peers`.
 pub(super) fn source(facts: &Facts, goal: &Goal<'_>, peers: &Peers) -> Result<String, Hindrance> {
-    let memory = &facts.memory;
-    // If this file failed, the fetch that replaces it would check the next file.
-    let is_risky = |it: &String| {
-        goal.has_check_types
-            && memory.passed.is_subset(&memory.renamed)
-            && memory.fetchers.contains(it)
-    };
-    let mut candidates = peers - &memory.renamed;
-    candidates.retain(|it| facts.is_up(it) && (memory.renamed.is_empty() || !is_risky(it)));
-    // The remaining files may be the last ones, and may have the same damage.
-    if let Some(service) = memory.renamed.first().cloned()
-        && (candidates.is_empty() || has_quorum(peers, |it| memory.renamed.contains(it)))
-    {
-        return Err(Hindrance::MayBeDamaged { service });
+    let renamed = &facts.memory.renamed;
+    let mut candidates = peers - renamed;
+    candidates.retain(|service| facts.is_up(service));
+    if let Some(service) = renamed.first().cloned() {
+        // The remaining files may be the last ones, and may have the same damage.
+        candidates.retain(|candidate| !may_begin_chain(facts, goal, candidate));
+        if candidates.is_empty() || has_quorum(peers, |peer| renamed.contains(peer)) {
+            return Err(Hindrance::MayBeDamaged { service });
+        }
     }
-    let is_reduction = goal.surplus(peers).is_some();
-    let source = candidates.into_iter().min_by_key(|it| {
-        let stay = goal.changes_until_gone(peers, it);
-        let role = if is_reduction { stay } else { usize::from(stay == 0) };
-        let habits = [memory.checked.as_ref(), goal.sender(peers), facts.master.known()];
-        let flaws = [!is_fit(facts, it), memory.refused.contains(it), is_risky(it)];
-        (flaws, Reverse(role), habits.map(|service| service != Some(it)))
-    });
-    match source.ok_or(Hindrance::NoQuorum)? {
-        source if facts.is_current(&source) => Ok(source),
-        service => Err(Hindrance::Behind { service }),
+    let best = candidates.into_iter().min_by_key(|service| Rank::of(facts, goal, peers, service));
+    let service = best.ok_or(Hindrance::NoQuorum)?;
+    if !facts.is_current(&service) {
+        return Err(Hindrance::Behind { service });
+    }
+    Ok(service)
+}
+
+/// What speaks against a service as the source. The lowest rank wins, and an earlier field outweighs
+/// all later fields.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a reason of its own")]
+struct Rank {
+    /// It would have to fetch first, which replaces its file by that of a peer.
+    is_behind: bool,
+    /// It has failed to send a copy, and would probably fail again.
+    has_refused: bool,
+    may_begin_chain: bool,
+    /// The rule of this module.
+    role: Role,
+    /// Another source than the last one would repeat the check and the transfer.
+    is_unchecked: bool,
+    /// The planned sender spreads the load, and is in the site of the receiver if possible.
+    is_unplanned: bool,
+    /// A slave needs an election before the heir can fetch from it.
+    is_slave: bool,
+}
+
+/// The part of a service in a change, the best source first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Role {
+    /// In a reduction, it stays for this number of changes. Its file is the one that has to be whole.
+    Survivor(Reverse<usize>),
+    /// In a move, it leaves. Its file only replaces itself, so unseen damage doesn't spread.
+    Leaver,
+    /// In a move or an addition, it stays.
+    Bystander,
+}
+
+impl Rank {
+    fn of(facts: &Facts, goal: &Goal<'_>, peers: &Peers, service: &String) -> Self {
+        let role = match goal.changes_until_gone(peers, service) {
+            changes if goal.surplus(peers).is_some() => Role::Survivor(Reverse(changes)),
+            0 => Role::Leaver,
+            _ => Role::Bystander,
+        };
+        Self {
+            is_behind: !is_fit(facts, service),
+            has_refused: facts.memory.refused.contains(service),
+            may_begin_chain: may_begin_chain(facts, goal, service),
+            role,
+            is_unchecked: facts.memory.checked.as_ref() != Some(service),
+            is_unplanned: goal.sender(peers) != Some(service),
+            is_slave: facts.master.known() != Some(service),
+        }
     }
 }

@@ -1,7 +1,8 @@
 //! The input of a decision, and the parts of steps that several situations share.
 
-use super::facts::{Copied, Facts, Lead, Replica, only};
+use super::facts::{Facts, Lead, Replica, only, single};
 use super::goal::Goal;
+use super::memory::Copied;
 use super::permit::{Check, CopyFile};
 use super::step::{Action, Step};
 use crate::plan::{Peers, has_quorum};
@@ -17,36 +18,33 @@ pub(super) struct View<'a> {
 impl View<'_> {
     /// Fails while the run waits for one of these services, unless the plan replaces it as dead.
     pub(super) fn wait_for(&self, services: &Peers) -> Check<()> {
-        let Self { facts, goal, .. } = *self;
-        let is_awaited = |it: &&String| {
-            goal.is_advancing && facts.is_awaited(it) && !facts.is_given_up(it, goal.course.last())
-        };
-        let service = services.iter().find(is_awaited).cloned();
-        service.map_or(Ok(()), |service| Err(Hindrance::Down { service }))
+        if !self.goal.is_advancing {
+            return Ok(());
+        }
+        match self.facts.first_awaited(services, self.goal.course.last()) {
+            Some(service) => Err(Hindrance::Down { service: service.clone() }),
+            None => Ok(()),
+        }
     }
 
     /// The step that brings slaves up to date, if any is behind: those among `needed`, or any if the
     /// master has no majority without them. A slave fetches the database when it joins the election.
-    pub(super) fn catch_up(&self, lead: &Lead<'_>, needed: Option<&Peers>) -> Option<Step> {
-        let facts = self.facts;
-        let voters =
-            Some(&lead.cached).filter(|peers| !has_quorum(peers, |it| facts.is_current(it)));
-        // A service that was dropped can't fetch.
-        let voters = voters
-            .into_iter()
-            .flatten()
-            .filter(|it| self.row.contains(*it) || lead.stored.contains(*it));
-        let behind = needed.into_iter().flatten().chain(voters);
-        let behind: Peers =
-            behind.filter(|it| facts.is_up(it) && !facts.is_current(it)).cloned().collect();
+    pub(super) fn catch_up(&self, lead: &Lead<'_>, needed: &Peers) -> Option<Step> {
+        let Self { facts, row, .. } = *self;
+        let mut behind = needed.clone();
+        if !has_quorum(&lead.cached, |peer| facts.is_current(peer)) {
+            // A service that was dropped can't fetch.
+            behind.extend(&lead.cached & &(row | &lead.stored));
+        }
+        behind.retain(|service| facts.is_up(service) && !facts.is_current(service));
         let service = behind.first()?.clone();
+        let mut actions = vec![Action::Leave(&behind - &only(lead.master))];
         // The next look makes only the services of the row join, and not a majority without files. A
         // master invites no peer.
-        let is_outnumbered = has_quorum(self.row, |it| facts.lacks_file(it));
-        let joins = behind.iter().filter(|it| is_outnumbered || !self.row.contains(*it));
-        let joins = joins.cloned().map(Action::Join);
-        let actions = [Action::Leave(&behind - &only(lead.master))].into_iter().chain(joins);
-        Some(Step::against(Hindrance::Behind { service }, actions.collect()))
+        let is_outnumbered = has_quorum(row, |peer| facts.lacks_file(peer));
+        let unasked = if is_outnumbered { behind } else { &behind - row };
+        actions.extend(unasked.into_iter().map(Action::Join));
+        Some(Step::against(Hindrance::Behind { service }, actions))
     }
 
     /// The action that gives a receiver the database.
@@ -64,16 +62,21 @@ impl View<'_> {
         let mut stale = self.facts.members(|peers| peers != next);
         // A peer that was down can have returned, with peers that are older still.
         stale.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
-        // A receiver fetches from the next master, which should be the sender of its copy.
-        let receiver = next.difference(&lead.cached).find(|it| self.facts.is_copied(it));
-        let source = receiver.and(self.facts.memory.checked.clone());
-        stale.extend(receiver.filter(|_| lead.cached.len() > 1).cloned());
+        let mut added = next.difference(&lead.cached);
+        let receiver = added.find(|service| self.facts.is_copied(service));
+        if lead.cached.len() > 1 {
+            stale.extend(receiver.cloned());
+        }
         // If the master leaves last, the next master already has the new peers. But a single
         // replica takes writes as soon as it has left, so no other may be master then.
-        let last = stale.take(next.first().filter(|_| next.len() == 1).unwrap_or(lead.master));
+        let last = stale.take(single(next).unwrap_or(lead.master));
         // One request would not do: a proxy shuffles the services that it names.
-        let leaves = [stale, last.into_iter().collect()].map(Action::Leave);
-        leaves.into_iter().chain(source.map(Action::Join)).collect()
+        let mut actions = vec![Action::Leave(stale), Action::Leave(Peers::from_iter(last))];
+        // A receiver fetches from the next master, which should be the sender of its copy.
+        if receiver.is_some() {
+            actions.extend(self.facts.memory.checked.clone().map(Action::Join));
+        }
+        actions
     }
 
     /// Makes a service the first candidate.

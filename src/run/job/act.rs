@@ -6,7 +6,7 @@ use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Cause, PeerAnswer, Request};
 use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers};
-use crate::run::database::{Action, Copied, Fact, Memory, only};
+use crate::run::database::{Action, Copied, Memory, Raise, Succession, only};
 use crate::run::report::{Damage, Hindrance};
 
 /// `up` are the services that answered in the look behind the action.
@@ -16,7 +16,7 @@ pub(super) async fn act(
     action: Action,
     up: &Peers,
 ) -> Result<(), Hindrance> {
-    let replicas @ Replicas { handle, id } = directory.replicas();
+    let replicas = directory.replicas();
     match action {
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
         Action::Link(permit) => link(directory, memory, permit).await?,
@@ -31,16 +31,17 @@ pub(super) async fn act(
         Action::Fetch(permit) => fetch(replicas, memory, permit).await?,
         Action::Remove(permit) => remove(replicas, memory, permit).await?,
         Action::Announce(receiver) => {
-            let is_named = !receiver.is_empty();
-            memory.has_announced &= is_named;
-            let request = replicas.request(|base| Request::Announce { base, receiver });
-            let (request, answer) = handle.change(Permitted::property(*id, request)).await;
-            expect_done(&request, answer)?;
-            memory.has_announced = is_named;
+            announce(replicas, receiver).await?;
+            memory.has_announced = true;
+        }
+        Action::ForgetReceiver => {
+            // The request can take effect even if it fails.
+            memory.has_announced = false;
+            announce(replicas, String::new()).await?;
         }
         Action::Raise(master) => {
             raise(replicas, master).await?;
-            memory.is_raised = Fact::Known(true);
+            memory.raise = Raise::Done;
         }
         Action::Keep(services) if services.is_subset(&memory.kept) => {}
         Action::Keep(services) => {
@@ -51,7 +52,7 @@ pub(super) async fn act(
         Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
         // Any client that reads does this.
         Action::Create(service) => {
-            handle.send(replicas.request(|base| Request::Load { base, service })).await;
+            replicas.handle.send(replicas.request(|base| Request::Load { base, service })).await;
         }
     }
     Ok(())
@@ -79,19 +80,30 @@ async fn store_peers(
     memory: &mut Memory,
     permit: StorePeers,
 ) -> Result<(), Hindrance> {
-    forget_raise(memory);
-    memory.has_announced &= !permit.is_final();
+    memory.forget_raise();
+    if permit.is_final() {
+        memory.has_announced = false;
+    }
     if permit.changes_peers() {
-        memory.lists.values_mut().for_each(|lists| _ = lists.insert(permit.peers()));
+        for lists in memory.lists.values_mut() {
+            lists.insert(permit.peers());
+        }
     }
     let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
-    expect_done(&request, answer).inspect(|()| memory.kept.clear())
+    expect_done(&request, answer)?;
+    // The database now names its kept copies itself.
+    memory.kept.clear();
+    Ok(())
 }
 
-fn forget_raise(memory: &mut Memory) {
-    if memory.is_raised == Fact::Known(true) {
-        memory.is_raised = Fact::Unknown;
-    }
+/// Stores the name of a receiver in the database. An empty name deletes the entry.
+async fn announce(
+    replicas: &Replicas<impl Send + 'static>,
+    receiver: String,
+) -> Result<(), Hindrance> {
+    let request = replicas.request(|base| Request::Announce { base, receiver });
+    let (request, answer) = replicas.handle.change(Permitted::property(replicas.id, request)).await;
+    expect_done(&request, answer)
 }
 
 async fn link(
@@ -99,7 +111,8 @@ async fn link(
     memory: &mut Memory,
     permit: Link,
 ) -> Result<(), Hindrance> {
-    let (row, kept) = (permit.new_row().clone(), permit.kept().clone());
+    let row = permit.new_row().clone();
+    let kept = permit.kept().clone();
     directory.link(permit).await?;
     if directory.row() != row {
         return Err(Hindrance::OtherPeers);
@@ -114,9 +127,11 @@ async fn copy(
     memory: &mut Memory,
     permit: CopyFile,
 ) -> Result<(), Hindrance> {
-    let (sender, receiver) = (permit.sender().clone(), permit.receiver().clone());
-    let (overwrites, is_only_file) = (permit.overwrites(), permit.is_only_file());
-    forget_raise(memory);
+    let sender = permit.sender().clone();
+    let receiver = permit.receiver().clone();
+    let overwrites = permit.overwrites();
+    let is_only_file = permit.is_only_file();
+    memory.forget_raise();
     let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
     let failed = Hindrance::Failed {
         message: format!("admin/copy from {sender} to {receiver} failed: {answer}"),
@@ -132,7 +147,7 @@ async fn copy(
             replicas.handle.with(|state| state.report.slow_copies += 1);
             memory.copies.insert(receiver, Copied::Slow { overwrites });
             // The receiver becomes a peer only if a look shows that the file has arrived.
-            memory.checked = Some(sender).filter(|_| !overwrites);
+            memory.checked = if overwrites { None } else { Some(sender) };
             Err(Hindrance::Unanswered { request: request.action().to_owned() })
         }
         Some(Cause::Corrupt) => {
@@ -145,7 +160,10 @@ async fn copy(
             Err(failed)
         }
         // Either service can have failed. The next attempt has another sender.
-        Some(Cause::Internal) if !is_only_file && memory.refused.insert(sender) => Err(failed),
+        Some(Cause::Internal) if !is_only_file && !memory.refused.contains(&sender) => {
+            memory.refused.insert(sender);
+            Err(failed)
+        }
         Some(Cause::Internal | Cause::CannotWrite) => {
             Err(Hindrance::Refused { service: receiver, message: format!("admin/copy: {answer}") })
         }
@@ -158,10 +176,13 @@ async fn fetch(
     memory: &mut Memory,
     permit: FetchFile,
 ) -> Result<(), Hindrance> {
-    let (source, heir) = (permit.source().clone(), permit.heir().clone());
-    (memory.fetching, memory.checked) = (Some((source.clone(), heir)), None);
+    let source = permit.source().clone();
+    memory.fetching = Some(Succession { source: source.clone(), heir: permit.heir().clone() });
+    memory.checked = None;
     let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
-    expect_status(&request, &answer, &[status::OK]).map(|()| memory.checked = Some(source))
+    expect_status(&request, &answer, &[status::OK])?;
+    memory.checked = Some(source);
+    Ok(())
 }
 
 /// The answer of the only service that a request names.
@@ -170,8 +191,8 @@ fn only_peer(answer: &Answer) -> Option<(&String, &PeerAnswer)> {
 }
 
 fn expect_status(request: &Request, answer: &Answer, statuses: &[u16]) -> Result<(), Hindrance> {
-    let reason = match only_peer(answer).filter(|(service, _)| request.services().contains(service))
-    {
+    let asked = only_peer(answer).filter(|(service, _)| request.services().contains(service));
+    let reason = match asked {
         Some((_, peer)) if statuses.contains(&peer.status) => return Ok(()),
         Some((service, peer)) if is_silence(peer.status) => format!("{service} did not answer"),
         Some((service, peer)) => format!("{service} answered {}, {}", peer.status, peer.message),
@@ -187,7 +208,9 @@ async fn remove(
 ) -> Result<(), Hindrance> {
     let service = permit.service().clone();
     let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
-    if let Some((_, peer)) = only_peer(&answer).filter(|_| answer.is_refusal()) {
+    if answer.is_refusal()
+        && let Some((_, peer)) = only_peer(&answer)
+    {
         let message = format!("admin/remove: status {}, {}", peer.status, peer.message);
         return Err(Hindrance::Refused { service, message });
     }

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::directory::{Directory, Entry};
-use super::replicas::{Files, Properties, Replicas};
+use super::replicas::{Election, Files, Properties, Replicas};
 use crate::plan::Peers;
 use crate::run::database::{
-    Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only,
+    Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only, single,
 };
 use crate::run::report::Hindrance;
 
@@ -47,12 +47,15 @@ async fn presences(
     mut files: Files,
 ) -> Result<BTreeMap<String, Replica>, Hindrance> {
     files.extend(replicas.files(&(services - &files.up)).await?);
-    let presence =
-        |service: &String| match (files.up.contains(service), files.held.contains(service)) {
-            (_, true) => Presence::WithFile,
-            (true, false) => Presence::WithoutFile,
-            (false, false) => silence(replicas, service),
-        };
+    let presence = |service: &String| {
+        if files.held.contains(service) {
+            Presence::WithFile
+        } else if files.up.contains(service) {
+            Presence::WithoutFile
+        } else {
+            silence(replicas, service)
+        }
+    };
     Ok(services.iter().map(|service| (service.clone(), Replica::new(presence(service)))).collect())
 }
 
@@ -73,49 +76,70 @@ pub(super) async fn inspect(
         Inspection::Elections(read) => {
             facts.depth = Depth::Elections;
             add_masterless_copies(replicas, facts, read).await;
-            add_elections(replicas, facts, &facts.services(|_| true)).await
+            add_elections(replicas, facts, &facts.asked()).await
         }
         Inspection::Master(services) => {
             facts.depth = Depth::Master;
-            let mut masters = replicas.masters(&services).await?;
-            add_elections(replicas, facts, &facts.services(|_| true)).await?;
-            if masters.len() > 1 {
-                // A single replica needs no election. Any other master writes to it too.
-                masters.retain(|master| facts.is_idle(master) && services.contains(master));
-            }
-            let Some(master) = masters.pop_first().filter(|_| masters.is_empty()) else {
-                return Ok(());
-            };
-            add_services(replicas, facts, only(&master)).await?;
-            if !facts.is_up(&master) {
-                return Ok(());
-            }
-            // Slaves also name a candidate that has no majority. Only its answer would show that.
-            // And a master keeps its role when its file is deleted. Both cases need another
-            // election.
-            let is_readable = services.contains(&master) && facts.has_file(&master);
-            add_copies(replicas, facts, master)
-                .await
-                .or_else(|it| if is_readable { Err(it) } else { Ok(()) })
+            add_master(replicas, facts, &services).await
         }
     }
 }
 
+/// Makes `services` join the election. If they agree on a master, adds it and the copies.
+async fn add_master(
+    replicas: &Replicas<impl Send + 'static>,
+    facts: &mut Facts,
+    services: &Peers,
+) -> Result<(), Hindrance> {
+    let mut masters = replicas.masters(services).await?;
+    add_elections(replicas, facts, &facts.asked()).await?;
+    if masters.len() > 1 {
+        // A single replica needs no election. Any other master writes to it too.
+        masters.retain(|master| facts.is_idle(master) && services.contains(master));
+    }
+    let Some(master) = single(&masters) else { return Ok(()) };
+    add_services(replicas, facts, only(master)).await?;
+    if !facts.is_up(master) {
+        return Ok(());
+    }
+    // Slaves also name a candidate that has no majority. Only its answer would show that. And a
+    // master keeps its role when its file is deleted. Both cases need another election, so a failed
+    // read only leaves the master unknown.
+    let is_readable = services.contains(master) && facts.has_file(master);
+    match add_copies(replicas, facts, master.clone()).await {
+        Err(failure) if is_readable => Err(failure),
+        _ => Ok(()),
+    }
+}
+
+/// The copies of those services that show theirs.
+async fn read_copies(
+    replicas: &Replicas<impl Send + 'static>,
+    services: Peers,
+) -> BTreeMap<String, Properties> {
+    let mut copies = BTreeMap::new();
+    for service in services {
+        if let Ok(copy) = replicas.properties(&service).await {
+            copies.insert(service, copy);
+        }
+    }
+    copies
+}
+
+/// Adds the copies of the row, and compares those of other services with them.
 async fn add_masterless_copies(
     replicas: &Replicas<impl Send + 'static>,
     facts: &mut Facts,
     services: Peers,
 ) {
-    let mut copies = Vec::new();
-    for service in services {
-        copies.extend(replicas.properties(&service).await.ok().map(|own| (service, own)));
-    }
+    let copies = read_copies(replicas, services).await;
     let is_peer = |service: &String| facts.row.known().is_some_and(|row| row.contains(service));
-    let (peers, mut others): (Vec<_>, Vec<_>) = copies.into_iter().partition(|(it, _)| is_peer(it));
-    others.retain(|(_, other)| peers.iter().any(|(_, own)| own.has_all_of(other)));
-    facts.superseded = others.into_iter().map(|(service, _)| service).collect();
-    for (service, own) in peers {
-        set_content(facts, &service, own, Fact::Unknown);
+    let (of_peers, mut of_others): (BTreeMap<_, _>, BTreeMap<_, _>) =
+        copies.into_iter().partition(|(service, _)| is_peer(service));
+    of_others.retain(|_, other| of_peers.values().any(|copy| copy.has_all_of(other)));
+    facts.superseded = of_others.into_keys().collect();
+    for (service, copy) in of_peers {
+        set_content(facts, &service, copy, Fact::Unknown);
     }
 }
 
@@ -125,15 +149,19 @@ async fn add_elections(
     services: &Peers,
 ) -> Result<(), Hindrance> {
     let mut elections = replicas.elections(services).await?;
-    for (service, replica) in facts.replicas.iter_mut().filter(|(it, _)| services.contains(*it)) {
-        *replica = match (elections.remove(service), replica.is_up()) {
-            (Some((election, history)), true) => {
-                Replica { election: Fact::Known(election), history, ..replica.clone() }
+    for service in services {
+        let Some(replica) = facts.replicas.get_mut(service) else { continue };
+        match elections.remove(service) {
+            Some(Election { peers, history }) if replica.is_up() => {
+                replica.election = Fact::Known(peers);
+                replica.history = history;
             }
             // The service has just returned, so its file is unknown. The next look shows it.
-            (Some(_), false) => Replica::new(Presence::Silent { is_awaited: true, is_dead: false }),
-            (None, _) => Replica::new(silence(replicas, service)),
-        };
+            Some(_) => {
+                *replica = Replica::new(Presence::Silent { is_awaited: true, is_dead: false });
+            }
+            None => *replica = Replica::new(silence(replicas, service)),
+        }
     }
     Ok(())
 }
@@ -158,37 +186,40 @@ async fn add_copies(
 ) -> Result<(), Hindrance> {
     let first = replicas.properties(&master).await?;
     let cached = facts.cached(&master).cloned().unwrap_or_default();
-    let named = first
-        .peers
-        .iter()
-        .chain([&first.kept, &cached])
-        .flatten()
-        .chain(&first.receiver)
-        .cloned()
-        .collect();
+    let mut named = &first.kept | &cached;
+    named.extend(first.peers.iter().flatten().cloned());
+    named.extend(first.receiver.clone());
     add_services(replicas, facts, named).await?;
     // The election can still name a dropped service whose copy is kept.
-    let voters = &cached - &(&first.kept - first.peers.as_ref().unwrap_or(&cached));
+    let dropped = &first.kept - first.peers.as_ref().unwrap_or(&cached);
+    let voters = &cached - &dropped;
     let mut slaves = facts.row.known().map_or_else(Peers::new, |row| row | &voters);
     slaves.retain(|service| *service != master && facts.has_file(service));
-    let mut read = Vec::new();
-    for slave in slaves {
-        read.extend(replicas.properties(&slave).await.ok().map(|own| (slave, own)));
-    }
+    let copies = read_copies(replicas, slaves).await;
     // Clients may have written since the master was read.
-    let is_in_doubt = read.iter().any(|(_, own)| !first.has_all_of(own));
+    let is_in_doubt = copies.values().any(|copy| !first.has_all_of(copy));
     let last = if is_in_doubt { replicas.properties(&master).await? } else { first.clone() };
-    for (slave, own) in read {
-        let version = match (own.has_all_of(&first), last.has_all_of(&own)) {
-            (true, true) => Version::Same,
-            (true, false) if own.has_all_of(&last) => Version::Ahead,
-            _ => Version::Behind,
-        };
-        set_content(facts, &slave, own, Fact::Known(version));
+    for (slave, copy) in copies {
+        let version = compare(&copy, &first, &last);
+        set_content(facts, &slave, copy, Fact::Known(version));
     }
     set_content(facts, &master, first, Fact::Known(Version::Same));
     facts.master = Fact::Known(master);
     Ok(())
+}
+
+/// Compares the copy of a slave with that of its master, which was read `before` and `after` it.
+fn compare(slave: &Properties, before: &Properties, after: &Properties) -> Version {
+    if !slave.has_all_of(before) {
+        Version::Behind
+    } else if after.has_all_of(slave) {
+        Version::Same
+    } else if slave.has_all_of(after) {
+        Version::Ahead
+    } else {
+        // Each has a write that the other lacks.
+        Version::Behind
+    }
 }
 
 fn set_content(facts: &mut Facts, service: &str, read: Properties, version: Fact<Version>) {

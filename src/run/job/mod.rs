@@ -2,30 +2,30 @@
 //!
 //! [`decide`] makes all decisions about data. A job adds time: how long to wait, when to try again,
 //! and when to take a change back.
+//!
+//! This file has the aims of a job and its attempts. `step.rs` has one turn of looking, deciding and
+//! acting.
 
 mod act;
 mod directory;
 mod look;
 mod replicas;
+mod step;
 mod wait;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use self::act::{act, record};
+use self::act::record;
 pub(super) use self::directory::{Directory, Entry};
-use self::look::{inspect, look};
 pub(super) use self::replicas::{Files, Properties, Replicas};
 pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
-use super::database::{
-    Action, Copied, Fact, Facts, Goal, Kind, Memory, Presence, Replica, Step, Then, decide,
-    earlier_effects, is_starting_empty, only,
-};
+use super::database::{Copied, Kind, Memory, Raise, only};
 use super::engine::{Handle, Retry, WaitFor, diagnose};
 use super::report::{Damage, Hindrance, Retention};
 use super::times::GRACE;
-use crate::plan::{Course, CoursePoint, Peers};
+use crate::plan::{Course, Peers};
 
 /// The parts of a change in the progress of a run: its two links, and the work around them.
 pub(super) const PARTS: usize = 5;
@@ -62,10 +62,17 @@ pub(super) struct Job<D> {
     /// The service that was behind the master at the latest look.
     lagging: Option<String>,
     outcome: Outcome,
-    /// The rows that it has reached for its aim, each with the number of finished copies. A new pair is progress.
-    milestones: BTreeSet<(Peers, usize)>,
+    /// What it has reached for its aim. Each new milestone renews the deadline.
+    milestones: BTreeSet<Milestone>,
     /// The rows and the masters of finished elections. A new pair renews the patience, not the deadline.
     elected: BTreeSet<(Peers, String)>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Milestone {
+    row: Peers,
+    /// The number of finished copies.
+    copies: usize,
 }
 
 /// The result of a job, for the report.
@@ -80,8 +87,9 @@ pub(super) struct Outcome {
     pub(super) old_copies: Vec<(String, Retention)>,
     /// The services that have renamed their files.
     pub(super) renamed: Peers,
-    /// The peers of the last master that matched the row, and the services that have got a copy.
+    /// The peers of the last master that matched the row.
     pub(super) peers: Option<Peers>,
+    /// The services that have got a copy.
     pub(super) copied: Peers,
     /// The services of the base that did not answer.
     pub(super) lacked: Peers,
@@ -115,12 +123,17 @@ impl<D: Directory> Job<D> {
         changes: usize,
         parts: usize,
     ) -> Self {
-        let can_raise = directory.replicas().handle.with(|state| !state.services.lack_vacuum);
-        let kept = directory.kept();
-        let is_raised = if can_raise { Fact::Unknown } else { Fact::Known(false) };
-        let damage = directory.damage();
-        let holders =
-            if let Some(Damage::Checking(it)) = &damage { only(it) } else { Peers::new() };
+        let lacks_vacuum = directory.replicas().handle.with(|state| state.services.lack_vacuum);
+        let mut memory = Memory {
+            kept: directory.kept(),
+            damage: directory.damage(),
+            raise: if lacks_vacuum { Raise::Impossible } else { Raise::Due },
+            ..Memory::default()
+        };
+        if let Some(Damage::Checking(service)) = &memory.damage {
+            // An earlier run has seen this file, so its absence would be a loss.
+            memory.holders = only(service);
+        }
         Self {
             directory,
             course,
@@ -128,7 +141,7 @@ impl<D: Directory> Job<D> {
             aim: Aim::Forward(changes),
             strays: Peers::new(),
             parts,
-            memory: Memory { holders, damage, kept, is_raised, ..Memory::default() },
+            memory,
             has_acted: false,
             seen: None,
             awaited: Peers::new(),
@@ -145,7 +158,8 @@ impl<D: Directory> Job<D> {
         let row = directory.row();
         let patience = directory.replicas().handle.with(|state| state.options.patience);
         let mut job = Self::new(directory, Course::staying(row), Kind::Repair, 0, 0);
-        (job.aim, job.strays) = (Aim::Stay, strays);
+        job.aim = Aim::Stay;
+        job.strays = strays;
         let hindrance = match job.reach(patience.min(GRACE)).await {
             Ok(AfterStep::Skipped) => return None,
             result => result.err(),
@@ -171,70 +185,81 @@ impl<D: Directory> Job<D> {
     /// Brings the database to its aim. If that fails, takes back the change that has begun. Returns
     /// `None` if the run stops before the job has begun.
     pub(super) async fn carry_out(mut self) -> Option<Outcome> {
-        let (is_change, aim) = (self.parts == PARTS, self.aim);
+        let is_change = self.parts == PARTS;
+        let aim = self.aim;
         let patience = self.handle().with(|state| state.options.patience);
         let result = self.reach(patience).await;
         self.outcome.time_left = self.handle().time_left();
         match result {
             Ok(AfterStep::Skipped) => return None,
             Ok(_) => {}
-            Err(hindrance) => {
-                let (has_failed, is_known) = self
-                    .handle()
-                    .with(|state| (state.report.failure.is_some(), D::is_readable(state)));
-                let may_settle = is_known
-                    && !matches!(hindrance, Hindrance::Foreign | Hindrance::Damaged { .. });
-                if hindrance == Hindrance::Undeleted {
-                    self.memory.forget_files();
-                }
-                self.handle().use_reserve();
-                self.handle().show_wait(WaitFor::Success, Duration::MAX);
-                self.aim = if has_failed { Aim::Stay } else { Aim::Retreat };
-                // If the row was right already, this last attempt can complete the change.
-                let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
-                let is_late =
-                    is_settled && hindrance == Hindrance::NoMaster && self.has_reached(aim);
-                // The way back can have shown a loss.
-                let damage = self.memory.damage.clone().and_then(Damage::hindrance);
-                self.outcome.hindrance = damage.or((!is_late).then_some(hindrance));
-            }
+            Err(hindrance) => self.outcome.hindrance = self.retreat(hindrance, patience).await,
         }
         let is_done = self.outcome.hindrance.is_none() && self.has_reached(aim);
-        let row = self.row();
-        let done = self.course.point(&row).unwrap_or_default().done;
+        let done = self.course.point(&self.row()).unwrap_or_default().done;
         self.diagnose(done, self.has_reached(aim)).await;
         self.outcome.done = done;
         self.outcome.copied = self.memory.copies.keys().cloned().collect();
-        self.outcome.lacked = self.handle().with(|state| {
+        self.outcome.lacked = self.handle().with(|state| &self.course.services() & &state.silent());
+        self.handle().with(|state| {
             state.progress.begun += usize::from(self.parts == PARTS);
             state.progress.done += usize::from(is_change && is_done);
             state.progress.parts_done += self.parts;
-            self.course.services().into_iter().filter(|service| state.is_silent(service)).collect()
         });
         Some(self.outcome)
+    }
+
+    /// Takes back the change that a hindrance has stopped. Returns the hindrance to report, or `None`
+    /// if the database has reached its aim after all.
+    async fn retreat(&mut self, hindrance: Hindrance, patience: Duration) -> Option<Hindrance> {
+        let aim = self.aim;
+        let has_given_up = self.handle().with(|state| state.report.failure.is_some());
+        let may_settle = self.is_directory_readable()
+            && !matches!(hindrance, Hindrance::Foreign | Hindrance::Damaged { .. });
+        if hindrance == Hindrance::Undeleted {
+            self.memory.forget_files();
+        }
+        self.handle().use_reserve();
+        self.handle().show_wait(WaitFor::Success, Duration::MAX);
+        self.aim = if has_given_up { Aim::Stay } else { Aim::Retreat };
+        let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
+        // The way back can have shown a loss.
+        if let Some(damage) = self.memory.damage.clone().and_then(Damage::hindrance) {
+            return Some(damage);
+        }
+        // If the row was right already, this last attempt can have completed the change.
+        if is_settled && hindrance == Hindrance::NoMaster && self.has_reached(aim) {
+            return None;
+        }
+        Some(hindrance)
+    }
+
+    fn is_directory_readable(&self) -> bool {
+        self.handle().with(|state| D::is_readable(state))
     }
 
     /// Finds the cause behind the hindrance of a database that has made `done` changes.
     async fn diagnose(&mut self, done: usize, has_arrived: bool) {
         let Some(hindrance) = self.outcome.hindrance.take() else { return };
-        // On the way back, a later receiver is a former peer, and can have left an orphan node.
         let is_back = self.handle().with(|state| state.options.back);
-        let count = if is_back && hindrance == Hindrance::NoMaster {
-            usize::MAX
+        let rows = if is_back && hindrance == Hindrance::NoMaster {
+            // On the way back, a later receiver is a former peer, and can have left an orphan node.
+            self.course.rows.len()
+        } else if has_arrived {
+            done + 1
         } else {
-            done + 2 - usize::from(has_arrived)
+            done + 2
         };
-        let rows = self.course.rows.iter().take(count);
-        let mut members: Peers = rows.flatten().cloned().collect();
+        let mut members: Peers = self.course.rows.iter().take(rows).flatten().cloned().collect();
         // A service that has stopped and has left the database is no cause.
         let stopped = self.handle().with(|state| &state.services.dead - &state.services.hanging);
-        members.retain(|it| {
-            !stopped.contains(it) || self.course.rows[done..].iter().any(|row| row.contains(it))
-        });
+        let remaining: Peers = self.course.rows[done..].iter().flatten().cloned().collect();
+        members.retain(|service| !stopped.contains(service) || remaining.contains(service));
         let dropped = if has_arrived { &members - &self.row() } else { Peers::new() };
         let Replicas { handle, id } = self.directory.replicas();
         let (hindrance, restart) = diagnose(handle, *id, hindrance, &members, &dropped).await;
-        (self.outcome.hindrance, self.outcome.restart) = (Some(hindrance), restart);
+        self.outcome.hindrance = Some(hindrance);
+        self.outcome.restart = restart;
     }
 
     /// Pursues the aim, and keeps the record of damage in the directory.
@@ -263,234 +288,99 @@ impl<D: Directory> Job<D> {
 
     /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.
     async fn pursue(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
-        let (mut retry, mut is_idling, mut cause) = (Retry::lasting(patience), false, None);
+        let mut attempts = Attempts::new(patience);
         if self.seen.is_some() {
-            retry = retry.after_failure(self.handle());
+            attempts.retry = attempts.retry.after_failure(self.handle());
         }
         self.milestones = BTreeSet::from([self.milestone()]);
         loop {
-            let (before, start) =
-                (self.milestones.len() + self.elected.len(), self.handle().own_time());
+            let achieved = self.achievements();
+            let start = self.handle().own_time();
             let result = self.step().await;
-            let has_advanced = self.milestones.len() + self.elected.len() > before;
+            let has_advanced = self.achievements() > achieved;
             if has_advanced {
-                (retry, is_idling, cause) = (Retry::lasting(patience), false, None);
+                attempts = Attempts::new(patience);
             }
             let hindrance = match result {
-                Ok(AfterStep::Again) if is_idling => self
-                    .lagging
-                    .clone()
-                    .map_or(Hindrance::NoMaster, |service| Hindrance::Behind { service }),
+                Ok(AfterStep::Again) if attempts.is_idling => self.reason_for_idling(),
                 Ok(AfterStep::Again) => {
-                    is_idling = !has_advanced;
+                    attempts.is_idling = !has_advanced;
                     continue;
                 }
                 Ok(end) => return Ok(end),
-                // The deadline has cut this step short, so the previous step shows the cause.
                 Err(hindrance) if !self.handle().has_time() => {
-                    let is_cut = matches!(
-                        hindrance,
-                        Hindrance::Failed { .. }
-                            | Hindrance::Unanswered { .. }
-                            | Hindrance::Behind { .. }
-                    );
-                    return Err(cause.filter(|_| is_cut).unwrap_or(hindrance));
+                    return Err(attempts.cause_at_deadline(hindrance));
                 }
                 Err(hindrance) => hindrance,
             };
             self.memory.attempts += 1;
-            let is_readable = self.handle().with(|state| D::is_readable(state));
+            let may_retry = may_pass(&hindrance) && self.is_directory_readable();
             if outwait(&self.directory, &hindrance, &self.awaited).await {
-                retry = Retry::lasting(patience);
-            } else if !(may_pass(&hindrance) && is_readable && retry.again(self.handle()).await) {
+                attempts.retry = Retry::lasting(patience);
+            } else if !may_retry || !attempts.retry.again(self.handle()).await {
                 return Err(hindrance);
             }
-            let is_wait = matches!(hindrance, Hindrance::Unanswered { .. });
-            if self.handle().own_time() >= start.saturating_add(GRACE)
-                && may_pass(&hindrance)
-                && !is_wait
-            {
+            let was_slow = self.handle().own_time() >= start.saturating_add(GRACE);
+            if was_slow && may_pass(&hindrance) && !is_wait(&hindrance) {
                 // Each attempt waits for a time-out, so only the deadline tells the end.
                 self.handle().show_wait(WaitFor::Success, Duration::MAX);
             }
-            // A wait for a late request only follows from the failure of that request.
-            (cause, is_idling) = (cause.filter(|_| is_wait).or(Some(hindrance)), false);
+            attempts.note_failure(hindrance);
         }
     }
 
-    fn milestone(&self) -> (Peers, usize) {
-        (self.row(), self.memory.copies.values().filter(|it| **it == Copied::Done).count())
-    }
-
-    /// Looks at the database, and takes the next step.
-    async fn step(&mut self) -> Result<AfterStep, Hindrance> {
-        // A job waits for its turn in its first request.
-        let services = &self.course.services() | &self.strays;
-        let seen = self.seen.replace(Files::default());
-        let is_first = seen.is_none();
-        let facts = look(&self.directory, &services, &mut self.memory, seen).await;
-        let is_joined = self.course.point(&self.row()).is_some_and(|point| point.is_joined);
-        if is_first && !is_joined && self.handle().with(|state| state.stop.is_some()) {
-            return Ok(AfterStep::Skipped);
-        }
-        self.outcome.is_half_changed |= is_joined;
-        // Another check could rename the last file, and a new database looks healthy.
-        if let Some(hindrance) = self.memory.damage.clone().and_then(Damage::hindrance)
-            && self.aim != Aim::Retreat
-        {
-            if !(is_first && self.handle().with(|state| state.options.repaired)) {
-                return Err(hindrance);
-            }
-            record(&self.directory, &mut self.memory, None).await?;
-        }
-        let mut facts = facts?;
-        self.directory.replicas().refuse_failing(&self.row()).await?;
-        loop {
-            if matches!(self.kind, Kind::Move | Kind::Repair) {
-                self.memory.watch_files(&facts)?;
-            }
-            let Step { actions, then } = self.decide(&mut facts, is_joined);
-            if let ([Action::Remove(_)], Then::End(_), Aim::Forward(_)) =
-                (&*actions, &then, self.aim)
-            {
-                self.directory.release().await?;
-            }
-            let up = facts.services(Replica::is_up);
-            for action in actions {
-                let is_link = matches!(action, Action::Link(_));
-                self.count(&action);
-                act(&self.directory, &mut self.memory, action, &up).await?;
-                if is_link {
-                    self.report_part();
-                }
-                if self.milestones.insert(self.milestone()) {
-                    self.handle().renew_deadline();
-                }
-            }
-            match then {
-                Then::Inspect(inspection) => {
-                    inspect(self.directory.replicas(), &mut facts, inspection).await?;
-                    self.directory.confirm(&facts).await?;
-                }
-                Then::Copied(receiver) => {
-                    facts
-                        .replicas
-                        .entry(receiver)
-                        .and_modify(|it| it.presence = Presence::WithFile);
-                }
-                Then::Elected => {
-                    self.seen = Some(Files { up: facts.holders(), held: facts.holders() });
-                    return Ok(AfterStep::Again);
-                }
-                Then::LookAgain => return Ok(AfterStep::Again),
-                Then::Hindered(hindrance) => return Err(hindrance),
-                Then::End(old_copies) => {
-                    self.outcome.is_settled = facts.master != Fact::Unknown;
-                    if self.outcome.is_settled {
-                        self.directory.settle();
-                    }
-                    (self.outcome.old_copies, self.outcome.is_half_changed) =
-                        (old_copies, is_joined);
-                    return Ok(AfterStep::End);
-                }
-            }
+    /// The reason why steps succeed, and still bring the database no further.
+    fn reason_for_idling(&self) -> Hindrance {
+        match self.lagging.clone() {
+            Some(service) => Hindrance::Behind { service },
+            None => Hindrance::NoMaster,
         }
     }
 
-    fn decide(&mut self, facts: &mut Facts, is_joined: bool) -> Step {
-        let Replicas { handle, id } = self.directory.replicas();
-        if let Fact::Known(is_changing) = facts.is_changing() {
-            self.outcome.is_half_changed = is_changing || is_joined;
-            let elected = facts.row.known().cloned().zip(facts.master.known().cloned());
-            if let Some(elected) = elected.filter(|_| !is_changing) {
-                self.outcome.peers = Some(elected.0.clone());
-                self.elected.insert(elected);
+    /// A number that rises with each milestone and each finished election.
+    fn achievements(&self) -> usize {
+        self.milestones.len() + self.elected.len()
+    }
+
+    fn milestone(&self) -> Milestone {
+        let finished = self.memory.copies.values().filter(|copy| **copy == Copied::Done);
+        Milestone { row: self.row(), copies: finished.count() }
+    }
+}
+
+/// The attempts of a job since it has last advanced.
+struct Attempts {
+    retry: Retry,
+    /// Whether the latest step has succeeded without advancing. A second such step is a failure.
+    is_idling: bool,
+    /// The latest failure.
+    cause: Option<Hindrance>,
+}
+
+impl Attempts {
+    fn new(patience: Duration) -> Self {
+        Self { retry: Retry::lasting(patience), is_idling: false, cause: None }
+    }
+
+    fn note_failure(&mut self, hindrance: Hindrance) {
+        self.is_idling = false;
+        // A wait for a late request only follows from the failure of that request.
+        if self.cause.is_none() || !is_wait(&hindrance) {
+            self.cause = Some(hindrance);
+        }
+    }
+
+    /// If the deadline has cut the last step short, the step before it shows the cause.
+    fn cause_at_deadline(self, last: Hindrance) -> Hindrance {
+        match last {
+            Hindrance::Failed { .. } | Hindrance::Unanswered { .. } | Hindrance::Behind { .. } => {
+                self.cause.unwrap_or(last)
             }
+            _ => last,
         }
-        self.lagging = facts.lagging().cloned();
-        self.awaited = facts.services(|_| matches!(self.aim, Aim::Forward(_)));
-        self.awaited.retain(|service| facts.is_awaited(service));
-        for service in facts.replicas.keys() {
-            self.memory.lists.extend(facts.lists_of(service).map(|it| (service.clone(), it)));
-        }
-        let goal = self.goal(facts);
-        facts.memory.clone_from(&self.memory);
-        if !self.has_acted {
-            let announced = self.directory.announced();
-            self.directory.see_strays(&(&(&goal.target & &facts.holders()) - &self.row()));
-            facts.late = handle.with(|state| {
-                for effect in earlier_effects(facts, &goal, &announced) {
-                    state.late.add_earlier(*id, effect);
-                }
-                state.late.of(*id)
-            });
-        }
-        if is_starting_empty(facts, &goal) {
-            // If a late link brought the dead row back, no row would name the new writes.
-            let row = self.row();
-            facts.late = handle.with(|state| {
-                state.late.await_links(*id, &row);
-                state.late.of(*id)
-            });
-        }
-        if goal.has_two_histories() && facts.row.known() == Some(&goal.target) {
-            facts.memory.kept.extend(&goal.former - &goal.target);
-        }
-        decide(facts, &goal)
     }
+}
 
-    /// Records an action that is about to be taken.
-    fn count(&mut self, action: &Action) {
-        let is_change = matches!(action, Action::Link(_))
-            || matches!(action, Action::StorePeers(permit) if permit.changes_peers());
-        self.outcome.is_half_changed |= is_change;
-        self.has_acted |= is_change || matches!(action, Action::Announce(_) | Action::Copy(_));
-        if let Action::Link(_) = action {
-            self.report_part();
-        }
-    }
-
-    /// Adds a part to the progress of the run. The last part is reported at the end of the job.
-    fn report_part(&mut self) {
-        let (is_first, part) = (self.parts == PARTS, usize::from(self.parts > 1));
-        self.parts -= part;
-        self.handle().with(|state| {
-            state.progress.begun += usize::from(is_first);
-            state.progress.parts_done += part;
-        });
-    }
-
-    fn goal(&self, facts: &Facts) -> Goal<'_> {
-        let (course, may_abandon) = (&self.course, self.directory.may_abandon());
-        let row = facts.row.known().cloned().unwrap_or_default();
-        let CoursePoint { done, is_joined } = course.point(&row).unwrap_or_default();
-        self.handle().with(|state| {
-            let may_begin = self.outcome.is_half_changed || self.has_acted || state.stop.is_none();
-            let target = match self.aim {
-                Aim::Forward(goal) if is_joined || (done < goal && may_begin) => {
-                    &course.rows[done + 1]
-                }
-                Aim::Retreat => &course.rows[done],
-                _ => &row,
-            };
-            // The receivers of later changes get their copies by a later job.
-            let is_last = self.aim == Aim::Retreat || state.options.settle;
-            let last = if is_last { course.waves.len().min(done + 1) } else { done };
-            let former = course.rows[..=last].iter().flatten().filter(|_| course.has_copies);
-            Goal {
-                course,
-                kind: self.kind,
-                target: target.clone(),
-                original: if state.options.back { course.last() } else { &course.rows[0] },
-                former: former.chain(&self.strays).cloned().collect(),
-                has_check_types: !state.services.lack_check_types,
-                has_local_reads: !state.services.lack_direct_requests,
-                is_advancing: matches!(self.aim, Aim::Forward(_)),
-                may_abandon: may_abandon && may_begin,
-                is_lazy: D::IS_LAZY,
-                remove_kept: state.options.remove_kept,
-                clients_stopped: state.options.clients_stopped,
-            }
-        })
-    }
+const fn is_wait(hindrance: &Hindrance) -> bool {
+    matches!(hindrance, Hindrance::Unanswered { .. })
 }

@@ -9,6 +9,7 @@ use crate::proxy::{
     Answer, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request,
     names_in, version_in,
 };
+use crate::run::database::only;
 use crate::run::engine::{Handle, hanging};
 use crate::run::report::Hindrance;
 
@@ -63,16 +64,21 @@ pub(in crate::run) struct Properties {
 impl Properties {
     /// `None` unless there are versions, and all can be read.
     pub(in crate::run) fn new(system: &BTreeMap<String, String>) -> Option<Self> {
-        let names =
-            |key| Some(names_in(system.get(key)?).collect::<Peers>()).filter(|it| !it.is_empty());
-        let versions = system.iter().filter(|(key, _)| key.starts_with("version:"));
-        let versions = versions.map(|(key, value)| Some((key.clone(), version_in(value)?)));
+        let mut versions = BTreeMap::new();
+        for (key, value) in system.iter().filter(|(key, _)| key.starts_with("version:")) {
+            versions.insert(key.clone(), version_in(value)?);
+        }
+        if versions.is_empty() {
+            return None;
+        }
+        let names = |key| system.get(key).map_or_else(Peers::new, |text| names_in(text).collect());
+        let peers = names(PEERS_KEY);
         Some(Self {
-            peers: names(PEERS_KEY),
-            kept: names(KEPT_KEY).unwrap_or_default(),
+            peers: if peers.is_empty() { None } else { Some(peers) },
+            kept: names(KEPT_KEY),
             receiver: system.get(RECEIVER_KEY).filter(|name| !name.is_empty()).cloned(),
             is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),
-            versions: versions.collect::<Option<BTreeMap<_, _>>>().filter(|it| !it.is_empty())?,
+            versions,
         })
     }
 
@@ -87,6 +93,14 @@ impl Properties {
     }
 }
 
+/// The part of one service in the election of a database.
+pub(in crate::run) struct Election {
+    /// Its cached peers, itself included. `None` if it isn't in the election.
+    pub(in crate::run) peers: Option<Peers>,
+    pub(in crate::run) history: History,
+}
+
+/// The replicas of one database, as one task can ask them.
 pub(in crate::run) struct Replicas<O> {
     pub(in crate::run) handle: Handle<O>,
     pub(in crate::run) id: DatabaseId,
@@ -118,10 +132,9 @@ impl<O: Send + 'static> Replicas<O> {
         self.handle.lock(|exchange, state| {
             for service in request.services() {
                 let status = peers.get(service).map_or(status::REFUSED, |peer| peer.status);
-                if request.action() == "admin/has"
-                    || is_silence(status)
-                    || !state.is_watched(service)
-                {
+                // A service whose disk hangs still answers the requests that need no file.
+                let is_telling = request.action() == "admin/has" || is_silence(status);
+                if is_telling || !state.is_watched(service) {
                     state.heard(service, status, exchange.now);
                 }
             }
@@ -153,7 +166,8 @@ impl<O: Send + 'static> Replicas<O> {
 
     /// The same for any number of services.
     pub(in crate::run) async fn all_files(&self, services: &Peers) -> Result<Files, Hindrance> {
-        let (mut all, services) = (Files::default(), Vec::from_iter(services));
+        let mut all = Files::default();
+        let services = Vec::from_iter(services);
         for some in services.chunks(SERVICES) {
             all.extend(self.files(&some.iter().copied().cloned().collect()).await?);
         }
@@ -167,14 +181,15 @@ impl<O: Send + 'static> Replicas<O> {
         let peers = match self.handle.send(request.clone()).await {
             Answer::Peers(peers) => peers,
             answer => {
-                let (expected, now) = (Vec::from_iter(expected.clone()), self.handle.own_time());
+                let expected = Vec::from_iter(expected.clone());
+                let now = self.handle.own_time();
                 hanging::find(&self.handle, self.id, &expected, now, &answer).await;
                 return Err(Hindrance::failed(&request, answer));
             }
         };
         self.handle.lock(|exchange, state| {
             // Only a request that names a service reaches it for sure.
-            for (service, peer) in peers.iter().filter(|(_, it)| it.status != status::AVOIDED) {
+            for (service, peer) in peers.iter().filter(|(_, peer)| peer.status != status::AVOIDED) {
                 state.heard(service, peer.status, exchange.now);
             }
         });
@@ -184,9 +199,9 @@ impl<O: Send + 'static> Replicas<O> {
 
     /// Makes services join the election. Returns the masters that they name.
     pub(in crate::run) async fn masters(&self, services: &Peers) -> Result<Peers, Hindrance> {
-        let peers = self
-            .ask(self.request(|base| Request::Status { base, services: self.askable(services) }))
-            .await?;
+        let request =
+            self.request(|base| Request::Status { base, services: self.askable(services) });
+        let peers = self.ask(request).await?;
         let masters = peers.iter().filter_map(|(name, peer)| match peer.status {
             status::OK => Some(name),
             status::SLAVE => Some(&peer.message),
@@ -196,25 +211,24 @@ impl<O: Send + 'static> Replicas<O> {
         // Slaves also name a candidate that has no majority, and a former master.
         let agrees = |master: &String| {
             !services.contains(master)
-                || peers.get(master).is_some_and(|it| it.status == status::OK)
+                || peers.get(master).is_some_and(|peer| peer.status == status::OK)
         };
         Ok(if masters.iter().all(agrees) { masters } else { Peers::new() })
     }
 
-    /// For each service that answers: the peers of its election, itself included, if it is in one;
-    /// and its history.
+    /// The part in the election of each service that answers.
     pub(in crate::run) async fn elections(
         &self,
         services: &Peers,
-    ) -> Result<BTreeMap<String, (Option<Peers>, History)>, Hindrance> {
+    ) -> Result<BTreeMap<String, Election>, Hindrance> {
         let request =
             self.request(|base| Request::Election { base, services: self.askable(services) });
-        let peers = self.ask_for(request, &[status::OK]).await?.into_iter().map(|(name, peer)| {
-            let all =
-                peer.election.map(|others| others.into_iter().chain([name.clone()]).collect());
-            (name, (all, peer.history))
-        });
-        Ok(peers.collect())
+        let mut elections = BTreeMap::new();
+        for (service, answer) in self.ask_for(request, &[status::OK]).await? {
+            let peers = answer.election.map(|others| &Peers::from_iter(others) | &only(&service));
+            elections.insert(service, Election { peers, history: answer.history });
+        }
+        Ok(elections)
     }
 
     /// Makes services leave the election. Fails unless each one confirms. Excused are the silent
@@ -238,7 +252,7 @@ impl<O: Send + 'static> Replicas<O> {
     /// OpenIO 7, it stays a member, and wins as soon as the others have left.
     pub(super) async fn refuse_failing(&self, peers: &Peers) -> Result<(), Hindrance> {
         let mut failing = self.handle.with(|state| state.services.failing.clone()).into_iter();
-        let Some((service, message)) = failing.find(|(it, _)| peers.contains(it)) else {
+        let Some((service, message)) = failing.find(|(service, _)| peers.contains(service)) else {
             return Ok(());
         };
         match self.read_twice(&service).await {

@@ -23,7 +23,7 @@ pub(super) async fn outwait<D: Directory>(
         // Neither a stop nor a short patience cuts this time.
         Hindrance::Unanswered { .. } => {
             let end = |state: &State<D::Own>, now| {
-                state.late.last_end(*id, now).filter(|_| D::is_readable(state))
+                if D::is_readable(state) { state.late.last_end(*id, now) } else { None }
             };
             handle.wait(WaitFor::LateRequest, end).await
         }
@@ -61,7 +61,8 @@ pub(in crate::run) async fn wait_for_services(
     let handle = &replicas.handle;
     let first_end = || {
         handle.lock(|exchange, state| {
-            services.iter().map(|it| state.awaited_until(it, exchange.now)).min()?
+            // `None` is the minimum, so one service that is back ends the wait.
+            services.iter().map(|service| state.awaited_until(service, exchange.now)).min()?
         })
     };
     handle.sleep(POLL).await;

@@ -27,9 +27,10 @@ impl Link {
         check_silent_directory(facts, goal, next)?;
         require(is_adjacent(row, next), Hindrance::OtherPeers)?;
         // An acknowledged write is on a majority, so this database has no acknowledged write.
-        require(has_quorum(row, |it| facts.lacks_file(it)), Hindrance::NoQuorum)?;
+        require(has_quorum(row, |peer| facts.lacks_file(peer)), Hindrance::NoQuorum)?;
         // A file on a new service would become the database.
-        let is_empty = |it: &String| facts.lacks_file(it) || row.contains(it) && !facts.is_up(it);
+        let is_silent_peer = |service: &String| row.contains(service) && !facts.is_up(service);
+        let is_empty = |service: &String| facts.lacks_file(service) || is_silent_peer(service);
         require((row | next).iter().all(is_empty), Hindrance::Stranded)?;
         Self::new(facts, next)
     }
@@ -43,15 +44,15 @@ impl Link {
     ) -> Check<Self> {
         let row = row(facts)?;
         check_dead(facts, goal)?;
-        let survivors: Peers = row.iter().filter(|it| facts.is_up(it)).cloned().collect();
+        let survivors: Peers = row.iter().filter(|peer| facts.is_up(peer)).cloned().collect();
         // A survivor outside the new row could elect a second master with a peer that returns.
         require(!survivors.is_disjoint(next), Hindrance::NoQuorum)?;
-        let is_unused = survivors.iter().all(|it| facts.lacks_file(it));
+        let is_unused = survivors.iter().all(|peer| facts.lacks_file(peer));
         for receiver in next - row {
             // Any other file of a receiver could win the election.
             let is_ready = facts.is_copied(&receiver)
                 || facts.is_peer_of(&receiver, &survivors)
-                || is_unused && facts.lacks_file(&receiver);
+                || (is_unused && facts.lacks_file(&receiver));
             require(is_ready, Hindrance::Stranded)?;
         }
         check_leap(facts, next)?;
@@ -60,7 +61,7 @@ impl Link {
 
     /// Gives a dead database other services. All its writes are cut off.
     pub(in crate::run::database) fn start_empty(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
-        require(!row(facts)?.iter().any(|it| facts.is_up(it)), Hindrance::Returned)?;
+        require(!row(facts)?.iter().any(|peer| facts.is_up(peer)), Hindrance::Returned)?;
         check_dead(facts, goal)?;
         require(goal.kind == Kind::StartEmpty, Hindrance::Dead)?;
         // If the old services returned with it, as after a split of the network, they would get clients.
@@ -71,7 +72,7 @@ impl Link {
         // A file on a new service would become the database. That file is the database already if
         // this link was made before, and a late link has undone it.
         let is_repeated = row(facts)?.is_subset(&facts.memory.kept);
-        require(is_repeated || !next.iter().any(|it| facts.has_file(it)), Hindrance::Stranded)?;
+        require(is_repeated || !next.iter().any(|peer| facts.has_file(peer)), Hindrance::Stranded)?;
         check_leap(facts, next)?;
         Ok(Self { kept: row(facts)?.clone(), ..Self::new(facts, next)? })
     }
@@ -80,10 +81,10 @@ impl Link {
     pub(in crate::run::database) fn readdress(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
         let next = goal.course.last();
         require(goal.kind == Kind::Readdress, Hindrance::OtherPeers)?;
-        if let Some(service) = row(facts)?.difference(next).find(|it| facts.has_file(it)) {
+        if let Some(service) = row(facts)?.difference(next).find(|peer| facts.has_file(peer)) {
             return Err(Hindrance::OldAddress { service: service.clone() });
         }
-        require(has_quorum(next, |it| facts.is_up(it)), Hindrance::NoQuorum)?;
+        require(has_quorum(next, |peer| facts.is_up(peer)), Hindrance::NoQuorum)?;
         check_leap(facts, next)?;
         Self::new(facts, next)
     }
@@ -101,20 +102,22 @@ impl StorePeers {
     /// Stores a row that was linked without a master. The files of the services that it leaves out,
     /// and of those that were not seen, are kept.
     pub(in crate::run::database) fn after_link(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
-        let (row, lead) = (row(facts)?, lead(facts)?);
+        let row = row(facts)?;
+        let lead = lead(facts)?;
         let is_readdressed = goal.kind == Kind::Readdress;
         // No service outside the row can acknowledge a write any more. New addresses have the same
         // files as the old ones.
-        let is_inside = lead.cached.difference(row).all(|it| !facts.is_up(it));
+        let is_inside = lead.cached.difference(row).all(|peer| !facts.is_up(peer));
         require(is_inside || is_readdressed, Hindrance::OtherPeers)?;
         check_leap(facts, row)?;
-        require(has_quorum(row, |it| facts.is_current(it)), Hindrance::NoQuorum)?;
+        require(has_quorum(row, |peer| facts.is_current(peer)), Hindrance::NoQuorum)?;
         let mut kept = facts.kept(lead.content);
-        let is_seen =
-            |it: &String| facts.lacks_file(it) || row.contains(it) && facts.is_current(it);
-        kept.extend(
-            lead.stored.union(&lead.cached).filter(|it| !is_readdressed && !is_seen(it)).cloned(),
-        );
+        if !is_readdressed {
+            let is_current_peer = |peer: &String| row.contains(peer) && facts.is_current(peer);
+            let mut former_peers = &lead.stored | &lead.cached;
+            former_peers.retain(|peer| !facts.lacks_file(peer) && !is_current_peer(peer));
+            kept.extend(former_peers);
+        }
         Ok(Self::new(&lead, row, kept))
     }
 
@@ -131,9 +134,9 @@ impl StorePeers {
 /// services that were down at the start. A service that stopped later may only be restarting.
 pub(in crate::run::database) fn check_dead(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
     let row = row(facts)?;
-    let is_dead = |it: &String| facts.is_dead(it) && !facts.is_awaited(it);
-    let is_lost = !has_quorum(row, |it| facts.is_up(it));
-    let is_sure = row.iter().all(|it| facts.is_up(it) || is_dead(it));
+    let is_dead = |peer: &String| facts.is_dead(peer) && !facts.is_awaited(peer);
+    let is_lost = !has_quorum(row, |peer| facts.is_up(peer));
+    let is_sure = row.iter().all(|peer| facts.is_up(peer) || is_dead(peer));
     require(goal.may_abandon && is_lost && is_sure, Hindrance::NoQuorum)
 }
 
@@ -141,8 +144,8 @@ pub(in crate::run::database) fn check_dead(facts: &Facts, goal: &Goal<'_>) -> Ch
 pub(in crate::run::database) fn check_old_data(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
     let old = goal.course.last();
     require(goal.kind == Kind::Return, Hindrance::OtherPeers)?;
-    require(has_quorum(old, |it| facts.is_up(it)), Hindrance::NoQuorum)?;
-    require(old.iter().any(|it| facts.has_file(it)), Hindrance::NoOldCopy)?;
+    require(has_quorum(old, |peer| facts.is_up(peer)), Hindrance::NoQuorum)?;
+    require(old.iter().any(|peer| facts.has_file(peer)), Hindrance::NoOldCopy)?;
     // The present master outlasts the link. An old service that a client reaches meanwhile would
     // follow it, and fetch its file.
     require(goal.clients_stopped, Hindrance::ClientsRunning)?;

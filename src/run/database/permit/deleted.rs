@@ -39,13 +39,13 @@ impl Unlink {
     /// nothing, since the deletion doesn't reach it. So `remains` doesn't have it as live.
     pub(in crate::run) fn check(replaced: &Peers, remains: &Remains) -> Option<Self> {
         let is_dead = has_quorum(replaced, |service| remains.dead.contains(service));
-        (is_dead && remains.live.is_empty()).then_some(Self(()))
+        if is_dead && remains.live.is_empty() { Some(Self(())) } else { None }
     }
 
     #[expect(clippy::unused_self, reason = "the request needs the permit")]
     pub(in crate::run) fn request(self, id: ContainerId) -> Permitted {
-        let (reference, service_type) = (id.reference(), "meta2".to_owned());
-        let request = DirectoryRequest::Unlink { reference, service_type };
+        let service_type = "meta2".to_owned();
+        let request = DirectoryRequest::Unlink { reference: id.reference(), service_type };
         Permitted::new(DatabaseId::Container(id), Effect::Peers(Peers::new()), request)
     }
 }
@@ -54,22 +54,17 @@ impl Link {
     /// Gives a container that was created anew its own services back. They are in use already, so this
     /// only ends the use of `row`, whose receiver has a copy of the deleted container.
     pub(in crate::run) fn to_recreated(row: &Peers, remains: &Remains) -> Option<Self> {
-        let is_used = |peers: &&Peers| {
+        let is_used = |peers: &Peers| {
             peers.is_disjoint(&remains.dead)
-                && has_quorum(peers, |it| remains.live.get(it) == Some(*peers))
+                && has_quorum(peers, |peer| remains.live.get(peer) == Some(peers))
         };
-        let new = remains.live.values().find(is_used)?;
-        let is_only = new != row
-            && remains
-                .live
-                .values()
-                .all(|peers| peers != row && (peers == new || !is_used(&peers)));
-        is_only.then(|| Self {
-            old: row.clone(),
-            new: new.clone(),
-            old_master: None,
-            kept: Peers::new(),
-        })
+        let new = remains.live.values().find(|peers| is_used(peers))?;
+        // If a file names the row, or a second list is in use, the files don't show the right peers.
+        let is_rival = |peers: &Peers| peers == row || (peers != new && is_used(peers));
+        if remains.live.values().any(is_rival) {
+            return None;
+        }
+        Some(Self { old: row.clone(), new: new.clone(), old_master: None, kept: Peers::new() })
     }
 }
 
@@ -85,10 +80,10 @@ impl RemoveFile {
         // A lost row looks like a deletion. Only the files of the other peers tell the two apart.
         let mut others = &left.peers - &left.movers;
         if others.is_empty() {
-            others.extend(left.peers.iter().filter(|it| *it != service).cloned());
+            others.extend(left.peers.iter().filter(|peer| *peer != service).cloned());
         }
         let is_proven = row.is_empty() && !others.is_empty() && others.is_subset(gone);
-        (is_proven || is_own_copy && !row.contains(service))
-            .then(|| Self { service: service.clone() })
+        let is_unused_copy = is_own_copy && !row.contains(service);
+        if is_proven || is_unused_copy { Some(Self { service: service.clone() }) } else { None }
     }
 }

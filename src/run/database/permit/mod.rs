@@ -6,19 +6,22 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `ordinary.rs` | the condition of each request |
+//! | `ordinary.rs` | the conditions for storing peers and for linking |
+//! | `files.rs` | the conditions for copying, fetching and removing |
 //! | `damaged.rs` | the conditions where no master can change the peers one by one |
 //! | `deleted.rs` | the conditions for removing the row and the files of a deleted container |
 //! | `request.rs` | the permits, and their requests |
 
 mod damaged;
 mod deleted;
+mod files;
 mod ordinary;
 mod request;
 
 pub(super) use self::damaged::{check_dead, check_old_data};
 pub(in crate::run) use self::deleted::{Leftovers, Remains, Unlink};
-pub(super) use self::ordinary::{Check, check_lists, is_kept, refuse_late, row};
+pub(super) use self::files::is_kept;
+pub(super) use self::ordinary::{Check, check_lists, refuse_late, row};
 pub(in crate::run) use self::request::{
     CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers,
 };

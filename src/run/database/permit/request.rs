@@ -97,7 +97,8 @@ impl StorePeers {
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
         // Even the present peers would undo a later change, if they arrived late.
         let effect = Effect::Peers(self.peers());
-        let (peers, kept) = (self.peers, self.kept.map(Vec::from_iter));
+        let peers = self.peers;
+        let kept = self.kept.map(Vec::from_iter);
         let request = Request::about(id, |base| {
             if self.is_final {
                 Request::SetFinalPeers { base, peers }
@@ -137,11 +138,11 @@ impl Link {
         links: &[(Base, Self)],
     ) -> Result<Permitted, AssignError> {
         let rows =
-            PrefixMapping::from_rows(digits, links.iter().map(|(base, it)| (*base, &it.new)));
+            PrefixMapping::from_rows(digits, links.iter().map(|(base, link)| (*base, &link.new)));
         // A missing base has only this one row.
-        let changed = links.iter().filter(|(_, it)| !it.old.is_empty());
+        let changed = links.iter().filter(|(_, link)| !link.old.is_empty());
         let effects =
-            changed.map(|(base, it)| (DatabaseId::Base(*base), Effect::Peers(it.new.clone())));
+            changed.map(|(base, link)| (DatabaseId::Base(*base), Effect::Peers(link.new.clone())));
         Ok(Permitted { request: Request::Link { rows: rows? }, effects: effects.collect() })
     }
 
@@ -152,8 +153,9 @@ impl Link {
         old: LinkedService,
     ) -> Permitted {
         let services = LinkedService { host: Vec::from_iter(self.new.clone()).join(","), ..old };
-        let (reference, replace, autocreate) = (id.reference(), true, false);
-        let request = DirectoryRequest::Force { reference, services, replace, autocreate };
+        let reference = id.reference();
+        let request =
+            DirectoryRequest::Force { reference, services, replace: true, autocreate: false };
         Permitted::new(DatabaseId::Container(id), Effect::Peers(self.new), request)
     }
 }
@@ -180,7 +182,7 @@ impl CopyFile {
     }
 
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
-        let (from, to) = (self.sender, self.receiver);
+        let Self { sender: from, receiver: to, .. } = self;
         Permitted::new(
             id,
             Effect::File(to.clone()),
@@ -212,7 +214,8 @@ impl RemoveFile {
     }
 
     pub(in crate::run) fn request(self, id: DatabaseId) -> Permitted {
-        let (service, effect) = (self.service.clone(), Effect::File(self.service));
+        let Self { service } = self;
+        let effect = Effect::File(service.clone());
         Permitted::new(id, effect, Request::about(id, |base| Request::Remove { base, service }))
     }
 }

@@ -3,8 +3,8 @@
 use crate::plan::{Course, Peers};
 use crate::proxy::{Fetch, History};
 use crate::run::database::{
-    Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Replica,
-    Version,
+    Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Raise,
+    Replica, Version,
 };
 
 /// One bit for each of the services `a` to `e`.
@@ -190,7 +190,7 @@ impl World<'_> {
                 lists: (0..SERVICES)
                     .filter_map(|it| Some((name(it), [peers(also.last_seen?)].into())))
                     .collect(),
-                is_raised: if also.is_raised { Fact::Known(true) } else { Fact::Unknown },
+                raise: if also.is_raised { Raise::Done } else { Raise::Due },
                 ..Memory::default()
             },
         }

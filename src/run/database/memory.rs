@@ -1,0 +1,83 @@
+//! What a job remembers of its own requests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::plan::Peers;
+use crate::run::report::Damage;
+
+/// What a job knows from its own requests, and no look shows.
+#[derive(Debug, Clone, Default)]
+pub(in crate::run) struct Memory {
+    /// The copies that it has sent, by receiver.
+    pub(in crate::run) copies: BTreeMap<String, Copied>,
+    /// The source of the latest copy or fetch. Its file has passed the check if the heir has it.
+    pub(in crate::run) checked: Option<String>,
+    /// The services whose files are known to have passed.
+    pub(in crate::run) passed: Peers,
+    /// The latest fetch, until a look shows its result.
+    pub(in crate::run) fetching: Option<Succession>,
+    /// The services that were seen to have fetched a file.
+    pub(in crate::run) fetchers: Peers,
+    /// The services that have renamed their files.
+    pub(in crate::run) renamed: Peers,
+    /// The services that have failed to send or to remove their files.
+    pub(in crate::run) refused: Peers,
+    /// The services of the row that were seen with a file.
+    pub(in crate::run) holders: Peers,
+    /// The highest version that a majority was seen with.
+    pub(in crate::run) writes: u64,
+    /// Whether it has named a receiver in the database.
+    pub(in crate::run) has_announced: bool,
+    /// What the directory records.
+    pub(in crate::run) damage: Option<Damage>,
+    /// Services with kept copies that the database doesn't name yet.
+    pub(in crate::run) kept: Peers,
+    /// For each service whose copy it has read: the lists of peers that the service had then, and
+    /// those that were stored since. A service that goes silent returns with one of them.
+    pub(in crate::run) lists: BTreeMap<String, BTreeSet<Peers>>,
+    /// The row that it has linked, or that the directory has confirmed.
+    pub(in crate::run) confirmed: Option<Peers>,
+    pub(in crate::run) raise: Raise,
+    /// The number of failures so far. Each attempt takes another survivor or candidate.
+    pub(in crate::run) attempts: usize,
+}
+
+/// A check of the file of `source`, which `heir` causes by fetching that file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::run) struct Succession {
+    pub(in crate::run) source: String,
+    pub(in crate::run) heir: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::run) enum Copied {
+    Done,
+    /// It ran out of time. `overwrites` says whether the receiver had a file before.
+    Slow {
+        overwrites: bool,
+    },
+}
+
+/// Whether the job has raised the version of the master. The writes of a single replica raise none.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(in crate::run) enum Raise {
+    /// Not since the latest copy or change of the peers.
+    #[default]
+    Due,
+    Done,
+    /// OpenIO 4 has no request for it.
+    Impossible,
+}
+
+impl Memory {
+    pub(super) fn can_raise(&self) -> bool {
+        self.raise != Raise::Impossible
+    }
+
+    /// Called before a request after which a copy can have the version of the master again.
+    pub(in crate::run) fn forget_raise(&mut self) {
+        if self.raise == Raise::Done {
+            self.raise = Raise::Due;
+        }
+    }
+}
