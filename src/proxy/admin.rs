@@ -245,9 +245,8 @@ impl AdminRequest {
     pub(super) fn body(&self) -> Option<Value> {
         Some(match self {
             Self::SetProperties { user, system, .. } => {
-                let full = |key: &str| format!("sys.{}", key.strip_prefix("sys.").unwrap_or(key));
                 let system: BTreeMap<_, _> =
-                    system.iter().map(|(key, it)| (full(key), it)).collect();
+                    system.iter().map(|(key, value)| (system_key(key), value)).collect();
                 json!({"properties": user, "system": system})
             }
             Self::SetPeers { peers, .. } => {
@@ -263,4 +262,9 @@ impl AdminRequest {
             _ => return None,
         })
     }
+}
+
+/// The key with the prefix `sys.`, which it may have already.
+fn system_key(key: &str) -> String {
+    if key.starts_with("sys.") { key.to_owned() } else { format!("sys.{key}") }
 }

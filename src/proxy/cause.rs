@@ -43,10 +43,7 @@ impl Cause {
             // The receiver of a copy has the same deadline as the proxy, and can notice it first.
             _ if has("Timeout (") || has("Deadline reached") => Self::Timeout,
             _ if has("partially") => Self::PartialMapping,
-            // The `errno` of `stat` follows. Only "no such file" and "not a directory" show an absence.
-            NO_BASE if has("not found : (") && !has(": (2)") && !has(": (20)") => {
-                Self::Inaccessible
-            }
+            NO_BASE if is_failed_stat(message) => Self::Inaccessible,
             511 => Self::Corrupt,
             500 if message == "Handler error" => Self::CannotWrite,
             // The status of this error is an `errno`.
@@ -71,6 +68,14 @@ impl Cause {
     pub(crate) const fn is_refusal(self) -> bool {
         matches!(self, Self::Corrupt | Self::CannotWrite | Self::Internal)
     }
+}
+
+/// Whether "not found" stands for an error of `stat` that doesn't show the absence of the file.
+fn is_failed_stat(message: &str) -> bool {
+    let has_errno = message.contains("not found : (");
+    // These are "no such file" and "not a directory".
+    let is_absent = message.contains(": (2)") || message.contains(": (20)");
+    has_errno && !is_absent
 }
 
 #[cfg(test)]

@@ -25,28 +25,56 @@ pub(crate) enum Fetch {
     Earlier,
 }
 
+/// An entry of the log.
+struct Transition<'a> {
+    old_state: &'a str,
+    event: &'a str,
+    new_state: &'a str,
+}
+
+impl<'a> Transition<'a> {
+    fn parse(entry: &'a str) -> Option<Self> {
+        let mut parts = entry.split(':');
+        let _time = parts.next()?;
+        let old_state = parts.next()?;
+        let event = parts.next()?;
+        let new_state = parts.next()?;
+        Some(Self { old_state, event, new_state })
+    }
+}
+
 impl History {
     pub(super) fn read(log: &[String]) -> Self {
-        let events = log.iter().filter_map(|entry| {
-            let mut parts = entry.split(':').skip(1);
-            Some((parts.next()?, parts.next()?, parts.next()?))
-        });
-        let mut is_slave_since = true;
-        let fetch = events.clone().find_map(|(_, event, new)| {
-            is_slave_since &= new == "SLAVE";
-            match event {
-                "SYNC_OK" if is_slave_since => Some(Fetch::FromMaster),
-                "SYNC_OK" => Some(Fetch::Earlier),
-                "SYNC_KO" => Some(Fetch::Failed),
-                _ => (new == "SYNCING").then_some(Fetch::Running),
-            }
-        });
-        let as_master = events.into_iter().find(|(old, _, new)| [*old, *new].contains(&"MASTER"));
-        Self {
-            fetch: fetch.unwrap_or(if log.is_empty() { Fetch::Unlogged } else { Fetch::Never }),
-            has_resigned: as_master.is_some_and(|(_, event, _)| event == "LEAVE_REQ"),
+        if log.is_empty() {
+            return Self { fetch: Fetch::Unlogged, has_resigned: false };
+        }
+        let transitions: Vec<_> = log.iter().filter_map(|entry| Transition::parse(entry)).collect();
+        Self { fetch: latest_fetch(&transitions), has_resigned: has_resigned(&transitions) }
+    }
+}
+
+fn latest_fetch(latest_first: &[Transition<'_>]) -> Fetch {
+    let mut is_slave_since = true;
+    for transition in latest_first {
+        is_slave_since &= transition.new_state == "SLAVE";
+        match transition.event {
+            "SYNC_OK" if is_slave_since => return Fetch::FromMaster,
+            "SYNC_OK" => return Fetch::Earlier,
+            "SYNC_KO" => return Fetch::Failed,
+            _ if transition.new_state == "SYNCING" => return Fetch::Running,
+            _ => {}
         }
     }
+    Fetch::Never
+}
+
+fn has_resigned(latest_first: &[Transition<'_>]) -> bool {
+    for transition in latest_first {
+        if transition.old_state == "MASTER" || transition.new_state == "MASTER" {
+            return transition.event == "LEAVE_REQ";
+        }
+    }
+    false
 }
 
 #[cfg(test)]
@@ -55,7 +83,8 @@ mod tests {
 
     #[test]
     fn a_fetch_is_from_the_master_only_until_the_next_election_or_fetch() {
-        let (done, left) = ("1:SYNCING:SYNC_OK:SLAVE", "0:MASTER:LEAVE_REQ:LEAVING");
+        let done = "1:SYNCING:SYNC_OK:SLAVE";
+        let left = "0:MASTER:LEAVE_REQ:LEAVING";
         for (log, fetch, has_resigned) in [
             (&[done, left][..], Fetch::FromMaster, true),
             (&["2:SLAVE:SYNC_REQ:SYNCING", done], Fetch::Running, false),

@@ -16,15 +16,21 @@ pub(crate) struct ContainerId([u8; 32]);
 
 impl ContainerId {
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };
-        let digit = |letter: u8| u8::try_from(char::from(letter).to_digit(16)?).ok();
-        let bytes = pairs.iter().map(|&[high, low]| Some(digit(high)? << 4 | digit(low)?));
-        bytes.collect::<Option<Vec<_>>>()?.try_into().ok().map(Self)
+        let digits = text.as_bytes();
+        if digits.len() != 64 {
+            return None;
+        }
+        let mut bytes = [0; 32];
+        for (byte, pair) in bytes.iter_mut().zip(digits.chunks(2)) {
+            *byte = hex_value(pair[0])? * 16 + hex_value(pair[1])?;
+        }
+        Some(Self(bytes))
     }
 
     /// The base that has its reference.
     pub(crate) fn base(self, digits: Digits) -> Base {
-        Base::of(Prefix::new(u16::from_be_bytes([self.0[0], self.0[1]])), digits)
+        let prefix = u16::from_be_bytes([self.0[0], self.0[1]]);
+        Base::of(Prefix::new(prefix), digits)
     }
 
     pub(crate) fn reference(self) -> Reference {
@@ -32,9 +38,17 @@ impl ContainerId {
     }
 }
 
+fn hex_value(digit: u8) -> Option<u8> {
+    let value = char::from(digit).to_digit(16)?;
+    u8::try_from(value).ok()
+}
+
 impl fmt::Display for ContainerId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02X}"))
+        for byte in self.0 {
+            write!(f, "{byte:02X}")?;
+        }
+        Ok(())
     }
 }
 
@@ -75,8 +89,14 @@ pub(crate) struct IndexEntry {
 
 impl Meta2Request {
     fn new(route: Route, query: &Query, body: Option<&Value>) -> Self {
-        let (query, body) = (query.text(), body.map(Value::to_string));
-        Self { route, query, body, services: Vec::new(), can_destroy: false, rdir: None }
+        Self {
+            route,
+            query: query.text(),
+            body: body.map(Value::to_string),
+            services: Vec::new(),
+            can_destroy: false,
+            rdir: None,
+        }
     }
 
     /// Lists the services of a type.
@@ -93,7 +113,8 @@ impl Meta2Request {
     ) -> Self {
         let key = |service| format!("{namespace}|meta2|{service}");
         let known: Vec<_> = known.into_iter().map(key).collect();
-        let body = json!({"known": known, "avoid": avoid.into_iter().map(key).collect::<Vec<_>>()});
+        let avoid: Vec<_> = avoid.into_iter().map(key).collect();
+        let body = json!({"known": known, "avoid": avoid});
         let query = Query::default().with("pool", "meta2");
         Self::new(Route::post("lb/poll", Form::Addresses), &query, Some(&body))
     }
@@ -116,7 +137,8 @@ impl Index {
 
     /// Adds an entry. `time` is in seconds since 1970. `creates` says whether to create a lost replica.
     pub(crate) fn push(&self, entry: &IndexEntry, time: u64, creates: bool) -> Meta2Request {
-        let (route, mut body) = (Route::post("rdir/meta2/push", Form::Done), entry.to_json());
+        let route = Route::post("rdir/meta2/push", Form::Done);
+        let mut body = entry.to_json();
         body["mtime"] = time.into();
         self.request(route, Query::default().flag("create", creates), &body)
     }

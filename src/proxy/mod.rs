@@ -10,6 +10,7 @@ mod directory;
 mod history;
 mod meta0;
 mod meta2;
+mod parse;
 mod request;
 mod route;
 mod step;

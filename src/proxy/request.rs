@@ -7,6 +7,7 @@ use super::answer::Answer;
 use super::directory::DirectoryRequest;
 use super::meta0::Meta0Request;
 use super::meta2::{DatabaseId, Meta2Request};
+use super::parse::read_answer;
 use super::route::{Form, Route, path_of, percent_encode};
 use super::{KEPT_KEY, PEERS_KEY, RECEIVER_KEY, mark_in};
 use crate::cluster::{Base, Digits};
@@ -221,7 +222,7 @@ impl Request {
     /// Reads the answer to this request from its HTTP status and its body.
     #[must_use]
     pub fn answer(&self, http_status: u16, body: &[u8]) -> Answer {
-        Answer::read(self.row().form, http_status, body)
+        read_answer(self.row().form, http_status, body)
     }
 
     /// The end of the route, which names the request in messages.
@@ -240,7 +241,8 @@ impl Request {
         use DirectoryRequest as Directory;
         match self {
             Self::Admin(AdminRequest::SetProperties { system, .. }) => {
-                system.keys().any(|it| PEERS_KEY.ends_with(it))
+                // A key can lack its prefix `sys.`.
+                system.keys().any(|key| PEERS_KEY.ends_with(key))
             }
             Self::Config
             | Self::Info { .. }
@@ -261,10 +263,11 @@ impl Request {
             )
             | Self::Directory(Directory::List { .. } | Directory::GetProperties { .. }) => false,
             Self::Directory(Directory::SetProperties { properties, flush, .. }) => {
-                *flush || !properties.keys().all(|key| mark_in(key).is_some())
+                *flush || properties.keys().any(|key| mark_in(key).is_none())
             }
             Self::Directory(Directory::DelProperties { keys, .. }) => {
-                keys.is_empty() || !keys.iter().all(|key| mark_in(key).is_some())
+                // Without keys, the request deletes all properties.
+                keys.is_empty() || keys.iter().any(|key| mark_in(key).is_none())
             }
             Self::Meta2(request) => request.can_destroy,
             Self::SetPeers { .. }
@@ -284,8 +287,8 @@ impl Request {
         matches!(self, Self::Link { .. } | Self::Directory(DirectoryRequest::Force { .. }))
     }
 
-    /// A request about the replicas of a database. `for_base` makes it for a base. That for a
-    /// container differs only in the type and the ID.
+    /// A request about the replicas of a database. `for_base` makes the request for a base. The
+    /// request for a container differs only in the type and the ID.
     pub(crate) fn about(database: DatabaseId, for_base: impl FnOnce(Base) -> Self) -> Self {
         let id = match database {
             DatabaseId::Base(base) => return for_base(base),
@@ -348,27 +351,33 @@ impl Request {
         }
     }
 
-    fn query_of_run(&self, kind: &str, cid: Option<String>) -> Option<String> {
+    /// The query of a request of a run. `cid` is the ID of its database, if it is about one.
+    fn query_of_run(&self, service_type: &str, cid: Option<String>) -> Option<String> {
         let services: Vec<_> = self.services().iter().map(|name| percent_encode(name)).collect();
         let services = services.join(",");
-        let Some(cid) = cid else {
-            return (!services.is_empty()).then(|| format!("id={services}"));
+        match cid {
+            Some(cid) => Some(self.query_of_database(service_type, &cid, &services)),
+            None if services.is_empty() => None,
+            None => Some(format!("id={services}")),
+        }
+    }
+
+    /// `services` are percent-encoded, with commas between them.
+    fn query_of_database(&self, service_type: &str, cid: &str, services: &str) -> String {
+        if let Self::Load { .. } = self {
+            return format!("cid={cid}&service_id={services}");
+        }
+        let database = format!("type={service_type}&cid={cid}");
+        if services.is_empty() {
+            return database;
+        }
+        let options = match self {
+            Self::Properties { .. } | Self::Vacuum { .. } => "&local=1",
+            Self::Fetch { full_check: true, .. } => "&check_type=2",
+            _ => "",
         };
-        Some(match self {
-            Self::Load { .. } => format!("cid={cid}&service_id={services}"),
-            _ if services.is_empty() => format!("type={kind}&cid={cid}"),
-            // A proxy skips a service for some seconds after it is back, unless told otherwise.
-            _ => {
-                let more = match self {
-                    Self::Properties { .. } | Self::Vacuum { .. } => "&local=1",
-                    Self::Fetch { full_check: true, .. } => "&check_type=2",
-                    _ => "",
-                };
-                format!(
-                    "type={kind}&cid={cid}&service_id={services}{more}&bypass_service_down=true"
-                )
-            }
-        })
+        // A proxy skips a service for some seconds after it is back, unless told otherwise.
+        format!("{database}&service_id={services}{options}&bypass_service_down=true")
     }
 
     /// The base of a request for one base.

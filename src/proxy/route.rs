@@ -78,7 +78,8 @@ impl Query {
     /// Adds values with commas between them, or nothing if there are none.
     pub(super) fn with_all(mut self, key: &'static str, values: &[impl AsRef<str>]) -> Self {
         if !values.is_empty() {
-            let values: Vec<_> = values.iter().map(|it| percent_encode(it.as_ref())).collect();
+            let values: Vec<_> =
+                values.iter().map(|value| percent_encode(value.as_ref())).collect();
             self.0.push(format!("{key}={}", values.join(",")));
         }
         self
@@ -90,7 +91,7 @@ impl Query {
     }
 
     pub(super) fn text(&self) -> Option<String> {
-        (!self.0.is_empty()).then(|| self.0.join("&"))
+        if self.0.is_empty() { None } else { Some(self.0.join("&")) }
     }
 }
 
