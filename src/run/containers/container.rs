@@ -40,18 +40,32 @@ pub struct Container {
 pub struct ContainerError;
 
 impl Container {
+    const fn new(reference: Reference) -> Self {
+        Self { reference, sequence: None, url: None }
+    }
+
+    fn from_id(text: &str) -> Result<Self, ContainerError> {
+        let id = ContainerId::parse(text).ok_or(ContainerError)?;
+        Ok(Self::new(id.reference()))
+    }
+
     /// The container of an entry in an index.
     pub(super) fn listed(url: String, id: &str) -> Self {
-        let reference = Reference::Cid(id.to_owned());
-        let container = id.parse().unwrap_or(Self { reference, sequence: None, url: None });
+        let container = id.parse().unwrap_or_else(|_| Self::new(Reference::Cid(id.to_owned())));
         Self { url: Some(url), ..container }
     }
 
     /// The reference if the name is read as `NAMESPACE/ACCOUNT/NAME`.
     pub(super) fn without_namespace(&self, namespace: &str) -> Option<Reference> {
         let Reference::Named { account, name } = &self.reference else { return None };
-        let rest = name.parse::<Self>().ok().filter(|it| account == namespace && it.id().is_none());
-        rest.map(|it| it.reference)
+        if account != namespace {
+            return None;
+        }
+        let rest: Self = name.parse().ok()?;
+        match rest.reference {
+            Reference::Named { .. } => Some(rest.reference),
+            Reference::Cid(_) => None,
+        }
     }
 
     pub(super) fn id(&self) -> Option<ContainerId> {
@@ -63,20 +77,19 @@ impl FromStr for Container {
     type Err = ContainerError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (reference, sequence) = match (text.split_once('/'), text.split_once('.')) {
-            // OpenIO would end a name at a zero byte, and so reach another container.
-            (Some((account, name)), _)
-                if !account.is_empty() && !name.is_empty() && !text.contains('\0') =>
-            {
-                (Some(Reference::named(account, name)), None)
-            }
-            (_, Some((id, sequence))) => {
-                let sequence = sequence.parse().map_err(|_| ContainerError)?;
-                (ContainerId::parse(id).map(ContainerId::reference), Some(sequence))
-            }
-            _ => (ContainerId::parse(text).map(ContainerId::reference), None),
-        };
-        Ok(Self { reference: reference.ok_or(ContainerError)?, sequence, url: None })
+        // OpenIO would end a name at a zero byte, and so reach another container.
+        if text.contains('\0') {
+            return Err(ContainerError);
+        }
+        if let Some((account, name)) = text.split_once('/')
+            && !account.is_empty()
+            && !name.is_empty()
+        {
+            return Ok(Self::new(Reference::named(account, name)));
+        }
+        let Some((id, sequence)) = text.split_once('.') else { return Self::from_id(text) };
+        let sequence = sequence.parse().map_err(|_| ContainerError)?;
+        Ok(Self { sequence: Some(sequence), ..Self::from_id(id)? })
     }
 }
 

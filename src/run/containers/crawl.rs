@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use super::container::Container;
-use super::event::{ContainerOutcome as Outcome, Event, Handled};
-use super::index;
-use super::listing::Listing;
+use super::event::{ContainerOutcome as Outcome, Event, Handled, Workload};
+use super::index::{self, Change};
+use super::listing::{Listing, Opened};
 use super::operation::Operation;
-use super::start::{Source, start};
+use super::start::{Checked, Source, start};
 use super::state::{Handle, State};
 use super::task::visit;
 use crate::proxy::{AdminRequest, IndexEntry};
@@ -20,32 +20,49 @@ use crate::run::times::{FLUSH_PAUSE, RATE_SLACK};
 const NAMELESS: usize = 100_000;
 
 pub(super) async fn crawl(handle: &Handle, mut operation: Operation) -> Ending {
-    let (source, workload) = start(handle, &mut operation).await?;
-    handle.with(|state| {
-        (state.progress.changes, state.progress.parts) = (workload.total, workload.total);
-        state.own.events.push_back(Event::Confirm(workload));
-    });
-    handle.until(|_, state| state.own.events.is_empty().then_some(())).await;
+    let Checked { source, workload } = start(handle, &mut operation).await?;
+    confirm(handle, workload).await;
     let is_dry = handle.with(|state| state.own.is_dry);
-    let flushes = matches!(operation, Operation::Move { .. }) && !is_dry;
+    let flushes = operation.is_move() && !is_dry;
     if flushes {
         // An earlier run may have been killed before its flush.
         flush(handle).await;
         handle.start(0, |handle| Box::pin(keep_flushing(handle)));
     }
-    let mut result = start_all(handle, &operation, source).await;
-    handle.until(|_, state| (state.own.active == 0).then_some(())).await;
-    result = result.and(remove_nameless(handle, &operation).await);
+    let started = start_all(handle, &operation, source).await;
+    wait_until(handle, |state| state.own.active == 0).await;
+    let removed = remove_nameless(handle, &operation).await;
     if flushes {
         flush(handle).await;
     }
-    Ok(handle.with(|state| {
-        let report = std::mem::take(&mut state.report);
-        let unseen = state.progress.changes.saturating_sub(state.progress.done);
-        let failure = report.failure.or(result.err().map(|failure| failure.to_string()));
-        let left = report.left + if report.stopped || failure.is_some() { unseen } else { 0 };
-        RunReport { left, failure, ..report }
-    }))
+    let failure = started.and(removed).err();
+    Ok(handle.with(|state| take_report(state, failure)))
+}
+
+async fn wait_until(handle: &Handle, is_reached: impl Fn(&State) -> bool) {
+    handle.until(|_, state| is_reached(state).then_some(())).await;
+}
+
+/// Shows the workload to the caller, and waits until the caller has taken that event.
+async fn confirm(handle: &Handle, workload: Workload) {
+    handle.with(|state| {
+        state.progress.changes = workload.total;
+        state.progress.parts = workload.total;
+        state.own.events.push_back(Event::Confirm(workload));
+    });
+    wait_until(handle, |state| state.own.events.is_empty()).await;
+}
+
+/// Completes the report. If the run has ended early, the containers that it has not handled are left.
+fn take_report(state: &mut State, failure: Option<Hindrance>) -> RunReport {
+    let mut report = std::mem::take(&mut state.report);
+    if let Some(failure) = failure {
+        report.failure.get_or_insert_with(|| failure.to_string());
+    }
+    if report.stopped || report.failure.is_some() {
+        report.left += state.progress.changes.saturating_sub(state.progress.done);
+    }
+    report
 }
 
 async fn flush(handle: &Handle) {
@@ -79,12 +96,8 @@ async fn start_all(
             due = due.max(handle.now().saturating_sub(RATE_SLACK));
             due = due.saturating_add(Duration::from_secs(1) / rate.get());
         }
-        let is_stopped = handle.until(|exchange, State { stop, own, options, .. }| {
-            let is_busy = exchange.has_unsent() || !exchange.started.is_empty();
-            let has_room = !is_busy && own.active < options.batch.max(options.jobs);
-            (has_room || stop.is_some()).then_some(stop.is_some())
-        });
-        if is_stopped.await {
+        wait_for_room(handle).await;
+        if handle.with(|state| state.stop.is_some()) {
             handle.with(|state| state.report.stopped = true);
             break;
         }
@@ -94,6 +107,17 @@ async fn start_all(
         }
     }
     Ok(())
+}
+
+/// Waits until there is room for another task, or the run stops.
+async fn wait_for_room(handle: &Handle) {
+    let wait = handle.until(|exchange, state| {
+        let is_busy = exchange.has_unsent() || !exchange.started.is_empty();
+        let maximum = state.options.batch.max(state.options.jobs);
+        let has_room = !is_busy && state.own.active < maximum;
+        if has_room || state.stop.is_some() { Some(()) } else { None }
+    });
+    wait.await;
 }
 
 fn start_one(handle: &Handle, operation: Operation, container: Container) {
@@ -109,16 +133,24 @@ fn start_one(handle: &Handle, operation: Operation, container: Container) {
     });
 }
 
+/// Records the end of a task. `handled` is `None` if the run has stopped before the task could begin.
 fn record(state: &mut State, handled: Option<Handled>, now: Duration) {
     state.own.active -= 1;
-    let Some(handled) = handled else { return state.report.stopped = true };
+    let Some(handled) = handled else {
+        state.report.stopped = true;
+        return;
+    };
     match &handled.outcome {
         Outcome::Stuck { reason, .. } => state.count_failure(Some(reason), "containers", now),
         outcome if !outcome.is_problem() => state.count_failure(None, "containers", now),
         _ => {}
     }
-    *if handled.is_problem() { &mut state.report.left } else { &mut state.report.done } += 1;
-    state.report.has_failed_container |= handled.is_problem();
+    if handled.is_problem() {
+        state.report.left += 1;
+        state.report.has_failed_container = true;
+    } else {
+        state.report.done += 1;
+    }
     state.progress.done += 1;
     state.progress.parts_done += 1;
     state.own.events.push_back(Event::Handled(handled));
@@ -127,22 +159,22 @@ fn record(state: &mut State, handled: Option<Handled>, now: Duration) {
 /// Finds the entries of deleted containers in the index, and removes them.
 async fn remove_nameless(handle: &Handle, operation: &Operation) -> Result<(), Hindrance> {
     let nameless = handle.with(|state| std::mem::take(&mut state.own.nameless));
-    let (Operation::Index { service, .. }, false) = (operation, nameless.is_empty()) else {
+    let Operation::Index { service, .. } = operation else { return Ok(()) };
+    if nameless.is_empty() {
         return Ok(());
-    };
+    }
     let replicas = index::find(handle, service).await?;
-    let (mut listing, unread) = Listing::open(handle, &replicas).await;
+    let Opened { mut listing, failure, .. } = Listing::open(handle, &replicas).await;
     while let Some(container) = listing.next(handle).await? {
-        if let Some((id, url)) =
-            container.id().filter(|id| nameless.contains(id)).zip(container.url)
+        if let Some(id) = container.id()
+            && nameless.contains(&id)
+            && let Some(url) = container.url
         {
-            index::update(handle, service, &IndexEntry { url, id }, false).await?;
+            index::update(handle, service, &IndexEntry { url, id }, Change::Delete).await?;
         }
     }
-    let is_unread = unread.len() == replicas.len();
-    unread
-        .into_values()
-        .next()
-        .filter(|_| is_unread)
-        .map_or(Ok(()), |message| Err(Hindrance::Failed { message }))
+    match failure {
+        Some(message) => Err(Hindrance::Failed { message }),
+        None => Ok(()),
+    }
 }

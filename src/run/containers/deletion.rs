@@ -5,8 +5,10 @@
 //! back. So a missing claim shows that a deletion has begun, and the files show how the deletion
 //! has ended.
 
+use std::collections::BTreeMap;
+
 use super::reference::{self, KEPT};
-use super::state::{Containers, Handle, Known};
+use super::state::{Containers, Handle, Known, StoredClaim};
 use super::system::is_initialized;
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::{Answer, ContainerId, DatabaseId, mark_in};
@@ -31,22 +33,22 @@ impl Deletion<'_> {
         self.handle.with(|state| access(state.own.reference(self.id)))
     }
 
+    fn row(&self) -> Peers {
+        self.known(|known| known.row())
+    }
+
     /// Looks for the claim. If it is gone, returns the reason why the move can't go on.
     pub(super) async fn detect(&self) -> Result<Option<Hindrance>, Hindrance> {
         let Self { handle, id } = *self;
-        let Some((key, claim)) = self.known(|it| it.claim.clone()) else { return Ok(None) };
-        if self.known(|it| it.is_released) {
-            return self.claim_again(&key, &claim).await;
+        let Some(claim) = self.known(|known| known.claim.clone()) else { return Ok(None) };
+        if self.known(|known| known.is_released) {
+            return self.claim_again(&claim).await;
         }
-        let mut marks = reference::marks(handle, id).await?;
-        if !marks.contains_key(&key) {
-            // The answer may have come from a replica of the base that is behind.
-            reference::read_again(handle, id).await?;
-            marks = reference::marks(handle, id).await?;
-        }
-        if marks.contains_key(&key) {
-            if handle.with(|state| state.late.of(DatabaseId::Container(id)).is_empty()) {
-                self.known(|it| it.unchecked_links.clear());
+        let marks = self.read_marks(&claim).await?;
+        if marks.contains_key(&claim.key) {
+            // No deletion has preceded the links so far, but a late link can still follow a deletion.
+            if !reference::has_late_request(handle, id) {
+                self.known(|known| known.unchecked_links.clear());
             }
             return Ok(None);
         }
@@ -54,54 +56,79 @@ impl Deletion<'_> {
             // Another run has claimed the container.
             return Ok(Some(Hindrance::Foreign));
         }
-        self.known(|it| it.was_deleted = true);
+        self.known(|known| known.was_deleted = true);
         self.take_link_back().await?;
-        if self.known(|it| it.links.is_empty()) {
+        if self.row().is_empty() {
             return Ok(Some(Hindrance::Foreign));
         }
+        // The container still has a row, so it gets back the marks that the deletion has removed.
         reference::keep(handle, id, &Peers::new()).await?;
-        reference::store(handle, id, &key, &claim).await?;
+        reference::store(handle, id, &claim.key, &claim.value).await?;
         Ok(Some(Hindrance::Undeleted))
+    }
+
+    /// Reads the marks. If they lack the claim, reads them again from a base that is up to date.
+    async fn read_marks(&self, claim: &StoredClaim) -> Result<BTreeMap<String, String>, Hindrance> {
+        let Self { handle, id } = *self;
+        let marks = reference::marks(handle, id).await?;
+        if marks.contains_key(&claim.key) {
+            return Ok(marks);
+        }
+        // The answer may have come from a replica of the base that is behind.
+        reference::read_again(handle, id).await?;
+        reference::marks(handle, id).await
     }
 
     /// Stores the claim of a move whose last request has failed. Meanwhile, another run may have begun,
     /// or a client may have created the container anew.
-    async fn claim_again(&self, key: &str, claim: &str) -> Result<Option<Hindrance>, Hindrance> {
+    async fn claim_again(&self, claim: &StoredClaim) -> Result<Option<Hindrance>, Hindrance> {
         let Self { handle, id } = *self;
-        let row = self.known(|it| it.row());
-        reference::store(handle, id, key, claim).await?;
+        let old_row = self.row();
+        reference::store(handle, id, &claim.key, &claim.value).await?;
         reference::read_again(handle, id).await?;
         let marks = reference::marks(handle, id).await?;
-        self.known(|it| it.is_released = false);
-        let is_foreign = |other: &String| ![Some(KEPT), mark_in(key)].contains(&mark_in(other));
-        let has_changed = marks.keys().any(is_foreign) || self.known(|it| it.row()) != row;
-        Ok(has_changed.then_some(Hindrance::Foreign))
+        self.known(|known| known.is_released = false);
+        let has_foreign_mark = marks.keys().any(|key| {
+            let mark = mark_in(key);
+            mark != Some(KEPT) && mark != mark_in(&claim.key)
+        });
+        if has_foreign_mark || self.row() != old_row {
+            return Ok(Some(Hindrance::Foreign));
+        }
+        Ok(None)
     }
 
     /// If the row comes from a link that may have followed the deletion: the row before that link.
     fn replaced_row(&self) -> Option<Peers> {
-        self.known(|it| it.unchecked_links.get(&it.row()).cloned())
+        self.known(|known| known.unchecked_links.get(&known.row()).cloned())
     }
 
     /// Removes such a row, or restores the row of a new container. Fails if the files prove nothing.
     async fn take_link_back(&self) -> Result<(), Hindrance> {
         let Some(replaced) = self.replaced_row() else { return Ok(()) };
         // A new container can be on any service.
-        let all = self.handle.with(|state| &state.own.services.names() | &replaced);
-        let (row, files) = (self.known(|it| it.row()), self.replicas().all_files(&all).await?);
+        let services = self.handle.with(|state| &state.own.services.names() | &replaced);
+        let involved = &self.row() | &replaced;
+        let files = self.replicas().all_files(&services).await?;
         let remains = Remains { dead: &files.up - &files.held, ..Remains::default() };
         if let Some(permit) = Unlink::check(&replaced, &remains)
-            && files.held.is_subset(&(&row | &replaced))
+            && files.held.is_subset(&involved)
         {
             return self.unlink(permit).await;
         }
+        self.take_link_back_after_reading(&services).await
+    }
+
+    /// Like [`Self::take_link_back`], but reads the files of `services` to see which take writes.
+    async fn take_link_back_after_reading(&self, services: &Peers) -> Result<(), Hindrance> {
         // Up to OpenIO 7, reading a copy starts an election, which spreads the receiver's file. So the
         // deletion first gets time to remove its files, and the receiver isn't read.
         self.handle.sleep(CLIENT_TIME).await;
         reference::read_again(self.handle, self.id).await?;
         let Some(replaced) = self.replaced_row() else { return Ok(()) };
-        let row = self.known(|it| it.row());
-        let remains = self.remains(&(&all - &(&row - &replaced))).await?;
+        let row = self.row();
+        let receivers = &row - &replaced;
+        let remains = self.remains(&(services - &receivers)).await?;
         if let Some(permit) = Link::to_recreated(&row, &remains) {
             return reference::link(self.handle, self.id, permit).await;
         }
@@ -150,26 +177,15 @@ impl Deletion<'_> {
         let mut found = persist(handle, look).await?;
         // A late link can still arrive, and a deletion that fails restores the row.
         let mut retry = Retry::new(handle);
-        while self.known(|it| it.links.is_empty()) {
-            // OpenIO restores the row only if it has removed no file.
-            let files = self.replicas().files(peers).await.unwrap_or_default();
-            if !self.may_return()
-                && has_quorum(peers, |it| files.up.contains(it) && !files.held.contains(it))
-            {
-                return persist(handle, look).await.inspect(|_| handle.end_wait());
+        while self.row().is_empty() {
+            if self.is_final(peers).await {
+                found = persist(handle, look).await?;
+                break;
             }
             handle.sleep(CLIENT_TIME).await;
-            let late = handle.lock(|exchange, state| {
-                state.late.last_end(DatabaseId::Container(id), exchange.now)
-            });
-            let late = late.filter(|_| self.may_return());
-            if let Some(end) = late {
-                handle.show_wait(WaitFor::LateRequest, end);
-            }
-            let is_open =
-                late.is_some() || self.is_under_way(peers).await && retry.again(handle).await;
+            let keeps_waiting = self.keeps_waiting(peers, &mut retry).await;
             found = persist(handle, look).await?;
-            if !is_open {
+            if !keeps_waiting {
                 break;
             }
         }
@@ -177,16 +193,40 @@ impl Deletion<'_> {
         Ok(found)
     }
 
+    /// Whether neither OpenIO nor a late request can restore the row.
+    async fn is_final(&self, peers: &Peers) -> bool {
+        // OpenIO restores the row only if it has removed no file.
+        let files = self.replicas().files(peers).await.unwrap_or_default();
+        let without_file = &files.up - &files.held;
+        !self.may_return() && has_quorum(peers, |peer| without_file.contains(peer))
+    }
+
+    /// Whether to keep waiting for a late request, or for a deletion that is under way.
+    async fn keeps_waiting(&self, peers: &Peers, retry: &mut Retry) -> bool {
+        let Self { handle, id } = *self;
+        let database = DatabaseId::Container(id);
+        let late_end = handle.lock(|exchange, state| state.late.last_end(database, exchange.now));
+        if let Some(end) = late_end
+            && self.may_return()
+        {
+            handle.show_wait(WaitFor::LateRequest, end);
+            return true;
+        }
+        self.is_under_way(peers).await && retry.again(handle).await
+    }
+
     /// Whether a late request can give the container a row, a file or a claim. Stored peers can't.
     pub(super) fn may_return(&self) -> bool {
-        let late = self.handle.with(|state| state.late.of(DatabaseId::Container(self.id)));
-        late.iter().any(|it| it.request != "admin/set_properties")
+        let requests = self.handle.with(|state| state.late.of(DatabaseId::Container(self.id)));
+        requests.iter().any(|late| late.request != "admin/set_properties")
     }
 
     /// Whether the container is frozen, and no file was removed yet.
     async fn is_under_way(&self, peers: &Peers) -> bool {
-        let files = self.replicas().files(peers).await;
-        files.is_ok_and(|it| it.held == it.up)
-            && self.remains(peers).await.is_ok_and(|it| it.live.is_empty())
+        let Ok(files) = self.replicas().files(peers).await else { return false };
+        if files.held != files.up {
+            return false;
+        }
+        self.remains(peers).await.is_ok_and(|remains| remains.live.is_empty())
     }
 }

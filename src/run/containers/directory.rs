@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use super::deletion::Deletion;
 use super::reference::{self, DAMAGE};
-use super::state::{Containers, Handle};
+use super::state::{Containers, Handle, Known, SeenFiles};
 use crate::plan::Peers;
-use crate::proxy::{ContainerId, DatabaseId, MARK_PREFIX};
+use crate::proxy::{ContainerId, DatabaseId};
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Fact, Facts, Memory};
 use crate::run::engine::persist;
@@ -27,23 +27,53 @@ impl InMeta1 {
         Self { replicas, id, start: handle.now() }
     }
 
+    const fn handle(&self) -> &Handle {
+        &self.replicas.handle
+    }
+
+    fn known<T>(&self, access: impl FnOnce(&mut Known) -> T) -> T {
+        self.handle().with(|state| access(state.own.reference(self.id)))
+    }
+
+    const fn deletion(&self) -> Deletion<'_> {
+        Deletion { handle: self.handle(), id: self.id }
+    }
+
     /// Waits for a flush of the proxies if the row is new and has one service. Returns whether it did.
     /// A single peer takes writes without an election, so clients must reach no other.
     async fn flush_single(&self) -> bool {
-        let (handle, id, row) = (&self.replicas.handle, self.id, self.row());
-        let must_wait = handle.with(|state| {
-            let is_new = state.own.reference(id).flushed_row != row;
-            is_new && row.len() == 1 && state.own.flushed.is_some()
-        });
+        let row = self.row();
+        let is_new = self.known(|known| known.flushed_row != row);
+        let run_flushes = self.handle().with(|state| state.own.flushed.is_some());
+        let must_wait = is_new && row.len() == 1 && run_flushes;
         if must_wait {
-            let seen = Some(handle.now());
-            while handle.with(|state| state.own.flushed <= seen) {
-                handle.with(|state| state.needs_flush = true);
-                handle.sleep(POLL).await;
-            }
+            self.wait_for_flush().await;
         }
-        handle.with(|state| state.own.reference(id).flushed_row = row);
+        self.known(|known| known.flushed_row = row);
         must_wait
+    }
+
+    /// Asks for a flush, and waits for its end. A flush that is under way doesn't count.
+    async fn wait_for_flush(&self) {
+        let handle = self.handle();
+        let asked = handle.now();
+        while handle.with(|state| state.own.flushed.is_none_or(|began| began <= asked)) {
+            handle.with(|state| state.needs_flush = true);
+            handle.sleep(POLL).await;
+        }
+    }
+
+    /// Fails if a deletion explains why files are missing: the files of a deleted container vanish too.
+    async fn rule_out_deletion(&self) -> Result<(), Hindrance> {
+        let old_row = self.row();
+        if let Some(hindrance) = self.deletion().conclude(&old_row).await? {
+            return Err(hindrance);
+        }
+        // Only the row shows a deletion that came before the claim.
+        if old_row.is_empty() || self.row() != old_row {
+            return Err(Hindrance::Foreign);
+        }
+        Ok(())
     }
 }
 
@@ -57,49 +87,43 @@ impl Directory for InMeta1 {
     }
 
     fn row(&self) -> Peers {
-        self.replicas.handle.with(|state| state.own.reference(self.id).row())
+        self.known(|known| known.row())
     }
 
     async fn first_files(&self, _: &mut Memory) -> Result<Files, Hindrance> {
-        let (handle, row) = (&self.replicas.handle, self.row());
-        match handle.with(|state| state.own.reference(self.id).files.take()) {
-            Some((files, time))
-                if files.held == files.up
-                    && handle.own_time() < time.saturating_add(CLIENT_TIME) =>
-            {
-                Ok(files)
+        if let Some(SeenFiles { files, time }) = self.known(|known| known.files.take()) {
+            let is_recent = self.handle().own_time() < time.saturating_add(CLIENT_TIME);
+            if is_recent && files.held == files.up {
+                return Ok(files);
             }
-            _ => self.replicas.files(&row).await,
         }
+        self.replicas.files(&self.row()).await
     }
 
     async fn look(&self, memory: &mut Memory) -> Result<Entry, Hindrance> {
-        let (handle, id) = (&self.replicas.handle, self.id);
-        reference::refresh(handle, id).await?;
+        reference::refresh(self.handle(), self.id).await?;
         while self.flush_single().await {
-            reference::refresh(handle, id).await?;
+            reference::refresh(self.handle(), self.id).await?;
         }
+        let has_unchecked_link = self.known(|known| !known.unchecked_links.is_empty());
         // A deletion is a common reason for a failure.
-        if memory.attempts > 0
-            || handle.with(|state| !state.own.reference(id).unchecked_links.is_empty())
-        {
+        if memory.attempts > 0 || has_unchecked_link {
             self.refuse_deleted().await?;
         }
-        let silent = handle.with(|state| state.own.reference(id).silent_meta1.clone());
+        let silent = self.known(|known| known.silent_meta1.clone());
         Ok(Entry { row: Fact::Known(self.row()), silent, hanging_meta0: None })
     }
 
     async fn confirm(&self, facts: &Facts) -> Result<(), Hindrance> {
-        let (handle, id) = (&self.replicas.handle, self.id);
         // A deletion that has begun would miss a copy. A container that stays frozen moves at the next look.
         if facts.is_frozen() && facts.memory.attempts == 0 {
-            handle.sleep(CLIENT_TIME).await;
-            reference::read_again(handle, id).await?;
+            self.handle().sleep(CLIENT_TIME).await;
+            reference::read_again(self.handle(), self.id).await?;
             return Err(Hindrance::Failed { message: "the container is frozen".to_owned() });
         }
         // Other peers may be those of a new container with this name, or the work of another tool.
         if facts.is_changing() == Fact::Known(true) {
-            reference::expect_row(handle, id, &self.row()).await?;
+            reference::expect_row(self.handle(), self.id, &self.row()).await?;
         }
         Ok(())
     }
@@ -107,69 +131,71 @@ impl Directory for InMeta1 {
     async fn link(&self, permit: Link) -> Result<(), Hindrance> {
         // A client may have created the container anew, with the same row. The receiver's copy of the
         // old container would then win the election.
-        if !permit.new_row().is_subset(permit.old_row()) {
+        let adds_service = !permit.new_row().is_subset(permit.old_row());
+        if adds_service {
             self.refuse_deleted().await?;
         }
-        reference::link(&self.replicas.handle, self.id, permit).await?;
+        reference::link(self.handle(), self.id, permit).await?;
         // The next election would give a deleted container its files again.
         self.refuse_deleted().await
     }
 
     async fn refuse_deleted(&self) -> Result<(), Hindrance> {
-        Deletion { handle: &self.replicas.handle, id: self.id }.detect().await?.map_or(Ok(()), Err)
+        match self.deletion().detect().await? {
+            Some(hindrance) => Err(hindrance),
+            None => Ok(()),
+        }
     }
 
     /// OpenIO deletes the index entry with the file. After that, no later run would find the claim.
     async fn release(&self) -> Result<(), Hindrance> {
-        let (handle, id) = (&self.replicas.handle, self.id);
-        let key = handle.with(|state| {
-            let has_late = !state.late.of(self.replicas.id).is_empty();
-            let known = state.own.reference(id);
-            let key = known.claim.clone().filter(|_| !has_late).map(|(key, _)| key);
-            known.is_released = key.is_some();
-            key
-        });
-        persist(handle, || reference::delete(handle, id, Vec::from_iter(key.clone()))).await
+        let handle = self.handle();
+        let mut keys = Vec::new();
+        // The claim has to tell other runs of a request that may still arrive.
+        if !reference::has_late_request(handle, self.id)
+            && let Some(claim) = self.known(|known| known.claim.clone())
+        {
+            keys.push(claim.key);
+        }
+        self.known(|known| known.is_released = !keys.is_empty());
+        persist(handle, || reference::delete(handle, self.id, keys.clone())).await
     }
 
     /// A move from such a service may have released its claim, and be about to remove the file.
     fn see_strays(&self, receivers: &Peers) {
-        for effect in receivers.iter().cloned().map(Effect::File) {
-            self.replicas
-                .handle
-                .with(|it| it.late.add_foreign(self.replicas.id, effect, self.start));
+        for receiver in receivers {
+            let effect = Effect::File(receiver.clone());
+            self.handle()
+                .with(|state| state.late.add_foreign(self.replicas.id, effect, self.start));
         }
     }
 
     fn damage(&self) -> Option<Damage> {
-        self.replicas.handle.with(|state| state.own.reference(self.id).damage.clone())
+        self.known(|known| known.damage.clone())
     }
 
     async fn record(&self, damage: Option<Damage>) -> Result<(), Hindrance> {
-        let (handle, id, key) = (&self.replicas.handle, self.id, format!("{MARK_PREFIX}{DAMAGE}"));
-        let text = match damage {
+        let handle = self.handle();
+        let key = reference::key_of(DAMAGE);
+        match damage {
             None if self.damage().is_some() => {
-                return persist(handle, || reference::delete(handle, id, vec![key.clone()])).await;
+                persist(handle, || reference::delete(handle, self.id, vec![key.clone()])).await
             }
             // The new file of a container isn't initialized, so no later run takes it for the old one.
-            None | Some(Damage::Checking(_)) => return Ok(()),
-            Some(damage) => serde_json::to_string(&damage).unwrap_or_default(),
-        };
-        // The files of a deleted container vanish too. If that was before the claim, only the row shows it.
-        let row = self.row();
-        let deletion = Deletion { handle, id }.conclude(&row).await?;
-        let is_gone = row.is_empty() || self.row() != row;
-        if let Some(deleted) = deletion.or(is_gone.then_some(Hindrance::Foreign)) {
-            return Err(deleted);
+            None | Some(Damage::Checking(_)) => Ok(()),
+            Some(damage) => {
+                self.rule_out_deletion().await?;
+                let text = serde_json::to_string(&damage).unwrap_or_default();
+                persist(handle, || reference::store(handle, self.id, &key, &text)).await
+            }
         }
-        persist(handle, || reference::store(handle, id, &key, &text)).await
     }
 
     fn kept(&self) -> Peers {
-        self.replicas.handle.with(|state| state.own.reference(self.id).kept.clone())
+        self.known(|known| known.kept.clone())
     }
 
     async fn keep(&self, services: &Peers) -> Result<(), Hindrance> {
-        reference::keep(&self.replicas.handle, self.id, services).await
+        reference::keep(self.handle(), self.id, services).await
     }
 }

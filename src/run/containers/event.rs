@@ -75,8 +75,8 @@ impl Workload {
     /// subject: `only_file`, `down`, `failing`, `service`, `source`, `receiver` or `index`.
     #[must_use]
     pub fn warnings(&self) -> Vec<(&'static str, String)> {
-        let names = |names: &[String]| first_few(names.iter().map(|it| Shown(it)), 4);
-        let (service, receiver) = (names(self.service.as_slice()), names(self.receiver.as_slice()));
+        let service = few_names(self.service.as_slice());
+        let receiver = few_names(self.receiver.as_slice());
         let mut warnings = Vec::new();
         if self.only_file {
             let text = "containers have a single replica. If such a file is damaged, its copy makes \
@@ -86,9 +86,11 @@ impl Workload {
         if !self.down.is_empty() {
             let verb = if self.down.len() == 1 { "is" } else { "are" };
             let count = plural(self.down.len() as u64, "service");
-            warnings.push(("down", format!("{count} {verb} down: {}", names(&self.down))));
+            warnings.push(("down", format!("{count} {verb} down: {}", few_names(&self.down))));
         }
-        warnings.extend(failing_disks(&self.failing).map(|text| ("failing", text)));
+        if let Some(text) = failing_disks(&self.failing) {
+            warnings.push(("failing", text));
+        }
         if self.unknown_service {
             warnings.push(("service", format!("the conscience lists no meta2 service {service}")));
         }
@@ -107,7 +109,7 @@ impl Workload {
             let text = format!(
                 "the receiver {receiver} is on the same host as {}. A container gets a second \
                  replica on this host only if no other host is free",
-                names(&self.neighbors)
+                few_names(&self.neighbors)
             );
             warnings.push(("receiver", text));
         }
@@ -119,14 +121,24 @@ impl Workload {
     }
 }
 
+/// The first few names of a list, for a message.
+fn few_names(names: &[String]) -> String {
+    first_few(names.iter().map(|name| Shown(name)), 4)
+}
+
 impl fmt::Display for Workload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&plural(self.total as u64, "container"))?;
-        self.service.iter().try_for_each(|service| write!(f, " of {}", Shown(service)))?;
-        self.receiver
-            .iter()
-            .try_for_each(|receiver| write!(f, " to move to {}", Shown(receiver)))?;
-        self.warnings().iter().try_for_each(|(_, text)| write!(f, "\n{text}"))
+        if let Some(service) = &self.service {
+            write!(f, " of {}", Shown(service))?;
+        }
+        if let Some(receiver) = &self.receiver {
+            write!(f, " to move to {}", Shown(receiver))?;
+        }
+        for (_, text) in self.warnings() {
+            write!(f, "\n{text}")?;
+        }
+        Ok(())
     }
 }
 
@@ -279,47 +291,38 @@ impl From<Hindrance> for ContainerOutcome {
 
 impl fmt::Display for ContainerOutcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Moved { to: Some(to) } => return write!(f, "moved to {}", Shown(to)),
-            Self::Moved { to: None } => "had a replica too many, which was dropped",
-            Self::Cleared => "old file removed",
-            Self::Rebuilt { services } => {
-                return write!(
-                    f,
-                    "rebuilt on {}",
-                    first_few(services.iter().map(|it| Shown(it)), 4)
-                );
+        match self {
+            Self::Moved { to: Some(to) } => write!(f, "moved to {}", Shown(to)),
+            Self::Moved { to: None } => write!(f, "had a replica too many, which was dropped"),
+            Self::Cleared => write!(f, "old file removed"),
+            Self::Rebuilt { services } => write!(f, "rebuilt on {}", few_names(services)),
+            Self::Intact => write!(f, "intact"),
+            Self::Indexed => write!(f, "indexed"),
+            Self::Unindexed => write!(f, "not indexed"),
+            Self::Elsewhere => write!(f, "not on the service"),
+            Self::Deleted => write!(f, "deleted"),
+            Self::Unknown => write!(f, "not found in the directory"),
+            Self::Stray => {
+                write!(f, "the volume has a file, but the directory doesn't name its service")
             }
-            Self::Intact => "intact",
-            Self::Indexed => "indexed",
-            Self::Unindexed => "not indexed",
-            Self::Elsewhere => "not on the service",
-            Self::Deleted => "deleted",
-            Self::Unknown => "not found in the directory",
-            Self::Stray => "the volume has a file, but the directory doesn't name its service",
-            Self::Orphan => "the service has a file, but the directory has no such container",
-            Self::Lost => "no service has a file",
-            Self::Sharded => "a sharding is in progress",
-            Self::ShardingStalled => "a sharding has made no progress for over an hour",
-            Self::OtherSequence => "sequence numbers other than 1 are not supported",
-            Self::Uninitialized => "the creation has not ended",
-            Self::OnReceiver => "the receiver has a replica already",
-            Self::NoReceiver { message } => return write!(f, "no receiver: {}", Shown(message)),
-            Self::Busy { from } => return write!(f, "a move from {} has not ended", Shown(from)),
+            Self::Orphan => {
+                write!(f, "the service has a file, but the directory has no such container")
+            }
+            Self::Lost => write!(f, "no service has a file"),
+            Self::Sharded => write!(f, "a sharding is in progress"),
+            Self::ShardingStalled => write!(f, "a sharding has made no progress for over an hour"),
+            Self::OtherSequence => write!(f, "sequence numbers other than 1 are not supported"),
+            Self::Uninitialized => write!(f, "the creation has not ended"),
+            Self::OnReceiver => write!(f, "the receiver has a replica already"),
+            Self::NoReceiver { message } => write!(f, "no receiver: {}", Shown(message)),
+            Self::Busy { from } => write!(f, "a move from {} has not ended", Shown(from)),
             Self::SharedHost { peer } => {
-                return write!(
-                    f,
-                    "the receiver is on the same host as the replica on {}",
-                    Shown(peer)
-                );
+                write!(f, "the receiver is on the same host as the replica on {}", Shown(peer))
             }
             Self::LinkTooLong => {
-                return write!(
-                    f,
-                    "the names of the services exceed the {LINK_BYTES} bytes of a link"
-                );
+                write!(f, "the names of the services exceed the {LINK_BYTES} bytes of a link")
             }
-            Self::Stuck { reason, .. } => return reason.fmt(f),
-        })
+            Self::Stuck { reason, .. } => reason.fmt(f),
+        }
     }
 }

@@ -3,9 +3,11 @@
 //! OpenIO writes to the replicas that answer, and reads the first replica that answers. So one replica
 //! is enough for a change, and a lost replica must not be created: it would hide the complete replicas.
 
+use std::time::Duration;
+
 use super::event::IndexFault;
 use super::reference;
-use super::state::{Assignment, Handle};
+use super::state::{Assignment, FailedRdir, Handle};
 use crate::proxy::{Answer, Index, IndexEntry, Meta2Request, Reference, Request};
 use crate::run::engine::{Retry, persist};
 use crate::run::report::Hindrance;
@@ -13,6 +15,13 @@ use crate::run::times::{ASSIGNMENT_AGE, RDIR_REST};
 
 /// The status for a replica that is lost, or was never created.
 const NO_INDEX: u16 = 404;
+
+/// What to do with an entry of an index.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Change {
+    Add,
+    Delete,
+}
 
 /// The replicas of the index of a service. There are none if the service has no index.
 pub(super) async fn find(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
@@ -37,18 +46,30 @@ async fn find_again(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindra
 
 async fn read_assignment(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
     let shown = reference::show(handle, Reference::named("_RDIR", service), "rdir").await?;
-    let names = shown.map(|(_, known)| known.row()).unwrap_or_default();
-    let address =
-        |name: &str| handle.with(|state| Some(state.own.rdirs.get(name)?.address().to_owned()));
-    if names.iter().any(|name| address(name).is_none())
-        && let Answer::Services(all) =
-            handle.send(Request::Meta2(Meta2Request::services("rdir"))).await
-    {
-        handle.with(|state| state.own.rdirs.extend(all));
+    let Some(shown) = shown else { return Ok(Vec::new()) };
+    let rdirs = shown.known.row();
+    if rdirs.iter().any(|rdir| address_of(handle, rdir).is_none()) {
+        list_rdirs(handle).await;
     }
-    let index =
-        |name: String| Index { service: service.to_owned(), rdir: address(&name).unwrap_or(name) };
-    Ok(names.into_iter().map(index).collect())
+    let mut replicas = Vec::new();
+    for rdir in rdirs {
+        let address = address_of(handle, &rdir).unwrap_or(rdir);
+        replicas.push(Index { service: service.to_owned(), rdir: address });
+    }
+    Ok(replicas)
+}
+
+/// The address of an rdir service, if the conscience has listed the service.
+fn address_of(handle: &Handle, rdir: &str) -> Option<String> {
+    handle.with(|state| state.own.rdirs.get(rdir).map(|service| service.address().to_owned()))
+}
+
+/// Reads the rdir services of the conscience again. If that fails, the known services stay.
+async fn list_rdirs(handle: &Handle) {
+    let request = Request::Meta2(Meta2Request::services("rdir"));
+    if let Answer::Services(services) = handle.send(request).await {
+        handle.with(|state| state.own.rdirs.extend(services));
+    }
 }
 
 /// Sends a request to a replica. Returns `None` if the replica is lost.
@@ -58,7 +79,9 @@ pub(super) async fn ask(
     request: Meta2Request,
 ) -> Result<Option<Answer>, Hindrance> {
     let failed = handle.with(|state| state.own.failed_rdirs.get(&index.rdir).cloned());
-    if let Some((_, failure)) = failed.filter(|(end, _)| handle.now() < *end) {
+    if let Some(FailedRdir { until, failure }) = failed
+        && handle.now() < until
+    {
         return Err(failure);
     }
     let request = Request::Meta2(request);
@@ -70,17 +93,25 @@ pub(super) async fn ask(
         }
     };
     let start = handle.own_time();
-    Retry::brief().run(handle, attempt).await.map_err(|answer| {
-        record(handle, IndexFault::Failing);
-        let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
-        if !answer.is_from_proxy() && handle.has_time() {
-            // A service that hangs takes at most a tenth of the time of the run.
-            let rest = RDIR_REST.max(handle.own_time().saturating_sub(start).saturating_mul(9));
-            let rest = (handle.now().saturating_add(rest), failure.clone());
-            handle.with(|state| state.own.failed_rdirs.insert(index.rdir.clone(), rest));
-        }
-        failure
-    })
+    let answer = match Retry::brief().run(handle, attempt).await {
+        Ok(success) => return Ok(success),
+        Err(answer) => answer,
+    };
+    record(handle, IndexFault::Failing);
+    let failure = Hindrance::failed(&request, format!("{}: {answer}", index.rdir));
+    if !answer.is_from_proxy() && handle.has_time() {
+        let time_spent = handle.own_time().saturating_sub(start);
+        suspend(handle, &index.rdir, time_spent, failure.clone());
+    }
+    Err(failure)
+}
+
+/// Stops asking an rdir service for a while, after the run has spent some time waiting for it.
+fn suspend(handle: &Handle, rdir: &str, time_spent: Duration, failure: Hindrance) {
+    // A service that hangs takes at most a tenth of the time of the run.
+    let pause = RDIR_REST.max(time_spent.saturating_mul(9));
+    let failed = FailedRdir { until: handle.now().saturating_add(pause), failure };
+    handle.with(|state| state.own.failed_rdirs.insert(rdir.to_owned(), failed));
 }
 
 fn record(handle: &Handle, fault: IndexFault) {
@@ -112,11 +143,8 @@ pub(super) async fn is_lost(handle: &Handle, replicas: &[Index]) -> bool {
 /// Records for the report that the run has gone on without a replica of the index of a service.
 pub(super) fn skip(handle: &Handle, service: &str, failure: &Hindrance) {
     handle.with(|state| {
-        state
-            .report
-            .skipped_indexes
-            .entry(service.to_owned())
-            .or_insert_with(|| failure.to_string());
+        let skipped = &mut state.report.skipped_indexes;
+        skipped.entry(service.to_owned()).or_insert_with(|| failure.to_string());
     });
 }
 
@@ -125,22 +153,27 @@ pub(super) async fn update(
     handle: &Handle,
     service: &str,
     entry: &IndexEntry,
-    is_held: bool,
+    change: Change,
 ) -> Result<(), Hindrance> {
+    let lacks_index = |replicas: &[Index]| change == Change::Add && replicas.is_empty();
     let mut replicas = find(handle, service).await?;
-    let mut failures = write(handle, &replicas, entry, is_held).await;
-    if !failures.is_empty() || is_held && replicas.is_empty() {
+    let mut failures = write(handle, &replicas, entry, change).await;
+    if !failures.is_empty() || lacks_index(&replicas) {
         // The index may have got a new replica, which must not miss this change.
-        let old = std::mem::replace(&mut replicas, find_again(handle, service).await?);
-        if old != replicas {
-            failures = write(handle, &replicas, entry, is_held).await;
+        let latest = find_again(handle, service).await?;
+        if latest != replicas {
+            replicas = latest;
+            failures = write(handle, &replicas, entry, change).await;
         }
     }
-    match failures.first() {
-        Some(failure) if failures.len() == replicas.len() => return Err(failure.clone()),
-        Some(failure) => skip(handle, service, failure),
-        None if is_held && replicas.is_empty() => return Err(unassigned(handle, service)),
-        None => {}
+    if lacks_index(&replicas) {
+        return Err(unassigned(handle, service));
+    }
+    if let Some(failure) = failures.first() {
+        if failures.len() == replicas.len() {
+            return Err(failure.clone());
+        }
+        skip(handle, service, failure);
     }
     Ok(())
 }
@@ -150,15 +183,22 @@ async fn write(
     handle: &Handle,
     replicas: &[Index],
     entry: &IndexEntry,
-    is_held: bool,
+    change: Change,
 ) -> Vec<Hindrance> {
-    let (start, creates) = handle.with(|state| (state.own.time, state.own.creates_index));
-    let (time, mut failures) = (start.saturating_add(handle.now().as_secs()), Vec::new());
+    let start = handle.with(|state| state.own.time);
+    let time = start.saturating_add(handle.now().as_secs());
+    let creates_index = handle.with(|state| state.own.creates_index);
+    let mut failures = Vec::new();
     for index in replicas {
-        let request = if is_held { index.push(entry, time, creates) } else { index.delete(entry) };
+        let request = match change {
+            Change::Add => index.push(entry, time, creates_index),
+            Change::Delete => index.delete(entry),
+        };
         match ask(handle, index, request).await {
-            Ok(None) if is_held => failures.push(lost(handle, index)),
-            result => failures.extend(result.err()),
+            Ok(None) if change == Change::Add => failures.push(lost(handle, index)),
+            // A lost replica has no entry to delete.
+            Ok(_) => {}
+            Err(failure) => failures.push(failure),
         }
     }
     failures

@@ -10,12 +10,30 @@ use crate::run::engine::Retry;
 use crate::run::report::Hindrance;
 
 /// The entries of some replicas of an index, merged. It holds about one page of each replica.
-pub(super) struct Listing(Vec<Cursor>);
+pub(super) struct Listing {
+    cursors: Vec<Cursor>,
+}
 
+/// A listing after its first pages.
+pub(super) struct Opened {
+    pub(super) listing: Listing,
+    /// The rdir services that have failed, each with the reason.
+    pub(super) unread: BTreeMap<String, String>,
+    /// The first of these reasons, if all replicas have failed.
+    pub(super) failure: Option<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Entry {
+    url: String,
+    id: String,
+}
+
+/// The position of a listing in one replica.
 struct Cursor {
     index: Index,
-    /// URLs, ascending, each with its ID.
-    entries: VecDeque<(String, String)>,
+    /// The entries at hand, ascending.
+    entries: VecDeque<Entry>,
     /// The number of entries at hand when the next page is read. `None` after the last page.
     reserve: Option<usize>,
 }
@@ -33,61 +51,84 @@ impl Cursor {
     /// to delete them all.
     async fn fill(&mut self, handle: &Handle) -> Result<(), Hindrance> {
         while self.reserve.is_some_and(|reserve| self.entries.len() <= reserve) {
-            let request = self.index.fetch(self.entries.front().map(|(url, _)| url.as_str()));
-            let Some(Answer::Records { mut entries, truncated }) =
-                index::ask(handle, &self.index, request).await?
-            else {
+            let marker = self.entries.front().map(|entry| entry.url.as_str());
+            let answer = index::ask(handle, &self.index, self.index.fetch(marker)).await?;
+            let Some(Answer::Records { entries: page, truncated }) = answer else {
                 return Err(index::lost(handle, &self.index));
             };
-            let reserve = (entries.len() / 4).max(2);
-            entries.retain(|url, _| self.entries.back().is_none_or(|(last, _)| url > last));
-            // If clients have added a whole page within the reserve, a later marker gets past it.
-            self.reserve = match self.entries.len() {
-                _ if !truncated => None,
-                _ if !entries.is_empty() => Some(reserve),
-                at_hand => (at_hand > 1).then_some(at_hand / 2),
-            };
-            self.entries.extend(entries);
+            let page_size = page.len();
+            let added = self.append(page);
+            self.reserve = if truncated { self.next_reserve(page_size, added) } else { None };
+        }
+        Ok(())
+    }
+
+    /// Appends the entries of a page that follow the entries at hand. Returns their number.
+    fn append(&mut self, page: BTreeMap<String, String>) -> usize {
+        let before = self.entries.len();
+        for (url, id) in page {
+            if self.entries.back().is_none_or(|last| url > last.url) {
+                self.entries.push_back(Entry { url, id });
+            }
+        }
+        self.entries.len() - before
+    }
+
+    /// The reserve after a truncated page. `added` is the number of new entries in that page.
+    fn next_reserve(&self, page_size: usize, added: usize) -> Option<usize> {
+        if added > 0 {
+            return Some((page_size / 4).max(2));
+        }
+        // If clients have added a whole page within the reserve, a later marker gets past it.
+        let at_hand = self.entries.len();
+        if at_hand > 1 { Some(at_hand / 2) } else { None }
+    }
+
+    /// Like [`Self::fill`], but repeats a failing request for the patience of the run.
+    async fn fill_patiently(&mut self, handle: &Handle) -> Result<(), Hindrance> {
+        let mut retry = Retry::new(handle);
+        while let Err(failure) = self.fill(handle).await {
+            if !retry.again(handle).await {
+                return Err(failure);
+            }
         }
         Ok(())
     }
 }
 
 impl Listing {
-    /// Reads the first pages. Also returns the rdir services that fail, each with the reason.
-    pub(super) async fn open(
-        handle: &Handle,
-        replicas: &[Index],
-    ) -> (Self, BTreeMap<String, String>) {
-        let (mut cursors, mut unread) = (Vec::new(), BTreeMap::new());
+    /// Reads the first pages, and leaves out the replicas that fail.
+    pub(super) async fn open(handle: &Handle, replicas: &[Index]) -> Opened {
+        let mut cursors = Vec::new();
+        let mut unread = BTreeMap::new();
         for index in replicas {
             let mut cursor = Cursor::new(index.clone());
-            match cursor.fill(handle).await {
-                Ok(()) => cursors.push(cursor),
-                Err(failure) => _ = unread.insert(index.rdir.clone(), failure.to_string()),
+            if let Err(failure) = cursor.fill(handle).await {
+                unread.insert(index.rdir.clone(), failure.to_string());
+            } else {
+                cursors.push(cursor);
             }
         }
-        (Self(cursors), unread)
+        let have_all_failed = unread.len() == replicas.len();
+        let failure = if have_all_failed { unread.values().next().cloned() } else { None };
+        Opened { listing: Self { cursors }, unread, failure }
     }
 
     /// The same listing from its start.
     pub(super) fn restarted(self) -> Self {
-        Self(self.0.into_iter().map(|cursor| Cursor::new(cursor.index)).collect())
+        let cursors = self.cursors.into_iter().map(|cursor| Cursor::new(cursor.index)).collect();
+        Self { cursors }
     }
 
     /// Goes on without a replica that fails, unless no other replica is left.
     async fn fill(&mut self, handle: &Handle) -> Result<(), Hindrance> {
-        for place in (0..self.0.len()).rev() {
-            let mut retry = Retry::new(handle);
-            while let Err(failure) = self.0[place].fill(handle).await {
-                if retry.again(handle).await {
-                    continue;
-                }
-                if self.0.len() == 1 {
+        for place in (0..self.cursors.len()).rev() {
+            if let Err(failure) = self.cursors[place].fill_patiently(handle).await {
+                if self.cursors.len() == 1 {
                     return Err(failure);
                 }
-                index::skip(handle, &self.0.remove(place).index.service, &failure);
-                break;
+                let failed = self.cursors.remove(place);
+                index::skip(handle, &failed.index.service, &failure);
             }
         }
         Ok(())
@@ -97,12 +138,11 @@ impl Listing {
         let filled = self.fill(handle).await;
         handle.end_wait();
         filled?;
-        let first = self.0.iter().filter_map(|cursor| cursor.entries.front()).min().cloned();
-        Ok(first.map(|(url, id)| {
-            for cursor in &mut self.0 {
-                cursor.entries.pop_front_if(|(other, _)| *other == url);
-            }
-            Container::listed(url, &id)
-        }))
+        let fronts = self.cursors.iter().filter_map(|cursor| cursor.entries.front());
+        let Some(first) = fronts.min().cloned() else { return Ok(None) };
+        for cursor in &mut self.cursors {
+            cursor.entries.pop_front_if(|entry| entry.url == first.url);
+        }
+        Ok(Some(Container::listed(first.url, &first.id)))
     }
 }

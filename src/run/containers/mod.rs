@@ -119,9 +119,16 @@ impl Maintenance {
     #[doc(alias = "run")]
     pub fn next(&mut self, now: Duration) -> Event {
         self.0.poll(now);
-        let event = self.0.handle.with(|state| state.own.events.pop_front());
-        let event = event.or_else(|| self.0.ending.clone().map(Event::Done));
-        event.unwrap_or_else(|| self.0.next_call().map_or_else(Event::Wait, Event::Send))
+        if let Some(event) = self.0.handle.with(|state| state.own.events.pop_front()) {
+            return event;
+        }
+        if let Some(ending) = &self.0.ending {
+            return Event::Done(ending.clone());
+        }
+        match self.0.next_call() {
+            Ok(call) => Event::Send(call),
+            Err(time) => Event::Wait(time),
+        }
     }
 
     /// Takes the answer to a request, as [`Run::answer`](crate::run::Run::answer) does.

@@ -29,13 +29,26 @@ pub enum Operation {
     },
 }
 
+/// The names of the services in an operation.
+pub(super) struct ServiceNames<'a> {
+    /// The service that the operation is about.
+    pub(super) service: &'a mut String,
+    pub(super) receiver: Option<&'a mut String>,
+}
+
 impl Operation {
-    /// The service that the operation is about, and the receiver.
-    pub(super) const fn services(&mut self) -> [Option<&mut String>; 2] {
+    /// `None` if the operation is about no service.
+    pub(super) const fn service_names(&mut self) -> Option<ServiceNames<'_>> {
         match self {
-            Self::Move { from, to } => [Some(from), to.as_mut()],
-            Self::Rebuild { service } => [service.as_mut(), None],
-            Self::Index { service, .. } => [Some(service), None],
+            Self::Move { from, to } => Some(ServiceNames { service: from, receiver: to.as_mut() }),
+            Self::Rebuild { service: Some(service) } | Self::Index { service, .. } => {
+                Some(ServiceNames { service, receiver: None })
+            }
+            Self::Rebuild { service: None } => None,
         }
+    }
+
+    pub(super) const fn is_move(&self) -> bool {
+        matches!(self, Self::Move { .. })
     }
 }

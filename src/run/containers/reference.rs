@@ -4,6 +4,7 @@
 //! was read after all replicas that answer had the same writes, as the mapping does.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::container::Container;
 use super::event::{ContainerOutcome, LINK_BYTES};
@@ -27,6 +28,12 @@ pub(super) const KEPT: &str = "kept";
 /// The mark that records damaged files.
 pub(super) const DAMAGE: &str = "damage";
 
+/// A reference that exists.
+pub(super) struct Found {
+    pub(super) id: ContainerId,
+    pub(super) known: Known,
+}
+
 /// Sends a request about a reference. Returns `None` if the reference doesn't exist.
 async fn ask<T>(
     handle: &Handle,
@@ -34,17 +41,22 @@ async fn ask<T>(
     read: impl FnOnce(&Answer) -> Option<T>,
 ) -> Result<Option<T>, Hindrance> {
     let request = Request::from(request);
-    read_answer(&request, handle.send(request.clone()).await, read)
+    let answer = handle.send(request.clone()).await;
+    read_answer(&request, answer, read)
 }
 
+/// Returns `None` if the reference doesn't exist. Fails if `read` doesn't accept the answer.
 fn read_answer<T>(
     request: &Request,
     answer: Answer,
     read: impl FnOnce(&Answer) -> Option<T>,
 ) -> Result<Option<T>, Hindrance> {
-    match answer {
-        answer if answer.error() == Some(NO_CONTAINER) && answer.is_from_proxy() => Ok(None),
-        answer => read(&answer).map(Some).ok_or_else(|| Hindrance::failed(request, answer)),
+    if answer.error() == Some(NO_CONTAINER) && answer.is_from_proxy() {
+        return Ok(None);
+    }
+    match read(&answer) {
+        Some(value) => Ok(Some(value)),
+        None => Err(Hindrance::failed(request, answer)),
     }
 }
 
@@ -53,99 +65,139 @@ pub(super) async fn show(
     handle: &Handle,
     reference: Reference,
     service_type: &str,
-) -> Result<Option<(ContainerId, Known)>, Hindrance> {
+) -> Result<Option<Found>, Hindrance> {
     // With a type in the request, a proxy would answer from its cache, and without the name.
-    ask(handle, DirectoryRequest::List { reference, service_type: None }, |answer| {
-        let Answer::Reference { cid, account, name, directory, linked } = answer else {
-            return None;
-        };
-        let meta1 = directory.iter().filter(|it| it.service_type == "meta1");
-        let known = Known {
-            name: account
-                .as_ref()
-                .zip(name.as_ref())
-                .map(|(account, it)| format!("{account}/{it}")),
-            links: linked.iter().filter(|it| it.service_type == service_type).cloned().collect(),
-            meta1: meta1.map(|it| it.host.clone()).collect(),
-            ..Known::default()
-        };
-        Some((ContainerId::parse(cid.as_ref()?)?, known))
-    })
-    .await
+    let request = DirectoryRequest::List { reference, service_type: None };
+    ask(handle, request, |answer| read_reference(answer, service_type)).await
+}
+
+fn read_reference(answer: &Answer, service_type: &str) -> Option<Found> {
+    let Answer::Reference { cid, account, name, directory, linked } = answer else {
+        return None;
+    };
+    let id = ContainerId::parse(cid.as_ref()?)?;
+    let name = match (account, name) {
+        (Some(account), Some(name)) => Some(format!("{account}/{name}")),
+        _ => None,
+    };
+    let links = linked.iter().filter(|link| link.service_type == service_type).cloned().collect();
+    let meta1 = directory
+        .iter()
+        .filter(|link| link.service_type == "meta1")
+        .map(|link| link.host.clone())
+        .collect();
+    Some(Found { id, known: Known { name, links, meta1, ..Known::default() } })
 }
 
 /// Reads the reference of a container that a caller or an index has named.
 pub(super) async fn find(
     handle: &Handle,
     container: &Container,
-) -> Result<Option<(ContainerId, Known)>, Hindrance> {
+) -> Result<Option<Found>, Hindrance> {
     let asked = handle.now();
     let mut found = show(handle, container.reference.clone(), "meta2").await?;
     let shorter = handle.with(|state| container.without_namespace(&state.options.namespace));
-    if let Some(reference) = shorter.filter(|_| found.is_none()) {
+    if found.is_none()
+        && let Some(reference) = shorter
+    {
         found = show(handle, reference, "meta2").await?;
     }
-    if let Some((id, known)) = &mut found {
-        known.read = handle.with(|state| {
-            let Comparison { services, began, ended } =
-                state.own.compared.get(&state.own.base_of(*id))?;
-            let is_recent = *ended < asked && asked < began.saturating_add(COMPARISON_AGE);
-            (is_recent && *services == known.meta1).then_some(*began)
-        });
-    }
-    Ok(found)
+    let Some(mut found) = found else { return Ok(None) };
+    found.known.read = handle.with(|state| recent_comparison(&state.own, &found, asked));
+    Ok(Some(found))
+}
+
+/// The start of a comparison that had found the base of a reference up to date, shortly before the
+/// reference was `asked` for.
+fn recent_comparison(own: &Containers, found: &Found, asked: Duration) -> Option<Duration> {
+    let comparison = own.compared.get(&own.base_of(found.id))?;
+    let has_ended = comparison.ended < asked;
+    let is_recent = asked < comparison.began.saturating_add(COMPARISON_AGE);
+    let has_same_services = comparison.services == found.known.meta1;
+    if has_ended && is_recent && has_same_services { Some(comparison.began) } else { None }
 }
 
 /// Reads the links of a container. A deleted container has none.
 pub(super) async fn show_links(handle: &Handle, id: ContainerId) -> Result<Known, Hindrance> {
-    Ok(show(handle, id.reference(), "meta2").await?.map(|(_, it)| it).unwrap_or_default())
+    let found = show(handle, id.reference(), "meta2").await?;
+    Ok(found.map(|found| found.known).unwrap_or_default())
+}
+
+/// Whether a request about a container may still take effect.
+pub(super) fn has_late_request(handle: &Handle, id: ContainerId) -> bool {
+    handle.with(|state| !state.late.of(DatabaseId::Container(id)).is_empty())
+}
+
+/// The replicas of the base that has the reference of a container.
+pub(super) fn base_of(handle: &Handle, id: ContainerId) -> Replicas<Containers> {
+    let base = handle.with(|state| state.own.base_of(id));
+    Replicas { handle: handle.copy(), id: DatabaseId::Base(base) }
 }
 
 /// Reads the row from a base that is up to date, unless it is known and nothing can have changed it.
 pub(super) async fn refresh(handle: &Handle, id: ContainerId) -> Result<(), Hindrance> {
-    let (database, before) = (DatabaseId::Container(id), handle.now());
-    let (mut known, has_late) =
-        handle.with(|state| (state.own.reference(id).clone(), !state.late.of(database).is_empty()));
-    if !has_late && known.read.is_some_and(|read| before < read.saturating_add(ROW_AGE)) {
+    let known = handle.with(|state| state.own.reference(id).clone());
+    if has_late_request(handle, id) {
+        // The wait for the requests that a silent proxy may hold begins only when this proxy answers.
+        if let Some(proxy) = handle.with(|state| state.late.silent_proxy()) {
+            handle.send_to(proxy, Request::Config).await;
+        }
+    } else if known.read.is_some_and(|read| handle.now() < read.saturating_add(ROW_AGE)) {
         return Ok(());
     }
-    if let Some(proxy) = handle.with(|state| state.late.silent_proxy()).filter(|_| has_late) {
-        handle.send_to(proxy, Request::Config).await;
-    }
-    let base = DatabaseId::Base(handle.with(|state| state.own.base_of(id)));
-    let (base, asked) = (Replicas { handle: handle.copy(), id: base }, handle.now());
+    read_row(handle, id, known).await
+}
+
+/// Compares the replicas of the base, and then reads and records the row.
+async fn read_row(handle: &Handle, id: ContainerId, mut known: Known) -> Result<(), Hindrance> {
+    let base = base_of(handle, id);
+    let asked = handle.now();
     if known.meta1.is_empty() {
         // The answer for a missing reference names no meta1 services, and may be out of date too.
-        known.meta1 = base.row(&Peers::new()).await?.0;
+        let (services, _) = base.row(&Peers::new()).await?;
+        known.meta1 = services;
     }
+    // If the comparison fails, the reference can still show that the base has other services.
     let compared = compare(&base, &known.meta1).await;
-    let Known { links, meta1, .. } = show_links(handle, id).await?;
-    if !meta1.is_empty() && meta1 != known.meta1 {
-        handle.with(|state| state.own.reference(id).meta1 = meta1);
+    let shown = show_links(handle, id).await?;
+    if !shown.meta1.is_empty() && shown.meta1 != known.meta1 {
+        handle.with(|state| state.own.reference(id).meta1 = shown.meta1);
         return Err(failure("the base of the container has got other services"));
     }
     let Files { up, held } = compared?;
-    // A service that has returned meanwhile may have answered, even if it still counts as hanging.
-    let silent = Vec::from_iter(&known.meta1 - &up);
-    let running = hanging::probe(handle, &silent).await;
-    let has_returned =
-        |it: &&String| running.contains(*it) || !handle.with(|state| state.is_silent(it));
-    if let Some(service) = silent.iter().find(has_returned) {
-        return Err(failure(format!(
-            "the meta1 service {service} keeps restarting, or its disk hangs"
-        )));
-    }
+    refuse_returned(handle, &known.meta1 - &up).await?;
+
     let ended = handle.now();
+    known.links = shown.links;
+    known.silent_meta1 = known.meta1.difference(&held).next().cloned();
+    known.read = Some(asked);
     handle.with(|state| {
-        state.own.compared.retain(|_, it| ended < it.began.saturating_add(COMPARISON_AGE));
+        state
+            .own
+            .compared
+            .retain(|_, earlier| ended < earlier.began.saturating_add(COMPARISON_AGE));
         if held == known.meta1 {
-            let comparison = Comparison { services: held.clone(), began: asked, ended };
+            let comparison = Comparison { services: held, began: asked, ended };
             state.own.compared.insert(state.own.base_of(id), comparison);
         }
-        state.late.note_row(database, asked);
-        let silent_meta1 = known.meta1.difference(&held).next().cloned();
-        *state.own.reference(id) = Known { links, silent_meta1, read: Some(asked), ..known };
+        state.late.note_row(DatabaseId::Container(id), asked);
+        *state.own.reference(id) = known;
     });
+    Ok(())
+}
+
+/// Fails if a meta1 service that was silent during a comparison has returned. Such a service may have
+/// answered the read of the row, even if it still counts as hanging.
+async fn refuse_returned(handle: &Handle, silent: Peers) -> Result<(), Hindrance> {
+    let silent = Vec::from_iter(silent);
+    let running = hanging::probe(handle, &silent).await;
+    for service in &silent {
+        if running.contains(service) || !handle.with(|state| state.is_silent(service)) {
+            let message =
+                format!("the meta1 service {service} keeps restarting, or its disk hangs");
+            return Err(failure(message));
+        }
+    }
     Ok(())
 }
 
@@ -165,41 +217,67 @@ async fn compare(base: &Replicas<Containers>, services: &Peers) -> Result<Files,
     if services.len() == 1 {
         return Ok(Files { up: services.clone(), held: services.clone() });
     }
-    let (files, copies) = read_copies(base, services).await?;
-    for (service, mut own) in files.held.iter().zip(copies.clone()) {
+    let Copies { files, properties } = read_copies(base, services).await?;
+    for (service, copy) in files.held.iter().zip(&properties) {
         // Clients write meanwhile, so a copy that was read earlier is read again.
-        let (mut retry, mut is_reread) = (Retry::brief(), false);
-        while !copies.iter().all(|other| own.has_all_of(other)) {
-            if is_reread && !retry.again(&base.handle).await {
-                // The service fetches the base when it joins the election again.
-                base.leave(&only(service), &Peers::new()).await?;
-                base.masters(&only(service)).await?;
-                return Err(failure(format!("the meta1 service {service} stays out of date")));
-            }
-            (own, is_reread) = (base.properties(service).await?, true);
+        if !has_all_writes(copy, &properties) {
+            wait_for_writes(base, service, &properties).await?;
         }
     }
     Ok(files)
 }
 
-/// The files of a base, and their properties in the same order. Fails without a majority.
-async fn read_copies(
+fn has_all_writes(copy: &Properties, others: &[Properties]) -> bool {
+    others.iter().all(|other| copy.has_all_of(other))
+}
+
+/// Reads the copy of a service until it has all writes of the `others`. Fails if it stays behind.
+async fn wait_for_writes(
     base: &Replicas<Containers>,
-    services: &Peers,
-) -> Result<(Files, Vec<Properties>), Hindrance> {
-    let handle = &base.handle;
+    service: &str,
+    others: &[Properties],
+) -> Result<(), Hindrance> {
+    let mut retry = Retry::brief();
+    loop {
+        let copy = base.properties(service).await?;
+        if has_all_writes(&copy, others) {
+            return Ok(());
+        }
+        if !retry.again(&base.handle).await {
+            break;
+        }
+    }
+    // The service fetches the base when it joins the election again.
+    base.leave(&only(service), &Peers::new()).await?;
+    base.masters(&only(service)).await?;
+    Err(failure(format!("the meta1 service {service} stays out of date")))
+}
+
+/// The copies of a base.
+struct Copies {
+    files: Files,
+    /// In the order of the services that hold a file.
+    properties: Vec<Properties>,
+}
+
+/// Fails unless a majority of the services has a file.
+async fn read_copies(base: &Replicas<Containers>, services: &Peers) -> Result<Copies, Hindrance> {
+    let is_any_silent =
+        base.handle.with(|state| services.iter().any(|service| state.is_silent(service)));
     // Usually all services have the base, and its properties show that too.
-    if !handle.with(|state| services.iter().any(|service| state.is_silent(service)))
+    if !is_any_silent
         && !services.is_empty()
-        && let Ok(copies) = read_each(base, services).await
+        && let Ok(properties) = read_each(base, services).await
     {
-        return Ok((Files { up: services.clone(), held: services.clone() }, copies));
+        let files = Files { up: services.clone(), held: services.clone() };
+        return Ok(Copies { files, properties });
     }
     let files = base.files(services).await?;
     if !has_quorum(services, |service| files.held.contains(service)) {
         return Err(failure("too few meta1 services of the container answer"));
     }
-    read_each(base, &files.held).await.map(|copies| (files, copies))
+    let properties = read_each(base, &files.held).await?;
+    Ok(Copies { files, properties })
 }
 
 async fn read_each(
@@ -224,11 +302,23 @@ pub(super) async fn expect_row(
     id: ContainerId,
     row: &Peers,
 ) -> Result<LinkedService, Hindrance> {
-    let link = show_links(handle, id).await.and_then(|shown| {
-        let link = shown.links.first().filter(|_| shown.row() == *row).cloned();
-        link.ok_or_else(|| failure("the services of the container have changed meanwhile"))
-    });
-    link.inspect_err(|_| handle.with(|state| state.own.reference(id).read = None))
+    let link = read_link(handle, id, row).await;
+    if link.is_err() {
+        handle.with(|state| state.own.reference(id).read = None);
+    }
+    link
+}
+
+async fn read_link(
+    handle: &Handle,
+    id: ContainerId,
+    row: &Peers,
+) -> Result<LinkedService, Hindrance> {
+    let shown = show_links(handle, id).await?;
+    match shown.links.first() {
+        Some(link) if shown.row() == *row => Ok(link.clone()),
+        _ => Err(failure("the services of the container have changed meanwhile")),
+    }
 }
 
 /// Sends one link. Without a clear answer, the link may still arrive.
@@ -236,25 +326,30 @@ pub(super) async fn link(handle: &Handle, id: ContainerId, permit: Link) -> Resu
     if !fits(permit.new_row()) {
         return Err(failure(ContainerOutcome::LinkTooLong.to_string()));
     }
+    let old_row = permit.old_row().clone();
+    let new_row = permit.new_row().clone();
+    let drops_service = !old_row.is_subset(&new_row);
     // A permit holds only for the row that it was made for. A client may have deleted the container.
-    let (row, new) = (permit.old_row().clone(), permit.new_row().clone());
-    let old = expect_row(handle, id, &row).await?;
-    let (read, drops) =
-        (handle.with(|state| state.own.reference(id).read.take()), !row.is_subset(&new));
-    let (request, answer) = handle.change(permit.container_request(id, old.clone())).await;
+    let old_link = expect_row(handle, id, &old_row).await?;
+    // Unless the link succeeds, the next look has to read the row.
+    let read = handle.with(|state| state.own.reference(id).read.take());
+    let (request, answer) = handle.change(permit.container_request(id, old_link.clone())).await;
     handle.with(|state| {
         // After a link that only adds a service, the old row in a proxy still works.
-        state.needs_flush |= drops;
-        state.own.reference(id).unchecked_links.insert(new.clone(), row);
-        if answer != Answer::Done {
-            return Err(Hindrance::failed(&request, answer));
-        }
+        state.needs_flush |= drops_service;
+        state.own.reference(id).unchecked_links.insert(new_row.clone(), old_row);
+    });
+    if answer != Answer::Done {
+        return Err(Hindrance::failed(&request, answer));
+    }
+    let link_to = |host| LinkedService { host, ..old_link.clone() };
+    handle.with(|state| {
         let known = state.own.reference(id);
-        known.links = new.into_iter().map(|host| LinkedService { host, ..old.clone() }).collect();
+        known.links = new_row.into_iter().map(link_to).collect();
         // A dropped service must not read an old row, so the next look compares the replicas again.
-        known.read = read.filter(|_| !drops);
-        Ok(())
-    })
+        known.read = if drops_service { None } else { read };
+    });
+    Ok(())
 }
 
 /// Reads the properties that runs have stored in a reference. A deleted reference has none.
@@ -263,12 +358,17 @@ pub(super) async fn marks(
     id: ContainerId,
 ) -> Result<BTreeMap<String, String>, Hindrance> {
     let request = DirectoryRequest::GetProperties { reference: id.reference(), keys: Vec::new() };
-    let mut all = ask(handle, request, |it| it.properties().cloned()).await?.unwrap_or_default();
-    all.retain(|key, value| mark_in(key).is_some() && !value.is_empty());
-    let damage =
-        all.get(&format!("{MARK_PREFIX}{DAMAGE}")).and_then(|it| serde_json::from_str(it).ok());
+    let properties = ask(handle, request, |answer| answer.properties().cloned()).await?;
+    let mut marks = properties.unwrap_or_default();
+    marks.retain(|key, value| mark_in(key).is_some() && !value.is_empty());
+    let damage = marks.get(&key_of(DAMAGE)).and_then(|text| serde_json::from_str(text).ok());
     handle.with(|state| state.own.reference(id).damage = damage);
-    Ok(all)
+    Ok(marks)
+}
+
+/// The key of the property that stores a mark.
+pub(super) fn key_of(mark: &str) -> String {
+    format!("{MARK_PREFIX}{mark}")
 }
 
 /// Stores a property of a reference.
@@ -278,11 +378,15 @@ pub(super) async fn store(
     key: &str,
     value: &str,
 ) -> Result<(), Hindrance> {
-    let (reference, properties) = (id.reference(), [(key.to_owned(), value.to_owned())].into());
-    let request = DirectoryRequest::SetProperties { reference, properties, flush: false }.into();
-    let (request, answer) =
-        handle.change(Permitted::property(DatabaseId::Container(id), request)).await;
-    read_answer(&request, answer, done).map(drop)
+    let request = DirectoryRequest::SetProperties {
+        reference: id.reference(),
+        properties: BTreeMap::from([(key.to_owned(), value.to_owned())]),
+        flush: false,
+    };
+    let change = Permitted::property(DatabaseId::Container(id), request.into());
+    let (request, answer) = handle.change(change).await;
+    read_answer(&request, answer, done)?;
+    Ok(())
 }
 
 /// Deletes properties of a reference. If this arrives late, it can only stop a later move.
@@ -295,13 +399,17 @@ pub(super) async fn delete(
     if keys.is_empty() {
         return Ok(());
     }
-    ask(handle, DirectoryRequest::DelProperties { reference: id.reference(), keys }, done)
-        .await
-        .map(drop)
+    let request = DirectoryRequest::DelProperties { reference: id.reference(), keys };
+    ask(handle, request, done).await?;
+    Ok(())
 }
 
-fn done(answer: &Answer) -> Option<()> {
-    (*answer == Answer::Done).then_some(())
+/// Accepts only [`Answer::Done`].
+const fn done(answer: &Answer) -> Option<()> {
+    match answer {
+        Answer::Done => Some(()),
+        _ => None,
+    }
 }
 
 /// Names the copies of more services as kept.
@@ -318,5 +426,5 @@ pub(super) async fn keep(
     if all.is_empty() {
         return Ok(());
     }
-    store(handle, id, &format!("{MARK_PREFIX}{KEPT}"), &all.join(",")).await
+    store(handle, id, &key_of(KEPT), &all.join(",")).await
 }

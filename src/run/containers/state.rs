@@ -31,8 +31,9 @@ pub(super) struct Containers {
     pub(super) time: u64,
     /// The events that the caller has yet to take.
     pub(super) events: VecDeque<Event>,
-    /// The number of containers that tasks work on, and the references of those with a known ID.
+    /// The number of containers that tasks work on.
     pub(super) active: usize,
+    /// The references of the active containers whose ID is known.
     pub(super) references: BTreeMap<ContainerId, Known>,
     /// The latest comparisons of bases.
     pub(super) compared: BTreeMap<Base, Comparison>,
@@ -49,8 +50,8 @@ pub(super) struct Containers {
     pub(super) index_faults: BTreeSet<IndexFault>,
     /// Whether the run fills an index whose replicas are all lost.
     pub(super) creates_index: bool,
-    /// The rdir services that have failed, each with the time until which it isn't asked.
-    pub(super) failed_rdirs: BTreeMap<String, (Duration, Hindrance)>,
+    /// The rdir services that have not answered, by their addresses.
+    pub(super) failed_rdirs: BTreeMap<String, FailedRdir>,
     /// Deleted containers whose entries are to be removed. Only the index still has their names.
     pub(super) nameless: BTreeSet<ContainerId>,
 }
@@ -69,23 +70,47 @@ pub(super) struct Assignment {
     pub(super) read: Duration,
 }
 
+/// An rdir service that isn't asked for a while.
+#[derive(Clone)]
+pub(super) struct FailedRdir {
+    pub(super) until: Duration,
+    /// The result of each request until then.
+    pub(super) failure: Hindrance,
+}
+
+/// The files of a row, as a task has seen them.
+#[derive(Debug, Clone)]
+pub(super) struct SeenFiles {
+    pub(super) files: Files,
+    /// By the clock of the task.
+    pub(super) time: Duration,
+}
+
+/// A claim, as a property of the reference.
+#[derive(Debug, Clone)]
+pub(super) struct StoredClaim {
+    pub(super) key: String,
+    pub(super) value: String,
+}
+
 /// What a run knows of the reference of a container.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Known {
     /// `ACCOUNT/NAME`.
     pub(super) name: Option<String>,
     pub(super) links: Vec<LinkedService>,
-    /// The services of its base, and one of them that doesn't answer.
+    /// The services of its base.
     pub(super) meta1: Peers,
+    /// A service of its base that doesn't answer.
     pub(super) silent_meta1: Option<String>,
     /// The time at which the links were read from a base that was up to date.
     pub(super) read: Option<Duration>,
-    /// The files of the row when the container was admitted, and that time.
-    pub(super) files: Option<(Files, Duration)>,
+    /// The files of the row when the container was admitted.
+    pub(super) files: Option<SeenFiles>,
     pub(super) kept: Peers,
     pub(super) damage: Option<Damage>,
-    /// The key and the value of the claim, while a move has stored one.
-    pub(super) claim: Option<(String, String)>,
+    /// The claim, while a move has stored one.
+    pub(super) claim: Option<StoredClaim>,
     /// Whether the move has deleted that claim before its last request.
     pub(super) is_released: bool,
     /// Whether a deletion has removed that claim.

@@ -17,9 +17,18 @@ pub(super) fn is_initialized(system: &System) -> bool {
 pub(super) fn sharding(system: &System, time: u64) -> Option<Outcome> {
     // Never sharded, sharded, aborted, and a shard that is cleaned up.
     let at_rest = ["0", "3", "4", "130"];
-    system.get("sys.m2.sharding.state").filter(|state| !at_rest.contains(&state.as_str()))?;
-    let micros = system.get("sys.m2.sharding.timestamp").and_then(|it| it.parse::<u64>().ok());
-    let is_stalled =
-        micros.is_some_and(|it| time.saturating_sub(it / 1_000_000) > SHARDING_TIME.as_secs());
-    Some(if is_stalled { Outcome::ShardingStalled } else { Outcome::Sharded })
+    let state = system.get("sys.m2.sharding.state")?;
+    if at_rest.contains(&state.as_str()) {
+        return None;
+    }
+    match sharding_age(system, time) {
+        Some(age) if age > SHARDING_TIME.as_secs() => Some(Outcome::ShardingStalled),
+        _ => Some(Outcome::Sharded),
+    }
+}
+
+/// The seconds from the timestamp of a sharding until `time`.
+fn sharding_age(system: &System, time: u64) -> Option<u64> {
+    let micros: u64 = system.get("sys.m2.sharding.timestamp")?.parse().ok()?;
+    Some(time.saturating_sub(micros / 1_000_000))
 }

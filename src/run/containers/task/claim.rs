@@ -10,9 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use super::subject::{Attempt, Subject};
 use crate::plan::{Course, Peers};
-use crate::proxy::{DatabaseId, MARK_PREFIX, mark_in, names_in};
+use crate::proxy::{mark_in, names_in};
 use crate::run::containers::event::ContainerOutcome as Outcome;
-use crate::run::containers::reference::{self, KEPT};
+use crate::run::containers::reference::{self, KEPT, key_of};
+use crate::run::containers::state::StoredClaim;
 use crate::run::database::{Effect, only};
 use crate::run::engine::{WaitFor, persist};
 use crate::run::report::Hindrance;
@@ -41,7 +42,8 @@ impl Claim {
         Course { rows, waves: vec![0], senders: vec![None], has_copies: true }
     }
 
-    fn continues(&self, from: &str, row: &Peers) -> bool {
+    /// Whether the move from a service can continue from this row.
+    pub(super) fn continues(&self, from: &str, row: &Peers) -> bool {
         self.course(from).point(row).is_some()
     }
 }
@@ -60,14 +62,13 @@ impl<'a> Claims<'a> {
     /// Reads the claims, and records the requests that their runs may have left on the way.
     pub(super) async fn read(subject: &Subject<'_>, from: &'a str) -> Attempt<Self> {
         let claims = persist(subject.handle, || Self::read_once(subject, from)).await?;
-        let id = DatabaseId::Container(subject.id);
+        if claims.is_empty() {
+            return Ok(claims);
+        }
         subject.handle.lock(|exchange, state| {
             // A run from another service may have worked beside this one.
-            let own = claims.own.as_ref().map(|_| state.late.start);
-            let other = claims.others.values().next().map(|_| exchange.now);
-            own.max(other)
-                .into_iter()
-                .for_each(|until| state.late.add_foreign(id, Effect::Unknown, until));
+            let until = if claims.others.is_empty() { state.late.start } else { exchange.now };
+            state.late.add_foreign(subject.database(), Effect::Unknown, until);
         });
         Ok(claims)
     }
@@ -82,12 +83,12 @@ impl<'a> Claims<'a> {
             if let Some(from) = mark.strip_prefix(MOVE) {
                 others.insert(from.to_owned(), serde_json::from_str(text).unwrap_or_default());
             } else if mark == KEPT {
-                subject
-                    .handle
-                    .with(|state| state.own.reference(subject.id).kept.extend(names_in(text)));
+                let kept = names_in(text);
+                subject.handle.with(|state| state.own.reference(subject.id).kept.extend(kept));
             }
         }
-        Ok(Self { from, own: others.remove(from), others, keys: marks.into_keys().collect() })
+        let own = others.remove(from);
+        Ok(Self { from, own, others, keys: marks.into_keys().collect() })
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -110,18 +111,23 @@ impl<'a> Claims<'a> {
     /// Whether another move has left this row with a replica too many.
     pub(super) fn has_surplus(&self, row: &Peers) -> bool {
         self.others.iter().any(|(from, claim)| {
-            let drops = claim.to.is_none() && claim.peers == *row;
-            drops || claim.course(from).point(row).is_some_and(|point| point.is_joined)
+            let only_drops = claim.to.is_none() && claim.peers == *row;
+            let has_joined = claim.course(from).point(row).is_some_and(|point| point.is_joined);
+            only_drops || has_joined
         })
     }
 
     /// Fails if a move from another service may be under way.
     pub(super) async fn refuse_others(&self, subject: &Subject<'_>) -> Attempt<()> {
-        for from in self.others.iter().filter(|(_, it)| !it.has_ended).map(|(from, _)| from) {
+        for (from, claim) in &self.others {
+            if claim.has_ended {
+                continue;
+            }
             // A move whose old file is gone has ended, even if a kill has left its claim.
             let files = subject.files(&only(from)).await?;
-            if subject.known().row().contains(from) || files.up.is_empty() || !files.held.is_empty()
-            {
+            let is_file_gone = !files.up.is_empty() && files.held.is_empty();
+            let is_peer = subject.known().row().contains(from);
+            if is_peer || !is_file_gone {
                 return Err(Outcome::Busy { from: from.clone() });
             }
         }
@@ -130,70 +136,98 @@ impl<'a> Claims<'a> {
 
     /// Stores a claim, and goes on only if no other run has stored a claim since the claims were read.
     pub(super) async fn take(&mut self, subject: &Subject<'_>, claim: &Claim) -> Attempt<()> {
-        let (is_new, claim) = (self.own.is_none(), Claim { has_ended: false, ..claim.clone() });
+        let is_new = self.own.is_none();
+        let claim = Claim { has_ended: false, ..claim.clone() };
         self.store(subject, claim.clone()).await?;
-        let newcomer = persist(subject.handle, || async {
-            let Self { own, mut others, .. } = Self::read_once(subject, self.from).await?;
-            others.retain(|from, claim| self.others.get(from) != Some(claim));
-            // A replica of the base that has this claim also has all earlier claims.
-            if others.is_empty() && own.as_ref() != Some(&claim) {
-                // A deletion removes the claim. Without a row, the job ends at its first look.
-                reference::read_again(subject.handle, subject.id).await?;
-                let known = subject.known();
-                let Some((key, text)) = known.claim.filter(|_| !known.links.is_empty()) else {
-                    return Ok(None);
-                };
-                reference::store(subject.handle, subject.id, &key, &text).await?;
-                let message = "the reference of the container doesn't show its claim".to_owned();
-                return Err(Hindrance::Failed { message });
+        if let Err(outcome) = self.refuse_rivals(subject, &claim).await {
+            if is_new {
+                self.delete(subject).await?;
+            } else {
+                self.end(subject).await?;
             }
-            Ok(others.into_keys().next())
-        });
-        let free = match newcomer.await {
-            Ok(None) => self.refuse_others(subject).await,
-            Ok(Some(from)) => Err(Outcome::Busy { from }),
-            Err(failure) => Err(failure.into()),
-        };
-        match free {
-            // This move takes over what the others have left.
-            Ok(()) => {
-                let others = std::mem::take(&mut self.others);
-                self.delete_marks(
-                    subject,
-                    others.keys().map(|from| format!("{MOVE}{from}")).collect(),
-                )
-                .await?;
-            }
-            Err(_) if is_new => self.delete(subject).await?,
-            Err(_) => self.end(subject).await?,
+            return Err(outcome);
         }
-        free
+        // This move takes over what the others have left.
+        let others = std::mem::take(&mut self.others);
+        let marks = others.keys().map(|from| mark_of(from)).collect();
+        self.delete_marks(subject, marks).await
+    }
+
+    /// Fails if another run has claimed the container meanwhile, or its earlier move may be under way.
+    async fn refuse_rivals(&self, subject: &Subject<'_>, stored: &Claim) -> Attempt<()> {
+        match persist(subject.handle, || self.find_newcomer(subject, stored)).await? {
+            Some(from) => Err(Outcome::Busy { from }),
+            None => self.refuse_others(subject).await,
+        }
+    }
+
+    /// The source of a move whose claim is new or has changed since the claims were read. `stored` is
+    /// the claim of this move.
+    async fn find_newcomer(
+        &self,
+        subject: &Subject<'_>,
+        stored: &Claim,
+    ) -> Result<Option<String>, Hindrance> {
+        let latest = Self::read_once(subject, self.from).await?;
+        for (from, claim) in latest.others {
+            if self.others.get(&from) != Some(&claim) {
+                return Ok(Some(from));
+            }
+        }
+        // A replica of the base that has this claim also has all earlier claims.
+        if latest.own.as_ref() == Some(stored) {
+            return Ok(None);
+        }
+        // A deletion removes the claim. Without a row, the job ends at its first look.
+        reference::read_again(subject.handle, subject.id).await?;
+        let known = subject.known();
+        if known.links.is_empty() {
+            return Ok(None);
+        }
+        let Some(claim) = known.claim else { return Ok(None) };
+        reference::store(subject.handle, subject.id, &claim.key, &claim.value).await?;
+        let message = "the reference of the container doesn't show its claim".to_owned();
+        Err(Hindrance::Failed { message })
     }
 
     /// Leaves the claim of this move to a later run, and lets other moves take it over.
     pub(super) async fn end(&mut self, subject: &Subject<'_>) -> Attempt<()> {
-        match self.own.clone().filter(|claim| !claim.has_ended) {
-            Some(claim) => self.store(subject, Claim { has_ended: true, ..claim }).await,
-            None => Ok(()),
+        match self.own.clone() {
+            Some(claim) if !claim.has_ended => {
+                self.store(subject, Claim { has_ended: true, ..claim }).await
+            }
+            _ => Ok(()),
         }
     }
 
     /// Deletes the claim of this move, unless it has to tell other runs of a request that may still
     /// arrive.
     pub(super) async fn release(&mut self, subject: &Subject<'_>) -> Attempt<()> {
-        let (handle, id) = (subject.handle, DatabaseId::Container(subject.id));
-        let Some(Claim { to, .. }) = self.own.clone().filter(|_| !subject.is_dry()) else {
+        let Some(claim) = self.own.clone() else { return Ok(()) };
+        if subject.is_dry() {
             return Ok(());
-        };
-        handle.wait(WaitFor::LateRequest, |state, now| state.late.last_end(id, now)).await;
-        // The container itself names an earlier receiver that hangs.
-        let counts = |effect: &Effect| !matches!(effect, Effect::File(it) if it != self.from && Some(it) != to.as_ref());
-        let has_late =
-            || handle.with(|state| state.late.of(id).iter().any(|it| counts(&it.effect)));
-        if has_late() {
+        }
+        let id = subject.database();
+        subject.handle.wait(WaitFor::LateRequest, |state, now| state.late.last_end(id, now)).await;
+        if self.has_late_request(subject, &claim) {
+            // A request counts as late until the row has been read after its end.
             subject.refresh().await?;
         }
-        if has_late() { self.end(subject).await } else { self.delete(subject).await }
+        if self.has_late_request(subject, &claim) {
+            self.end(subject).await
+        } else {
+            self.delete(subject).await
+        }
+    }
+
+    /// Whether a request may still arrive of which only the claim can tell other runs.
+    fn has_late_request(&self, subject: &Subject<'_>, claim: &Claim) -> bool {
+        let requests = subject.handle.with(|state| state.late.of(subject.database()));
+        requests.iter().any(|late| match &late.effect {
+            // The container itself names an earlier receiver that hangs.
+            Effect::File(service) => service == self.from || claim.to.as_ref() == Some(service),
+            _ => true,
+        })
     }
 
     /// Like [`Self::release`], after a complete move. Its job has usually deleted the claim.
@@ -206,14 +240,16 @@ impl<'a> Claims<'a> {
     }
 
     async fn store(&mut self, subject: &Subject<'_>, claim: Claim) -> Attempt<()> {
-        let (key, text) = (key(self.from), serde_json::to_string(&claim).unwrap_or_default());
+        let Subject { handle, id, .. } = *subject;
+        let key = key_of(&mark_of(self.from));
+        let value = serde_json::to_string(&claim).unwrap_or_default();
         if !subject.is_dry() {
-            persist(subject.handle, || reference::store(subject.handle, subject.id, &key, &text))
-                .await?;
+            persist(handle, || reference::store(handle, id, &key, &value)).await?;
         }
-        subject.handle.with(|state| {
-            let known = state.own.reference(subject.id);
-            (known.claim, known.is_released) = (Some((key, text)), false);
+        handle.with(|state| {
+            let known = state.own.reference(id);
+            known.claim = Some(StoredClaim { key, value });
+            known.is_released = false;
         });
         self.own = Some(claim);
         Ok(())
@@ -222,7 +258,7 @@ impl<'a> Claims<'a> {
     async fn delete(&mut self, subject: &Subject<'_>) -> Attempt<()> {
         self.own = None;
         subject.handle.with(|state| state.own.reference(subject.id).claim = None);
-        self.delete_marks(subject, vec![format!("{MOVE}{}", self.from)]).await
+        self.delete_marks(subject, vec![mark_of(self.from)]).await
     }
 
     /// Deletes marks, with whichever prefix they were stored.
@@ -231,21 +267,25 @@ impl<'a> Claims<'a> {
         subject: &Subject<'_>,
         marks: Vec<String>,
     ) -> Attempt<()> {
-        let is_meant = |key: &&String| marks.iter().any(|mark| mark_in(key) == Some(mark));
-        let mut keys: BTreeSet<_> = self.keys.iter().filter(is_meant).cloned().collect();
-        keys.extend(marks.iter().map(|mark| format!("{MARK_PREFIX}{mark}")));
+        let mut keys = BTreeSet::new();
+        for mark in &marks {
+            keys.insert(key_of(mark));
+            keys.extend(self.keys.iter().filter(|key| mark_in(key) == Some(mark)).cloned());
+        }
         delete(subject, Vec::from_iter(keys)).await
     }
 }
 
-fn key(from: &str) -> String {
-    format!("{MARK_PREFIX}{MOVE}{from}")
+/// The mark for the claim of a move from a service.
+fn mark_of(from: &str) -> String {
+    format!("{MOVE}{from}")
 }
 
 /// The service of a move that has claimed the container, and has not finished.
 pub(super) async fn unfinished(subject: &Subject<'_>) -> Attempt<Option<String>> {
     let marks = persist(subject.handle, || reference::marks(subject.handle, subject.id)).await?;
-    Ok(marks.keys().find_map(|key| Some(mark_in(key)?.strip_prefix(MOVE)?.to_owned())))
+    let from = marks.keys().find_map(|key| mark_in(key)?.strip_prefix(MOVE));
+    Ok(from.map(str::to_owned))
 }
 
 /// Deletes the remaining marks of a deleted container. They would keep its reference from being

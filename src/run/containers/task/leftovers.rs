@@ -3,79 +3,92 @@
 
 use super::subject::{Attempt, Subject};
 use crate::plan::Peers;
-use crate::proxy::DatabaseId;
-use crate::run::containers::deletion::Deletion;
+use crate::run::containers::reference;
 use crate::run::containers::system::{System, is_initialized};
 use crate::run::database::only;
 use crate::run::database::permit::{Leftovers, Remains, RemoveFile, Unlink};
 use crate::run::engine::Retry;
-use crate::run::job::{Files, Properties, Replicas};
+use crate::run::job::{Files, Properties};
 
 /// Removes the files that have a permit, and records those that stay.
 pub(super) async fn remove(subject: &mut Subject<'_>, left: &Leftovers) -> Attempt<()> {
-    let (handle, services) = (subject.handle, &left.peers | &left.movers);
+    let services = &left.peers | &left.movers;
     let mut retry = Retry::brief();
     loop {
-        let Files { up, held } = subject.files(&(&services - &subject.known().row())).await?;
-        let mut gone = &up - &held;
-        // An election after the deletion creates empty files.
-        for service in &held - &left.movers {
-            if read(subject, &service).await.is_some_and(|it| !is_initialized(&it)) {
-                gone.insert(service);
-            }
-        }
-        for service in &held {
+        let outside_row = &services - &subject.known().row();
+        let files = subject.files(&outside_row).await?;
+        let gone = without_data(subject, left, &files).await;
+        for service in &files.held {
             // A client can create the container again at any time.
             subject.read_again().await?;
-            if let Some(permit) =
-                RemoveFile::of_deleted(service, left, &subject.known().row(), &gone)
-            {
-                handle.change(permit.request(DatabaseId::Container(subject.id))).await;
+            let row = subject.known().row();
+            if let Some(permit) = RemoveFile::of_deleted(service, left, &row, &gone) {
+                subject.handle.change(permit.request(subject.database())).await;
             }
         }
         // The deletion may not have reached all peers yet.
-        if held.is_empty() || !retry.again(handle).await {
+        if files.held.is_empty() || !retry.again(subject.handle).await {
             return subject.name_files(&services).await;
         }
     }
 }
 
+/// The services without a file, or with an empty file. The files of the movers are not read.
+async fn without_data(subject: &Subject<'_>, left: &Leftovers, files: &Files) -> Peers {
+    let mut services = &files.up - &files.held;
+    // An election after the deletion creates empty files.
+    for service in &files.held - &left.movers {
+        if read(subject, &service).await.is_some_and(|system| !is_initialized(&system)) {
+            services.insert(service);
+        }
+    }
+    services
+}
+
 /// The leftovers of an earlier move, if the file of a service shows that this service is no peer.
 pub(super) async fn behind(subject: &Subject<'_>, service: &str) -> Option<Leftovers> {
-    let Properties { peers, receiver, .. } = Properties::new(&read(subject, service).await?)?;
-    Some(Leftovers {
-        peers: peers.filter(|peers| !peers.contains(service))?,
-        movers: only(service),
-        copied: receiver.into_iter().filter(|it| it == service).collect(),
-    })
+    let system = read(subject, service).await?;
+    let properties = Properties::new(&system)?;
+    let peers = properties.peers?;
+    if peers.contains(service) {
+        return None;
+    }
+    let was_receiver = properties.receiver.as_deref() == Some(service);
+    let copied = if was_receiver { only(service) } else { Peers::new() };
+    Some(Leftovers { peers, movers: only(service), copied })
 }
 
 /// Takes back the link of a killed run, if the container was deleted just before. Such a row has no
 /// claim, and its only file is a copy that was never in an election.
 pub(super) async fn unlink(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attempt<()> {
-    let Some(holder) = files.held.first().filter(|_| files.held.len() == 1 && row.len() > 1) else {
+    let Some(holder) = files.held.first() else { return Ok(()) };
+    if files.held.len() > 1 || row.len() <= 1 {
         return Ok(());
-    };
-    let remains = Remains { dead: &files.up - &files.held, ..Remains::default() };
-    if let Some(left) = behind(subject, holder).await
-        && left.copied.contains(holder)
-        && &left.peers | &left.copied == *row
-        && let Some(permit) = Unlink::check(&left.peers, &remains)
-    {
-        Deletion { handle: subject.handle, id: subject.id }.unlink(permit).await?;
-        remove(subject, &left).await?;
-        return Err(subject.gone());
     }
-    Ok(())
+    let Some(left) = behind(subject, holder).await else { return Ok(()) };
+    let linked_row = &left.peers | &left.copied;
+    if !left.copied.contains(holder) || linked_row != *row {
+        return Ok(());
+    }
+    let remains = Remains { dead: &files.up - &files.held, ..Remains::default() };
+    let Some(permit) = Unlink::check(&left.peers, &remains) else { return Ok(()) };
+    subject.deletion().unlink(permit).await?;
+    remove(subject, &left).await?;
+    Err(subject.gone())
 }
 
 /// Reads a file, unless that would start an election, which gives the file to other services.
 async fn read(subject: &Subject<'_>, service: &str) -> Option<System> {
-    let id = DatabaseId::Base(subject.handle.with(|state| state.own.base_of(subject.id)));
-    let base = Replicas { handle: subject.handle.copy(), id };
-    if subject.is_dry() || !base.has_local_reads(subject.known().meta1.first()?).await {
+    if subject.is_dry() {
         return None;
     }
+    let base = reference::base_of(subject.handle, subject.id);
+    let meta1 = subject.known().meta1;
+    if !base.has_local_reads(meta1.first()?).await {
+        return None;
+    }
+    let system = subject.replicas().system(service).await.ok()?;
     // A proxy answers without properties if the service has failed.
-    subject.replicas().system(service).await.ok().filter(|it| Properties::new(it).is_some())
+    let has_properties = Properties::new(&system).is_some();
+    if has_properties { Some(system) } else { None }
 }

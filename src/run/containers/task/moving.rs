@@ -4,9 +4,8 @@ use super::claim::{self, Claim, Claims};
 use super::subject::{Attempt, Subject};
 use super::{leftovers, receiver};
 use crate::plan::{Method, Peers};
-use crate::run::containers::deletion::Deletion;
 use crate::run::containers::event::ContainerOutcome as Outcome;
-use crate::run::containers::index;
+use crate::run::containers::index::{self, Change};
 use crate::run::containers::reference::{self, KEPT};
 use crate::run::database::permit::Leftovers;
 use crate::run::database::{Kind, only};
@@ -24,6 +23,13 @@ struct Move<'a, 'b> {
     failed_receivers: Peers,
 }
 
+/// The run that has begun a move.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum BegunBy {
+    ThisRun,
+    EarlierRun,
+}
+
 /// Moves a container, and corrects the indexes. Returns `None` if the run stops before the move.
 pub(super) async fn move_away(
     subject: &mut Subject<'_>,
@@ -31,24 +37,14 @@ pub(super) async fn move_away(
     to: Option<&String>,
 ) -> Attempt<Option<Outcome>> {
     subject.refresh().await?;
-    let (row, mut claims) = (subject.row()?, Claims::read(subject, from).await?);
-    let (begun, is_new) = (claims.begun(&row), claims.is_empty());
-    if begun.is_none() && !row.is_empty() {
-        // Otherwise two killed runs could wait for each other.
-        claims.end(subject).await?;
-    }
+    let row = subject.row()?;
+    let claims = Claims::read(subject, from).await?;
+    let is_new = claims.is_empty();
     let mut task = Move { subject, from, to, claims, is_new, failed_receivers: Peers::new() };
-    let outcome = match begun {
-        Some(claim) => task.carry_out(claim, true).await?,
+    let outcome = match task.claims.begun(&row) {
+        Some(claim) => task.carry_out(claim, BegunBy::EarlierRun).await?,
         None if row.is_empty() => task.clear_deleted(task.subject.gone()).await?,
-        None => match task.begin(&row).await {
-            Ok(Some(claim)) => task.carry_out(claim, false).await?,
-            Ok(None) => Some(Outcome::Elsewhere),
-            Err(outcome) if task.subject.is_deleted(&outcome).await => {
-                task.clear_deleted(Outcome::Deleted).await?
-            }
-            Err(outcome) => return Err(outcome),
-        },
+        None => task.begin(&row).await?,
     };
     match &outcome {
         Some(Outcome::Moved { .. } | Outcome::Deleted) => task.leave_index().await,
@@ -68,134 +64,224 @@ impl Move<'_, '_> {
         self.subject.handle.with(|state| state.services.dead.contains(self.from))
     }
 
-    /// Checks that a move can begin, and chooses its receiver. This changes nothing.
+    /// Makes a new move of a container that has no move to continue.
+    async fn begin(&mut self, row: &Peers) -> Attempt<Option<Outcome>> {
+        // Otherwise two killed runs could wait for each other.
+        self.claims.end(self.subject).await?;
+        let prepared = if row.contains(self.from) {
+            self.prepare(row).await.map(Some)
+        } else {
+            self.prepare_removal(row).await
+        };
+        match prepared {
+            Ok(Some(claim)) => self.carry_out(claim, BegunBy::ThisRun).await,
+            Ok(None) => Ok(Some(Outcome::Elsewhere)),
+            Err(outcome) if self.subject.is_deleted(&outcome).await => {
+                self.clear_deleted(Outcome::Deleted).await
+            }
+            Err(outcome) => Err(outcome),
+        }
+    }
+
+    /// Checks that a move can begin, and chooses its receiver. This changes nothing, except that it
+    /// takes back the link of a killed run if the container was deleted.
     async fn prepare(&mut self, row: &Peers) -> Attempt<Claim> {
+        let handle = self.subject.handle;
         self.claims.refuse_others(self.subject).await?;
         // A move is stuck with both its services in the row if another peer dies. The receiver of
         // that move then already replaces the dead peer.
-        let has_surplus = self.claims.has_surplus(row);
-        let to = self.to.filter(|_| !has_surplus);
-        let (handle, from) = (self.subject.handle, self.from);
-        let mut services = row.clone();
-        // A proxy repeats a request that names a service without a file.
-        services.extend(to.filter(|to| handle.with(|state| state.is_silent(to))).cloned());
-        let files = self.subject.files(&services).await?;
+        let needs_receiver = !self.claims.has_surplus(row);
+        let named_receiver = if needs_receiver { self.to } else { None };
+        let mut asked = row.clone();
+        // A proxy repeats a request that names a service without a file, so only a silent receiver
+        // is asked.
+        if let Some(to) = named_receiver
+            && handle.with(|state| state.is_silent(to))
+        {
+            asked.insert(to.clone());
+        }
+        let files = self.subject.files(&asked).await?;
         if self.is_new {
             leftovers::unlink(self.subject, row, &files).await?;
         }
-        if let Some(to) = to {
-            handle.with(|state| receiver::check(state, row, from, to))?;
+        if let Some(to) = named_receiver {
+            handle.with(|state| receiver::check(state, row, self.from, to))?;
         }
         self.subject.admit(row, &files).await?;
-        let to = match to {
-            None if !has_surplus => {
-                Some(receiver::choose(handle, row, from, &self.failed_receivers).await?)
-            }
-            to => to.cloned(),
-        };
-        if !reference::fits(&row.iter().chain(&to).cloned().collect()) {
-            return Err(Outcome::LinkTooLong);
+        let mut to = named_receiver.cloned();
+        if needs_receiver && to.is_none() {
+            to = Some(receiver::choose(handle, row, self.from, &self.failed_receivers).await?);
         }
         let claim = Claim::new(row.clone(), to);
-        let is_up = |service: &str| files.up.contains(service) || !services.contains(service);
-        match claim.course(self.from).method(row, 0, is_up).map_err(Hindrance::from)? {
-            Method::Move => Ok(claim),
+        let down = &asked - &files.up;
+        self.refuse_impossible(&claim, &down)?;
+        Ok(claim)
+    }
+
+    /// Fails if a row of the move doesn't fit into a link, or has no quorum without the services that
+    /// are `down`.
+    fn refuse_impossible(&self, claim: &Claim, down: &Peers) -> Attempt<()> {
+        let mut longest_row = claim.peers.clone();
+        longest_row.extend(claim.to.clone());
+        if !reference::fits(&longest_row) {
+            return Err(Outcome::LinkTooLong);
+        }
+        let is_up = |service: &str| !down.contains(service);
+        match claim.course(self.from).method(&claim.peers, 0, is_up).map_err(Hindrance::from)? {
+            Method::Move => Ok(()),
             _ => Err(Hindrance::NoQuorum.into()),
         }
     }
 
+    /// The claim for a move that only removes the file of a source outside the row. `None` if the
+    /// source has no file.
+    async fn prepare_removal(&mut self, row: &Peers) -> Attempt<Option<Claim>> {
+        if !self.has_file().await? {
+            self.claims.release(self.subject).await?;
+            return Ok(None);
+        }
+        // The service may be the receiver of another move. A new claim would replace the claim of that move.
+        if let Some(from) = self.claims.other_on(row) {
+            return Err(Outcome::Busy { from });
+        }
+        let files = self.subject.files(row).await?;
+        self.subject.admit(row, &files).await?;
+        // This is the end of a move, so the job also drops the service from lists that still have it.
+        Ok(Some(Claim::new(row | &only(self.from), None)))
+    }
+
     /// Makes the move of a claim. While receivers fail, tries others.
-    async fn carry_out(&mut self, mut claim: Claim, is_begun: bool) -> Attempt<Option<Outcome>> {
-        let mut outcome = self.attempt(&claim, is_begun).await?;
-        while let Some(Outcome::Stuck { reason, half_changed: false }) = &outcome
-            && let Some(service) = receiver::culprit(reason)
-            && claim.to.as_ref() == Some(service)
-            && self.to != Some(service)
-            && self.subject.row()? == claim.peers
-        {
-            self.failed_receivers.insert(service.clone());
-            if let Hindrance::Refused { .. } = reason {
-                self.subject.handle.with(|state| state.own.refusing.insert(service.clone()));
+    async fn carry_out(&mut self, mut claim: Claim, begun_by: BegunBy) -> Attempt<Option<Outcome>> {
+        let mut outcome = self.attempt(&claim, begun_by).await?;
+        while let Some(Outcome::Stuck { reason, half_changed: false }) = &outcome {
+            let Some(failed) = self.replaceable_receiver(&claim, reason) else { break };
+            if self.subject.row()? != claim.peers {
+                break;
             }
+            if let Hindrance::Refused { .. } = reason {
+                self.subject.handle.with(|state| state.own.refusing.insert(failed.clone()));
+            }
+            self.failed_receivers.insert(failed);
             // Without another receiver, the report needs the failure of this receiver.
             let Ok(next) = self.prepare(&claim.peers).await else { break };
             claim = next;
-            outcome = self.attempt(&claim, false).await?;
+            outcome = self.attempt(&claim, BegunBy::ThisRun).await?;
         }
         Ok(outcome)
     }
 
+    /// The receiver of a claim, if it has caused a hindrance and the caller has not named it.
+    fn replaceable_receiver(&self, claim: &Claim, hindrance: &Hindrance) -> Option<String> {
+        let culprit = receiver::culprit(hindrance)?;
+        let is_receiver = claim.to.as_ref() == Some(culprit);
+        let is_named = self.to == Some(culprit);
+        if is_receiver && !is_named { Some(culprit.clone()) } else { None }
+    }
+
     /// Stores a claim, makes its move, and deletes the claim unless the container may be half changed.
-    async fn attempt(&mut self, claim: &Claim, is_begun: bool) -> Attempt<Option<Outcome>> {
-        let (course, to) = (claim.course(self.from), claim.to.clone());
-        let is_peer = self.subject.known().row().contains(self.from);
-        let moved = if is_peer || to.is_some() { Outcome::Moved { to } } else { Outcome::Cleared };
+    async fn attempt(&mut self, claim: &Claim, begun_by: BegunBy) -> Attempt<Option<Outcome>> {
+        let success = self.outcome_of_success(claim);
         if self.subject.is_dry() {
-            return Ok(Some(moved));
+            return Ok(Some(success));
         }
         self.claims.take(self.subject, claim).await?;
-        let job = Job::new(self.subject.directory(), course.clone(), Kind::Move, 1, 0);
+        let result = self.run_job(claim).await?;
+        let row = self.subject.known().row();
+        if row.is_empty() {
+            claim::sweep(self.subject).await?;
+            if self.subject.deletion().may_return() {
+                self.subject.refuse_late()?;
+            }
+            return Ok(Some(Outcome::Deleted));
+        }
+        let is_moved = result.is_settled && row == *claim.course(self.from).last();
+        if !is_moved {
+            return self.end_unfinished(claim, result, begun_by).await;
+        }
+        // An earlier move may have left any peer without an entry.
+        let unindexed = if self.is_new { &row - &claim.peers } else { row };
+        self.enter_indexes(&unindexed).await;
+        self.claims.finish(self.subject).await?;
+        if success == Outcome::Cleared && self.subject.old_copies.contains_key(self.from) {
+            // The old file stays, so nothing was cleared.
+            return Ok(Some(Outcome::Elsewhere));
+        }
+        // A new container can have the planned row by chance, and the old data from the receiver.
+        if result.hindrance == Some(Hindrance::Undeleted) {
+            return Ok(Some(Hindrance::Undeleted.into()));
+        }
+        Ok(Some(success))
+    }
+
+    /// The outcome if the move of a claim succeeds from the present row.
+    fn outcome_of_success(&self, claim: &Claim) -> Outcome {
+        let is_peer = self.subject.known().row().contains(self.from);
+        if is_peer || claim.to.is_some() {
+            Outcome::Moved { to: claim.to.clone() }
+        } else {
+            Outcome::Cleared
+        }
+    }
+
+    /// Runs the job of a stored claim, and records the files that it leaves.
+    async fn run_job(&mut self, claim: &Claim) -> Attempt<job::Outcome> {
+        let job = Job::new(self.subject.directory(), claim.course(self.from), Kind::Move, 1, 0);
         let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies.drain(..));
         self.subject.renamed.append(&mut result.renamed);
-        if let Some(reason) = result.hindrance.take_if(|_| !self.subject.handle.has_time()) {
+        if !self.subject.handle.has_time()
+            && let Some(reason) = result.hindrance
+        {
             // The claim stays, as after a kill.
             return Err(Outcome::Stuck { reason, half_changed: true });
         }
-        let deletion = Deletion { handle: self.subject.handle, id: self.subject.id };
         if !result.is_settled {
             self.examine(claim, &mut result).await?;
         } else if !self.subject.known().kept.is_empty() {
             // The container names its kept copies itself.
             self.claims.delete_marks(self.subject, vec![KEPT.to_owned()]).await?;
         }
+        Ok(result)
+    }
+
+    /// Ends a move that its job has not completed. The claim stays if a later run needs it.
+    async fn end_unfinished(
+        &mut self,
+        claim: &Claim,
+        result: job::Outcome,
+        begun_by: BegunBy,
+    ) -> Attempt<Option<Outcome>> {
         let row = self.subject.known().row();
-        if row.is_empty() {
-            claim::sweep(self.subject).await?;
-            if deletion.may_return() {
-                self.subject.refuse_late()?;
-            }
-            return Ok(Some(Outcome::Deleted));
-        }
-        let is_moved = result.is_settled && row == *course.last();
-        let half_changed = !result.is_settled && (is_begun || result.is_half_changed);
+        let may_have_changed = begun_by == BegunBy::EarlierRun || result.is_half_changed;
+        let half_changed = may_have_changed && !result.is_settled;
         // Without a receiver, only the claim says that the row has a replica too many.
-        // And after the last link, only the claim brings a later run back to clean up.
-        let is_open = half_changed || claim.to.is_none() || row == *course.last();
-        if is_moved {
-            self.enter_indexes(&if self.is_new { &row - &claim.peers } else { row.clone() }).await;
-            self.claims.finish(self.subject).await?;
-        } else if course.point(&row).is_some() && is_open {
+        let only_drops = claim.to.is_none();
+        // After the last link, only the claim brings a later run back to clean up.
+        let has_last_row = row == *claim.course(self.from).last();
+        let needs_claim = half_changed || only_drops || has_last_row;
+        if needs_claim && claim.continues(self.from, &row) {
             self.claims.end(self.subject).await?;
         } else {
             self.claims.release(self.subject).await?;
         }
-        if is_moved && moved == Outcome::Cleared && self.subject.old_copies.contains_key(self.from)
-        {
-            return Ok(Some(Outcome::Elsewhere));
-        }
-        // A new container can have the planned row by chance, and the old data from the receiver.
-        let is_moved = is_moved && result.hindrance != Some(Hindrance::Undeleted);
-        let stuck = result.hindrance.map(|reason| Outcome::Stuck { reason, half_changed });
-        Ok(is_moved.then_some(moved).or(stuck))
+        Ok(result.hindrance.map(|reason| Outcome::Stuck { reason, half_changed }))
     }
 
     /// Finds out whether a deletion has ended a job, and takes care of the files outside the row.
     async fn examine(&mut self, claim: &Claim, result: &mut job::Outcome) -> Attempt<()> {
-        match (Deletion { handle: self.subject.handle, id: self.subject.id })
-            .conclude(&claim.peers)
-            .await
-        {
-            Ok(found) => result.hindrance = found.or(result.hindrance.take()),
+        match self.subject.deletion().conclude(&claim.peers).await {
+            Ok(Some(hindrance)) => result.hindrance = Some(hindrance),
             // The row may have returned since it was read.
             Err(reason) if self.subject.known().links.is_empty() => return Err(reason.into()),
-            Err(_) => {}
+            Ok(None) | Err(_) => {}
         }
-        let (course, known) = (claim.course(self.from), self.subject.known());
-        if course.point(&known.row()).is_some() {
+        let known = self.subject.known();
+        if claim.continues(self.from, &known.row()) {
             return Ok(());
         }
-        if !known.was_deleted && !known.links.is_empty() {
+        let course = claim.course(self.from);
+        let was_deleted = known.was_deleted || known.links.is_empty();
+        if !was_deleted {
             return self.subject.name_files(&course.services()).await;
         }
         result.hindrance = Some(Hindrance::Undeleted);
@@ -219,8 +305,7 @@ impl Move<'_, '_> {
     /// Ends the work on a container without a row. `gone` is the outcome if the source has no file.
     async fn clear_deleted(&mut self, gone: Outcome) -> Attempt<Option<Outcome>> {
         claim::sweep(self.subject).await?;
-        let source = only(self.from);
-        let files = self.subject.files(&source).await?;
+        let files = self.subject.files(&only(self.from)).await?;
         if files.up.is_empty() && !self.is_dead() {
             self.subject.old_copies.insert(self.from.to_owned(), Retention::Down);
         }
@@ -241,35 +326,21 @@ impl Move<'_, '_> {
         Ok(Some(if self.has_file().await? { Outcome::Orphan } else { Outcome::Deleted }))
     }
 
-    /// The claim for a new move. If the row doesn't name the source, the move only removes its file.
-    async fn begin(&mut self, row: &Peers) -> Attempt<Option<Claim>> {
-        if row.contains(self.from) {
-            return self.prepare(row).await.map(Some);
-        }
-        let service = only(self.from);
-        if !self.has_file().await? {
-            self.claims.release(self.subject).await?;
-            return Ok(None);
-        }
-        // The service may be the receiver of another move. A new claim would replace the claim of that move.
-        if let Some(from) = self.claims.other_on(row) {
-            return Err(Outcome::Busy { from });
-        }
-        let files = self.subject.files(row).await?;
-        self.subject.admit(row, &files).await?;
-        // This is the end of a move, so the job also drops the service from lists that still have it.
-        Ok(Some(Claim::new(row | &service, None)))
-    }
-
+    /// Adds the container to the indexes of some services.
     async fn enter_indexes(&mut self, services: &Peers) {
-        let handle = self.subject.handle;
-        let has_index =
-            async |service| index::find(handle, service).await.map_or(true, |it| !it.is_empty());
         for service in services {
             // A namespace can do without indexes.
-            if has_index(self.from).await || has_index(service).await {
-                self.subject.index(service, true).await;
+            if self.may_have_index(self.from).await || self.may_have_index(service).await {
+                self.subject.update_index(service, Change::Add).await;
             }
+        }
+    }
+
+    /// False only if the directory shows that a service has no index.
+    async fn may_have_index(&self, service: &str) -> bool {
+        match index::find(self.subject.handle, service).await {
+            Ok(replicas) => !replicas.is_empty(),
+            Err(_) => true,
         }
     }
 
@@ -277,14 +348,15 @@ impl Move<'_, '_> {
     /// index lacks the container, or a source that isn't dead has a copy.
     async fn leave_index(&mut self) {
         let has_copy = self.subject.old_copies.contains_key(self.from) && !self.is_dead();
-        if self.subject.index_failure.is_none() && !has_copy {
-            self.subject.index(self.from, false).await;
-            // The rdir services of a dead service may be gone too, and nothing needs its index.
-            if self.is_dead()
-                && let Some(failure) = self.subject.index_failure.take()
-            {
-                index::skip(self.subject.handle, self.from, &failure);
-            }
+        if self.subject.index_failure.is_some() || has_copy {
+            return;
+        }
+        self.subject.update_index(self.from, Change::Delete).await;
+        // The rdir services of a dead service may be gone too, and nothing needs its index.
+        if self.is_dead()
+            && let Some(failure) = self.subject.index_failure.take()
+        {
+            index::skip(self.subject.handle, self.from, &failure);
         }
     }
 }

@@ -3,36 +3,36 @@
 use std::collections::BTreeMap;
 
 use super::claim;
-use super::subject::{Attempt, Subject};
+use super::subject::{Attempt, Subject, refuse_down};
 use crate::plan::Peers;
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::job::{Files, Job, Properties};
-use crate::run::report::Hindrance;
 
 /// Returns `None` if the run stops before the repair.
 pub(super) async fn rebuild(
     subject: &mut Subject<'_>,
     service: Option<&String>,
 ) -> Attempt<Option<Outcome>> {
-    let is_meant = |row: &Peers| !row.is_empty() && service.is_none_or(|it| row.contains(it));
     let claimed = claim::unfinished(subject).await?;
     let row = subject.row()?;
-    if claimed.is_none() && subject.known().damage.is_none() && is_meant(&row) {
-        let files = subject.files(&row).await?;
-        if files.held == row && stale(subject, &row).await?.is_empty() {
-            return Ok(Some(Outcome::Intact));
-        }
+    let is_suspect = claimed.is_some() || subject.known().damage.is_some();
+    if !is_suspect && is_selected(&row, service) && is_intact(subject, &row).await? {
+        return Ok(Some(Outcome::Intact));
     }
     // Any other result needs a row from a base that is up to date.
     subject.refresh().await?;
     let row = subject.row()?;
     if row.is_empty() {
-        return claim::sweep(subject).await.map(|()| Some(subject.gone()));
+        claim::sweep(subject).await?;
+        return Ok(Some(subject.gone()));
     }
-    if let Some(from) = claimed.filter(|from| is_meant(&row) || Some(from) == service) {
-        return Err(Outcome::Busy { from });
+    if let Some(from) = claimed {
+        let leaves_service = service == Some(&from);
+        if leaves_service || is_selected(&row, service) {
+            return Err(Outcome::Busy { from });
+        }
     }
-    if !is_meant(&row) {
+    if !is_selected(&row, service) {
         return Ok(Some(Outcome::Elsewhere));
     }
     let files = subject.files(&row).await?;
@@ -42,10 +42,22 @@ pub(super) async fn rebuild(
     }
 }
 
-async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attempt<Option<Outcome>> {
-    if let Some(service) = row.difference(&files.up).next() {
-        return Err(Hindrance::Down { service: service.clone() }.into());
+/// Whether the rebuild of a service, or of all services, applies to a container with this row.
+fn is_selected(row: &Peers, service: Option<&String>) -> bool {
+    match service {
+        Some(service) => row.contains(service),
+        None => !row.is_empty(),
     }
+}
+
+/// Whether each service of the row has a file that is up to date.
+async fn is_intact(subject: &Subject<'_>, row: &Peers) -> Attempt<bool> {
+    let files = subject.files(row).await?;
+    Ok(files.held == *row && stale(subject, row).await?.is_empty())
+}
+
+async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attempt<Option<Outcome>> {
+    refuse_down(row, files)?;
     // Up to OpenIO 7, reading a copy creates the missing files.
     let lacking = if files.held == *row { stale(subject, row).await? } else { row - &files.held };
     if lacking.is_empty() && subject.known().damage.is_none() {
@@ -69,18 +81,22 @@ async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attemp
 async fn stale(subject: &Subject<'_>, row: &Peers) -> Attempt<Peers> {
     let mut copies = BTreeMap::new();
     for service in row {
-        copies.extend(read(subject, service).await?.map(|copy| (service, copy)));
+        if let Some(copy) = read(subject, service).await? {
+            copies.insert(service, copy);
+        }
     }
-    let is_current = |own: &Properties| {
-        own.peers.as_ref().is_none_or(|peers| peers == row)
-            && copies.values().all(|other| own.has_all_of(other))
+    let is_current = |copy: &Properties| {
+        let has_right_peers = copy.peers.as_ref().is_none_or(|peers| peers == row);
+        has_right_peers && copies.values().all(|other| copy.has_all_of(other))
     };
     let mut stale = Peers::new();
     for service in row {
+        if copies.get(service).is_some_and(is_current) {
+            continue;
+        }
         // Clients write meanwhile, so a copy that was read before the others is read again.
-        if !copies.get(service).is_some_and(is_current)
-            && !read(subject, service).await?.as_ref().is_some_and(is_current)
-        {
+        let latest = read(subject, service).await?;
+        if !latest.as_ref().is_some_and(is_current) {
             stale.insert(service.clone());
         }
     }

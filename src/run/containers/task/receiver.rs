@@ -17,15 +17,28 @@ pub(super) fn check(state: &State, row: &Peers, from: &str, to: &str) -> Attempt
     if row.contains(to) {
         return Err(Outcome::OnReceiver);
     }
-    let (services, staying) = (&state.own.services, row - &only(from));
-    let neighbors = &services.on_host_of(to) & &staying;
-    let is_worse = neighbors.len() > (&services.on_host_of(from) & &staying).len();
-    let Some(peer) = neighbors.first().filter(|_| is_worse).cloned() else { return Ok(()) };
+    let staying = row - &only(from);
+    let old_neighbors = &state.own.services.on_host_of(from) & &staying;
+    let new_neighbors = &state.own.services.on_host_of(to) & &staying;
+    let is_worse = new_neighbors.len() > old_neighbors.len();
     // Without a free host, a refusal would keep the container on its service forever.
-    let taken = staying.iter().flat_map(|peer| services.on_host_of(peer)).collect();
-    let is_usable = |it: &String| it != from && services.is_open(it) && !state.is_silent(it);
-    let has_choice = services.names().difference(&taken).any(is_usable);
-    if has_choice { Err(Outcome::SharedHost { peer }) } else { Ok(()) }
+    if is_worse
+        && has_free_host(state, &staying, from)
+        && let Some(peer) = new_neighbors.first()
+    {
+        return Err(Outcome::SharedHost { peer: peer.clone() });
+    }
+    Ok(())
+}
+
+/// Whether a service could receive the container on a host that has none of the `staying` peers.
+fn has_free_host(state: &State, staying: &Peers, from: &str) -> bool {
+    let services = &state.own.services;
+    let on_used_hosts = staying.iter().flat_map(|peer| services.on_host_of(peer)).collect();
+    services
+        .names()
+        .difference(&on_used_hosts)
+        .any(|service| service != from && services.is_open(service) && !state.is_silent(service))
 }
 
 /// The service that has caused a hindrance which another receiver would not have.
@@ -48,7 +61,8 @@ pub(super) async fn choose(
     from: &str,
     failed: &Peers,
 ) -> Attempt<String> {
-    let doubtful = handle.with(|state| &(&state.own.refusing - row) | failed);
+    let refusing = handle.with(|state| &state.own.refusing - row);
+    let doubtful = &refusing | failed;
     match poll(handle, row, from, &doubtful).await {
         Err(Outcome::NoReceiver { .. }) if doubtful != *failed => {
             poll(handle, row, from, failed).await
@@ -57,38 +71,66 @@ pub(super) async fn choose(
     }
 }
 
+/// An answer of the load balancer.
+enum Choice {
+    Receiver(String),
+    NoReceiver { message: String },
+}
+
 /// Asks the load balancer for a receiver.
 async fn poll(handle: &Handle, row: &Peers, from: &str, avoided: &Peers) -> Attempt<String> {
-    let known = row - &only(from);
-    let poll = || async {
-        // The conscience takes some time to notice that a service is down.
-        let (namespace, silent) = handle.with(|state| {
-            let mut silent = &state.silent() - row;
-            silent.retain(|it| state.own.services.get(it).is_some());
-            (state.options.namespace.clone(), silent)
-        });
-        let request = Meta2Request::poll(&namespace, &known, &(&(&silent | avoided) | &only(from)));
-        let request = Request::Meta2(request);
-        let message = match handle.send(request.clone()).await {
-            Answer::Addresses(all) => {
-                match all.into_iter().find(|it| !row.contains(it) && !avoided.contains(it)) {
-                    Some(receiver) => return Ok(Ok(receiver)),
-                    None => "the pool meta2 has fewer replicas than the container".to_owned(),
-                }
+    match persist(handle, || poll_once(handle, row, from, avoided)).await? {
+        Choice::Receiver(receiver) => Ok(receiver),
+        Choice::NoReceiver { message } => Err(Outcome::NoReceiver { message }),
+    }
+}
+
+/// Fails if another attempt may find a receiver.
+async fn poll_once(
+    handle: &Handle,
+    row: &Peers,
+    from: &str,
+    avoided: &Peers,
+) -> Result<Choice, Hindrance> {
+    // The conscience takes some time to notice that a service is down.
+    let silent = handle.with(|state| silent_candidates(state, row));
+    let mut excluded = &silent | avoided;
+    excluded.insert(from.to_owned());
+    let staying = row - &only(from);
+    let namespace = handle.with(|state| state.options.namespace.clone());
+    let request = Request::Meta2(Meta2Request::poll(&namespace, &staying, &excluded));
+    let message = match handle.send(request.clone()).await {
+        Answer::Addresses(services) => {
+            let is_new = |service: &String| !row.contains(service) && !avoided.contains(service);
+            if let Some(receiver) = services.into_iter().find(is_new) {
+                return Ok(Choice::Receiver(receiver));
             }
-            Answer::Error { status: 400 | NO_SERVICE, message } => message,
-            answer => return Err(Hindrance::failed(&request, answer)),
-        };
-        // The only service that fits may be restarting.
-        hanging::probe(handle, &Vec::from_iter(silent.clone())).await;
-        let may_pass = handle.lock(|exchange, state| {
-            silent.iter().any(|it| !state.is_silent(it) || state.is_awaited(it, exchange.now))
-        });
-        if may_pass {
-            Err(Hindrance::failed(&request, message))
-        } else {
-            Ok(Err(Outcome::NoReceiver { message }))
+            "the pool meta2 has fewer replicas than the container".to_owned()
         }
+        Answer::Error { status: 400 | NO_SERVICE, message } => message,
+        answer => return Err(Hindrance::failed(&request, answer)),
     };
-    persist(handle, poll).await?
+    // The only service that fits may be restarting.
+    if may_any_return(handle, silent).await {
+        return Err(Hindrance::failed(&request, message));
+    }
+    Ok(Choice::NoReceiver { message })
+}
+
+/// The meta2 services outside the row that don't answer.
+fn silent_candidates(state: &State, row: &Peers) -> Peers {
+    let mut silent = &state.silent() - row;
+    silent.retain(|service| state.own.services.get(service).is_some());
+    silent
+}
+
+/// Whether any of these silent services answers again, or the run still waits for it.
+async fn may_any_return(handle: &Handle, silent: Peers) -> bool {
+    let silent = Vec::from_iter(silent);
+    hanging::probe(handle, &silent).await;
+    handle.lock(|exchange, state| {
+        silent
+            .iter()
+            .any(|service| !state.is_silent(service) || state.is_awaited(service, exchange.now))
+    })
 }

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId, IndexEntry};
 use crate::run::containers::container::Container;
+use crate::run::containers::deletion::Deletion;
 use crate::run::containers::directory::InMeta1;
 use crate::run::containers::event::ContainerOutcome as Outcome;
-use crate::run::containers::index;
+use crate::run::containers::index::{self, Change};
 use crate::run::containers::reference;
-use crate::run::containers::state::{Containers, Handle, Known};
+use crate::run::containers::state::{Containers, Handle, Known, SeenFiles};
 use crate::run::containers::system::{System, is_initialized, sharding};
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
@@ -28,13 +29,32 @@ pub(super) struct Subject<'a> {
     pub(super) index_failure: Option<Hindrance>,
 }
 
-impl Subject<'_> {
+impl<'a> Subject<'a> {
+    pub(super) const fn new(handle: &'a Handle, container: &'a Container, id: ContainerId) -> Self {
+        Self {
+            handle,
+            container,
+            id,
+            old_copies: BTreeMap::new(),
+            renamed: Peers::new(),
+            index_failure: None,
+        }
+    }
+
+    pub(super) const fn database(&self) -> DatabaseId {
+        DatabaseId::Container(self.id)
+    }
+
+    pub(super) const fn deletion(&self) -> Deletion<'a> {
+        Deletion { handle: self.handle, id: self.id }
+    }
+
     pub(super) fn directory(&self) -> InMeta1 {
         InMeta1::new(self.handle, self.id)
     }
 
     pub(super) fn replicas(&self) -> Replicas<Containers> {
-        Replicas { handle: self.handle.copy(), id: DatabaseId::Container(self.id) }
+        Replicas { handle: self.handle.copy(), id: self.database() }
     }
 
     pub(super) fn known(&self) -> Known {
@@ -56,7 +76,8 @@ impl Subject<'_> {
         if let Outcome::Stuck { .. } = outcome {
             // Only a row that seems gone needs a base that is up to date.
             let shown = reference::show_links(self.handle, self.id).await;
-            if !shown.is_ok_and(|it| it.links.is_empty()) || self.read_again().await.is_err() {
+            let seems_gone = shown.is_ok_and(|shown| shown.links.is_empty());
+            if !seems_gone || self.read_again().await.is_err() {
                 return false;
             }
         }
@@ -81,8 +102,9 @@ impl Subject<'_> {
     /// The row. The routes of a proxy reach only the database with the sequence number 1.
     pub(super) fn row(&self) -> Attempt<Peers> {
         let known = self.known();
-        let is_other = known.links.iter().any(|link| link.seq != 1);
-        if is_other || self.container.sequence.is_some_and(|sequence| sequence != 1) {
+        let has_other_link = known.links.iter().any(|link| link.seq != 1);
+        let names_other = self.container.sequence.is_some_and(|sequence| sequence != 1);
+        if has_other_link || names_other {
             return Err(Outcome::OtherSequence);
         }
         Ok(known.row())
@@ -94,8 +116,9 @@ impl Subject<'_> {
         loop {
             let files = persist(self.handle, || replicas.files(services)).await?;
             let mut awaited = services - &files.up;
-            self.handle
-                .lock(|exchange, state| awaited.retain(|it| state.is_awaited(it, exchange.now)));
+            self.handle.lock(|exchange, state| {
+                awaited.retain(|service| state.is_awaited(service, exchange.now));
+            });
             if awaited.is_empty() {
                 return Ok(files);
             }
@@ -110,92 +133,132 @@ impl Subject<'_> {
     pub(super) async fn content(&self, service: &str) -> Attempt<Option<System>> {
         let replicas = self.replicas();
         let system = persist(self.handle, || replicas.system(service)).await?;
-        Ok(Some(system).filter(is_initialized))
+        if is_initialized(&system) { Ok(Some(system)) } else { Ok(None) }
     }
 
     /// Fails unless a service of the row has an initialized file, no sharding is in progress, and no
     /// damage is on record.
     pub(super) async fn admit(&mut self, row: &Peers, files: &Files) -> Attempt<()> {
-        let damage = self.known().damage.and_then(Damage::hindrance);
-        if let Some(hindrance) = damage.filter(|_| !self.handle.with(|it| it.options.repaired)) {
-            return Err(hindrance.into());
-        }
-        let seen = Some((files.clone(), self.handle.own_time()));
-        self.handle.with(|state| state.own.reference(self.id).files = seen);
+        self.refuse_damaged()?;
+        let seen = SeenFiles { files: files.clone(), time: self.handle.own_time() };
+        self.handle.with(|state| state.own.reference(self.id).files = Some(seen));
         let holders = row & &files.held;
+        let answering = row & &files.up;
         // Up to OpenIO 7, reading a copy starts the election, which creates the missing files.
-        if self.is_dry() && !holders.is_empty() && holders != row & &files.up {
+        if self.is_dry() && !holders.is_empty() && holders != answering {
             return Ok(());
         }
         for service in &holders {
             if let Some(system) = self.content(service).await? {
-                let time = self.handle.with(|state| state.own.time);
-                return sharding(&system, time).map_or(Ok(()), Err);
+                return self.refuse_sharding(&system);
             }
         }
-        Err(match row.difference(&files.up).next() {
-            Some(service) => Hindrance::Down { service: service.clone() }.into(),
-            None => self.search(row).await?,
-        })
+        refuse_down(row, files)?;
+        let outcome = self.search(row).await?;
+        Err(outcome)
+    }
+
+    /// Fails if damage is on record, unless the caller says that it is repaired.
+    fn refuse_damaged(&self) -> Attempt<()> {
+        if self.handle.with(|state| state.options.repaired) {
+            return Ok(());
+        }
+        match self.known().damage.and_then(Damage::hindrance) {
+            Some(hindrance) => Err(hindrance.into()),
+            None => Ok(()),
+        }
+    }
+
+    fn refuse_sharding(&self, system: &System) -> Attempt<()> {
+        let time = self.handle.with(|state| state.own.time);
+        match sharding(system, time) {
+            Some(outcome) => Err(outcome),
+            None => Ok(()),
+        }
     }
 
     /// Searches all services, after the services of the row have shown no initialized file.
     async fn search(&mut self, row: &Peers) -> Attempt<Outcome> {
-        // A client may be creating or deleting it.
+        // A client may be creating or deleting the container.
         self.handle.sleep(CLIENT_TIME).await;
         self.read_again().await?;
-        let (replicas, all) =
-            (self.replicas(), self.handle.with(|it| &it.own.services.names() | row));
-        let Files { up, held: holders } = persist(self.handle, || replicas.all_files(&all)).await?;
-        if let Some(service) = row.difference(&up).next() {
-            return Ok(Hindrance::Down { service: service.clone() }.into());
+        let replicas = self.replicas();
+        let services = self.handle.with(|state| &state.own.services.names() | row);
+        let files = persist(self.handle, || replicas.all_files(&services)).await?;
+        refuse_down(row, &files)?;
+        let latest_row = self.row()?;
+        if latest_row.is_empty() {
+            return Ok(self.gone());
         }
-        Ok(match self.row()? {
-            now if now.is_empty() => self.gone(),
-            now if now != *row => Hindrance::Foreign.into(),
-            _ if holders.is_empty() => Outcome::Lost,
-            _ if holders.is_disjoint(row) => {
-                self.old_copies.extend(holders.into_iter().map(|it| (it, Retention::Kept)));
-                Hindrance::Stranded.into()
+        if latest_row != *row {
+            return Ok(Hindrance::Foreign.into());
+        }
+        if files.held.is_empty() {
+            return Ok(Outcome::Lost);
+        }
+        if files.held.is_disjoint(row) {
+            for service in files.held {
+                self.old_copies.insert(service, Retention::Kept);
             }
-            _ => Outcome::Uninitialized,
-        })
+            return Ok(Hindrance::Stranded.into());
+        }
+        Ok(Outcome::Uninitialized)
     }
 
     /// Records the files that some services outside the row have, or may have.
     pub(super) async fn name_files(&mut self, services: &Peers) -> Attempt<()> {
         let outside = services - &self.known().row();
         let files = self.files(&outside).await?;
-        self.old_copies.extend((&outside - &files.up).into_iter().map(|it| (it, Retention::Down)));
-        self.old_copies.extend(files.held.into_iter().map(|it| (it, Retention::Kept)));
+        for service in &outside - &files.up {
+            self.old_copies.insert(service, Retention::Down);
+        }
+        for service in files.held {
+            self.old_copies.insert(service, Retention::Kept);
+        }
         Ok(())
     }
 
     /// Fails if a request about the container may still take effect.
     pub(super) fn refuse_late(&self) -> Attempt<()> {
-        let late = self.handle.with(|state| state.late.of(DatabaseId::Container(self.id)).pop());
-        late.map_or(Ok(()), |late| {
-            Err(Hindrance::Unanswered { request: late.request.to_owned() }.into())
-        })
+        let requests = self.handle.with(|state| state.late.of(self.database()));
+        match requests.last() {
+            Some(late) => Err(Hindrance::Unanswered { request: late.request.to_owned() }.into()),
+            None => Ok(()),
+        }
     }
 
     /// The entry of the container in an index. `None` if its name is unknown.
     pub(super) fn entry(&self) -> Option<IndexEntry> {
+        if let Some(url) = &self.container.url {
+            return Some(IndexEntry { url: url.clone(), id: self.id });
+        }
+        let name = self.known().name?;
         let namespace = self.handle.with(|state| state.options.namespace.clone());
-        let url = self.known().name.map(|name| format!("{namespace}/{name}"));
-        Some(IndexEntry { url: self.container.url.clone().or(url)?, id: self.id })
+        Some(IndexEntry { url: format!("{namespace}/{name}"), id: self.id })
     }
 
-    /// Adds the container to the index of a service, or deletes it there. Records a failure.
-    pub(super) async fn index(&mut self, service: &str, is_held: bool) {
+    /// Adds the container to the index of a service, or deletes it there. Records the first failure.
+    pub(super) async fn update_index(&mut self, service: &str, change: Change) {
+        if self.is_dry() {
+            return;
+        }
         let result = match self.entry() {
-            _ if self.is_dry() => Ok(()),
-            Some(entry) => index::update(self.handle, service, &entry, is_held).await,
-            None if is_held => {
+            Some(entry) => index::update(self.handle, service, &entry, change).await,
+            None if change == Change::Add => {
                 Err(Hindrance::Failed { message: "the proxy doesn't show its name".to_owned() })
             }
             None => Ok(()),
         };
-        self.index_failure = self.index_failure.take().or(result.err());
+        if let Err(failure) = result {
+            self.index_failure.get_or_insert(failure);
+        }
+    }
+}
+
+/// Fails if a service of the row has not answered.
+pub(super) fn refuse_down(row: &Peers, files: &Files) -> Attempt<()> {
+    match row.difference(&files.up).next() {
+        Some(service) => Err(Hindrance::Down { service: service.clone() }.into()),
+        None => Ok(()),
     }
 }
