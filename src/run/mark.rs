@@ -62,8 +62,11 @@ impl RunMark {
     /// Whether both are marks of one plan on one machine. The fingerprints count if both marks have one.
     #[must_use]
     pub fn is_same_plan(&self, other: &Self) -> bool {
-        (&self.plan, &self.machine) == (&other.plan, &other.machine)
-            && self.fingerprint.iter().zip(&other.fingerprint).all(|(own, other)| own == other)
+        let fingerprints_agree = match (&self.fingerprint, &other.fingerprint) {
+            (Some(own), Some(other)) => own == other,
+            _ => true,
+        };
+        self.plan == other.plan && self.machine == other.machine && fingerprints_agree
     }
 }
 

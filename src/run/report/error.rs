@@ -58,7 +58,7 @@ pub enum RunError {
         foreign: Vec<Base>,
     },
     /// The mapping doesn't fit the plan, but some meta0 services may serve an old one.
-    #[error("meta0 is out of date on {}", first_few(.services.iter().map(|it| Shown(it)), 4))]
+    #[error("meta0 is out of date on {}", first_few(.services.iter().map(|name| Shown(name)), 4))]
     StaleMeta0 {
         /// These services.
         services: Vec<String>,

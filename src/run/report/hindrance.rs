@@ -121,9 +121,14 @@ pub enum Hindrance {
 
 impl Hindrance {
     pub(in crate::run) fn failed(request: &Request, answer: impl fmt::Display) -> Self {
-        let (action, services) = (request.action(), first_few(request.services().iter(), 6));
-        let on = if request.services().is_empty() { "" } else { " on " };
-        Self::Failed { message: format!("{action}{on}{services} failed: {answer}") }
+        let action = request.action();
+        let message = if request.services().is_empty() {
+            format!("{action} failed: {answer}")
+        } else {
+            let services = first_few(request.services().iter(), 6);
+            format!("{action} on {services} failed: {answer}")
+        };
+        Self::Failed { message }
     }
 }
 

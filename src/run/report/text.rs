@@ -14,6 +14,13 @@ const SHOWN: usize = 4;
 /// The number of reasons for stuck bases that a report names. Each base can have another one.
 const REASONS: usize = 10;
 
+const RESTORED: &str = "no quorum, and restored from a replica that may lack the latest writes";
+
+const RETURNING: &str = "returning to old copies, without the writes since the empty start. A \
+                         client's request can overwrite these copies";
+
+const STALE_META0: &str = "meta0 is out of date, and the run updates it first";
+
 const ONLY_FILE: &str = "copied from the only file that is up. If that file is damaged, OpenIO \
                          renames it, and the base is empty";
 
@@ -34,18 +41,15 @@ impl Preview {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
             foreign, single, stale_meta0, down_meta0, meta0_failure, mark, audit, failing, only_file,
         } = self;
-        let way_back = "returning to old copies, without the writes since the empty start. A client's \
-                        request can overwrite these copies";
-        let risks = [
-            (
-                "restored",
-                bases(
-                    restored,
-                    "no quorum, and restored from a replica that may lack the latest writes",
-                ),
-            ),
+        let meta0_failure = meta0_failure
+            .as_ref()
+            .map(|failure| format!("meta0 could not be compared: {}", Shown(failure)));
+        let mark =
+            mark.as_ref().map(|mark| format!("a run is under way, or was interrupted: {mark}"));
+        let lines = [
+            ("restored", bases(restored, RESTORED)),
             ("starting_empty", bases(starting_empty, "dead, and starting empty")),
-            ("returning", bases(returning, way_back)),
+            ("returning", bases(returning, RETURNING)),
             ("single", bases(single, "a single replica, whose move on OpenIO 4 can lose writes")),
             ("only_file", bases(only_file, ONLY_FILE)),
             ("blocked", bases(blocked, "can't change with the services that are up")),
@@ -53,36 +57,37 @@ impl Preview {
             ("down", services(down, "down")),
             ("failing", failing_disks(failing)),
             ("hanging", services(hanging, "hanging, so that writes to their bases wait")),
-            (
-                "stale_meta0",
-                services(stale_meta0, "meta0 is out of date, and the run updates it first"),
-            ),
+            ("stale_meta0", services(stale_meta0, STALE_META0)),
             ("down_meta0", services(down_meta0, "meta0 is down")),
-            (
-                "meta0_failure",
-                meta0_failure
-                    .as_ref()
-                    .map(|it| format!("meta0 could not be compared: {}", Shown(it))),
-            ),
-            (
-                "mark",
-                mark.as_ref().map(|it| format!("a run is under way, or was interrupted: {it}")),
-            ),
+            ("meta0_failure", meta0_failure),
+            ("mark", mark),
         ];
-        let of_audit = audit.iter().flat_map(|audit| {
-            [
-                bases(
-                    &audit.damaged.iter().map(|it| it.base).collect::<Vec<_>>(),
-                    "stopped, since files are damaged",
-                ),
-                bases(&audit.destroyed, "all files are destroyed"),
-                bases(&audit.stranded, "only services outside the mapping have a file"),
-                bases(&audit.endangered, "no majority of the services has a file"),
-                bases(&audit.unseen, "not seen on all services"),
-            ]
-        });
-        let all = of_audit.map(|text| ("audit", text)).chain(risks);
-        all.filter_map(|(field, text)| Some((field, text?))).collect()
+
+        let mut risks = Vec::new();
+        if let Some(audit) = audit {
+            risks.extend(audit.risk_lines().into_iter().map(|line| ("audit", line)));
+        }
+        for (field, line) in lines {
+            if let Some(line) = line {
+                risks.push((field, line));
+            }
+        }
+        risks
+    }
+}
+
+impl Audit {
+    /// A line for each risk that the audit has found.
+    fn risk_lines(&self) -> Vec<String> {
+        let damaged: Vec<Base> = self.damaged.iter().map(|stuck| stuck.base).collect();
+        let lines = [
+            bases(&damaged, "stopped, since files are damaged"),
+            bases(&self.destroyed, "all files are destroyed"),
+            bases(&self.stranded, "only services outside the mapping have a file"),
+            bases(&self.endangered, "no majority of the services has a file"),
+            bases(&self.unseen, "not seen on all services"),
+        ];
+        lines.into_iter().flatten().collect()
     }
 }
 
@@ -95,7 +100,10 @@ impl fmt::Display for Preview {
         if self.done_before > 0 {
             write!(f, "; {} made before", grouped(self.done_before as u64))?;
         }
-        self.risks().iter().try_for_each(|(_, risk)| write!(f, "\n{risk}"))
+        for (_, risk) in self.risks() {
+            write!(f, "\n{risk}")?;
+        }
+        Ok(())
     }
 }
 
@@ -117,8 +125,9 @@ impl fmt::Display for RunProgress {
             (self.waiting_for_services, "waiting for a service"),
             (self.retrying, "retrying after a failure"),
         ];
-        if let Some((count, reason)) = waits.into_iter().find(|(count, _)| *count > 0) {
-            write!(f, "; {} {reason}, {wait_seconds} s left", grouped(count as u64))?;
+        let first_wait = waits.into_iter().find(|&(waiting, _)| waiting > 0);
+        if let Some((waiting, reason)) = first_wait {
+            write!(f, "; {} {reason}, {wait_seconds} s left", grouped(waiting as u64))?;
         } else if begun > done {
             write!(f, ", {} more begun", grouped((begun - done) as u64))?;
         }
@@ -127,46 +136,74 @@ impl fmt::Display for RunProgress {
 }
 
 impl RunReport {
+    /// A line for each problem, and for old copies.
+    fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some(failure) = &self.failure {
+            lines.push(format!("the run gave up: {}", Shown(failure)));
+        }
+        lines.extend(self.stuck_lines());
+        lines.extend(self.half_changed_line());
+        for proxy in &self.unflushed {
+            lines.push(format!("proxy {proxy} was not flushed"));
+        }
+        lines.extend(self.renamed_line());
+        lines.extend(self.old_copies_line());
+        lines
+    }
+
     /// A line for each reason why bases are stuck.
     fn stuck_lines(&self) -> Vec<String> {
         let mut by_reason = BTreeMap::<_, Vec<_>>::new();
         for stuck in &self.stuck {
             by_reason.entry(&stuck.reason).or_default().push(stuck.base);
         }
-        let others: Vec<_> = by_reason.values().skip(REASONS).flatten().copied().collect();
-        let lines = by_reason.iter().take(REASONS);
-        let lines = lines.map(|(reason, stuck)| bases(stuck, &format!("stuck, {reason}")));
-        lines.chain([bases(&others, "stuck for other reasons")]).flatten().collect()
+        let mut lines = Vec::new();
+        for (reason, stuck) in by_reason.iter().take(REASONS) {
+            lines.extend(bases(stuck, &format!("stuck, {reason}")));
+        }
+        let others: Vec<Base> = by_reason.into_values().skip(REASONS).flatten().collect();
+        lines.extend(bases(&others, "stuck for other reasons"));
+        lines
+    }
+
+    fn half_changed_line(&self) -> Option<String> {
+        let half_changed = self.stuck.iter().filter(|stuck| stuck.half_changed);
+        let half_changed: Vec<Base> = half_changed.map(|stuck| stuck.base).collect();
+        bases(&half_changed, "half changed, until a run of the same plan ends this")
+    }
+
+    fn renamed_line(&self) -> Option<String> {
+        let names: Vec<String> = self.renamed.keys().cloned().collect();
+        services(&names, "damaged files were renamed to *.corrupted")
+    }
+
+    fn old_copies_line(&self) -> Option<String> {
+        let holders: BTreeSet<_> =
+            self.old_copies.iter().map(|copies| copies.service.clone()).collect();
+        services(&Vec::from_iter(holders), "old copies may be left")
     }
 }
 
 impl fmt::Display for RunReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let all = count(self.done.saturating_add(self.left), "change");
-        let stopped = if self.stopped { "; stopped before the end" } else { "" };
-        write!(f, "{} of {all} made{stopped}", grouped(self.done as u64))?;
-        let failure = self.failure.iter().map(|it| format!("the run gave up: {}", Shown(it)));
-        let half: Vec<_> =
-            self.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
-        let holders: BTreeSet<_> = self.old_copies.iter().map(|it| it.service.clone()).collect();
-        let unflushed = self.unflushed.iter().map(|proxy| format!("proxy {proxy} was not flushed"));
-        let mut lines = failure
-            .chain(self.stuck_lines())
-            .chain(bases(&half, "half changed, until a run of the same plan ends this"))
-            .chain(unflushed)
-            .chain(services(
-                &self.renamed.keys().cloned().collect::<Vec<_>>(),
-                "damaged files were renamed to *.corrupted",
-            ))
-            .chain(services(&Vec::from_iter(holders), "old copies may be left"));
-        lines.try_for_each(|line| write!(f, "\n{line}"))
+        write!(f, "{} of {all} made", grouped(self.done as u64))?;
+        if self.stopped {
+            f.write_str("; stopped before the end")?;
+        }
+        for line in self.lines() {
+            write!(f, "\n{line}")?;
+        }
+        Ok(())
     }
 }
 
 /// A line about the services that report errors of their disks, if there are any.
 pub(in crate::run) fn failing_disks(messages: &BTreeMap<String, String>) -> Option<String> {
-    let fact = format!("the disk fails: {}", Shown(messages.values().next()?));
-    services(&messages.keys().cloned().collect::<Vec<_>>(), &fact)
+    let first_message = messages.values().next()?;
+    let names: Vec<String> = messages.keys().cloned().collect();
+    services(&names, &format!("the disk fails: {}", Shown(first_message)))
 }
 
 fn count(number: usize, noun: &str) -> String {
@@ -175,12 +212,18 @@ fn count(number: usize, noun: &str) -> String {
 
 /// A line about some bases, if there are any: `2 bases (0A00, 0B00): fact`.
 fn bases(bases: &[Base], fact: &str) -> Option<String> {
+    if bases.is_empty() {
+        return None;
+    }
     let first = first_few(bases.iter().map(|base| base.first_prefix()), SHOWN);
-    (!bases.is_empty()).then(|| format!("{} ({first}): {fact}", count(bases.len(), "base")))
+    Some(format!("{} ({first}): {fact}", count(bases.len(), "base")))
 }
 
 /// A line about some services, if there are any.
 fn services(names: &[String], fact: &str) -> Option<String> {
+    if names.is_empty() {
+        return None;
+    }
     let first = first_few(names.iter().map(|name| Shown(name)), SHOWN);
-    (!names.is_empty()).then(|| format!("{} ({first}): {fact}", count(names.len(), "service")))
+    Some(format!("{} ({first}): {fact}", count(names.len(), "service")))
 }
