@@ -16,20 +16,58 @@ use crate::run::report::{Preview, RunError};
 /// The number of prefixes at which the keys of the mapping are tested.
 const PROBES: usize = 8;
 
+/// The result of [`check_cluster`].
+pub(super) struct CheckedCluster {
+    /// The given services, and those of the mapping.
+    pub(super) services: Peers,
+    /// Has the state of meta0.
+    pub(super) preview: Preview,
+}
+
+/// The result of [`check_meta0`].
+pub(super) struct CheckedMeta0 {
+    /// `None` if the services could not be compared.
+    comparison: Option<meta0::Comparison>,
+    /// Has the state of meta0.
+    pub(super) preview: Preview,
+}
+
 /// Checks the proxies and the services of a plan. Records the mapping, the services that are down,
 /// and what their version can do. Returns a preview with the state of meta0, and the services that hang.
 pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunError> {
-    // Two namespaces can have the same mapping, so no later check would tell them apart.
-    let namespace = handle.with(|state| state.options.namespace.clone());
-    if let Some(own) = plan.namespace().filter(|own| *own != namespace) {
-        return Err(RunError::OtherNamespace { plan: own.to_owned(), namespace });
-    }
+    check_name(handle, plan)?;
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.own.mapping.clone());
     // A stale meta0 may have missed the first link. Its list is checked after its update.
     if checked.stale_meta0.is_empty() {
         check_missing(handle, plan).await?;
     }
+    let services = services_of_plan(plan, &mapping);
+    let (down, hanging) = check_services(handle, &services).await?;
+    check_keys(handle, &mapping).await?;
+    if let Some(base) = plan.changed_bases().next()
+        && let Some(service) = services.difference(&down).next()
+    {
+        check_namespace(handle, base, service).await?;
+        detect_direct_requests(handle, base, service).await;
+    }
+    Ok(Preview { hanging, ..checked })
+}
+
+/// Fails if the plan names another namespace than the options. Two namespaces can have the same
+/// mapping, so no later check would tell them apart.
+fn check_name(handle: &Handle, plan: &Plan) -> Result<(), RunError> {
+    let namespace = handle.with(|state| state.options.namespace.clone());
+    match plan.namespace() {
+        Some(planned) if planned != namespace => {
+            Err(RunError::OtherNamespace { plan: planned.to_owned(), namespace })
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The services that hold a base of the plan, or that a change names.
+fn services_of_plan(plan: &Plan, mapping: &PrefixMapping) -> Peers {
     let in_rows = plan.changed_bases().flat_map(|base| mapping.services_of(base));
     let in_changes = plan.changes().flat_map(|change| change.from.into_iter().chain(change.to));
     let mut services = Peers::new();
@@ -38,69 +76,77 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
             services.insert(service.to_owned());
         }
     }
-    let (down, hanging) = check_services(handle, &services).await?;
-    check_keys(handle, &mapping).await?;
-    if let (Some(base), Some(service)) =
-        (plan.changed_bases().next(), services.difference(&down).next())
-    {
-        check_namespace(handle, base, service).await?;
-        // Only a proxy that reads the name of the service rejects a request with two names.
-        let load = Request::Load { base, service: format!("{service},{service}") };
-        let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
-        handle.with(|state| state.services.lack_direct_requests = !is_direct);
-    }
-    Ok(Preview { hanging, ..checked })
+    services
 }
 
-/// Checks the proxies, `services`, and the services of the mapping. Returns all these services, and
-/// a preview with the state of meta0.
+/// Records whether the proxy sends a load to the service that the request names.
+async fn detect_direct_requests(handle: &Handle, base: Base, service: &str) {
+    // Only a proxy that reads the name of the service rejects a request with two names.
+    let load = Request::Load { base, service: format!("{service},{service}") };
+    let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
+    handle.with(|state| state.services.lack_direct_requests = !is_direct);
+}
+
+/// Checks the proxies, `services`, and the services of the mapping.
 pub(super) async fn check_cluster(
     handle: &Handle,
     mut services: Peers,
-) -> Result<(Peers, Preview), RunError> {
-    let checked = check_proxies(handle).await?;
-    handle.with(|state| services.extend(state.own.mapping.names().map(str::to_owned)));
+) -> Result<CheckedCluster, RunError> {
+    let preview = check_proxies(handle).await?;
+    let mapping = handle.with(|state| state.own.mapping.clone());
+    services.extend(mapping.names().map(str::to_owned));
     check_services(handle, &services).await?;
-    check_keys(handle, &handle.with(|state| state.own.mapping.clone())).await?;
-    Ok((services, checked))
+    check_keys(handle, &mapping).await?;
+    Ok(CheckedCluster { services, preview })
 }
 
-/// Checks the digits of each proxy, and records the mapping.
+/// Checks the digits of each proxy, and records the mapping. Returns a preview with the state of meta0.
 async fn check_proxies(handle: &Handle) -> Result<Preview, RunError> {
-    let (proxies, digits) =
-        handle.with(|state| (state.options.proxies, state.own.mapping.digits()));
+    let proxies = handle.with(|state| state.options.proxies);
+    let digits = handle.with(|state| state.own.mapping.digits());
     for proxy in 0..proxies {
         check_digits(handle, proxy, digits).await?;
     }
     handle.lock(|exchange, state| state.late.start = exchange.now);
-    let (asked, (comparison, checked)) = (handle.now(), check_meta0(handle).await);
+
+    let asked = handle.now();
+    let CheckedMeta0 { comparison, preview } = check_meta0(handle).await;
     let mapping = read_mapping(handle, digits).await?;
-    let is_known = match comparison {
-        Some(comparison) => comparison.stale.is_empty() && comparison.is_still_true(handle).await,
+    let is_up_to_date = match comparison {
+        Some(comparison) => !comparison.has_stale() && comparison.is_still_true(handle).await,
         None => false,
     };
-    handle.with(|state| {
-        if is_known { state.set_mapping(mapping, asked) } else { state.own.mapping = mapping }
-    });
-    Ok(checked)
+    if is_up_to_date {
+        handle.with(|state| state.set_mapping(mapping, asked));
+    } else {
+        // The preview uses this mapping. The run reads the mapping again before its first change.
+        handle.with(|state| state.own.mapping = mapping);
+    }
+    Ok(preview)
 }
 
-/// Compares the meta0 services. Returns the result, if there is one, and a preview with it.
-pub(super) async fn check_meta0(handle: &Handle) -> (Option<meta0::Comparison>, Preview) {
+/// Compares the meta0 services.
+pub(super) async fn check_meta0(handle: &Handle) -> CheckedMeta0 {
     let mut result = meta0::compare(handle).await;
     if result.is_err() {
         result = meta0::compare(handle).await;
     }
     // During a link, the versions differ for a moment.
     let mut retry = Retry::lasting(Duration::ZERO);
-    while result.as_ref().is_ok_and(|it| !it.stale.is_empty()) && retry.again(handle).await {
+    while result.as_ref().is_ok_and(meta0::Comparison::has_stale) && retry.again(handle).await {
         result = meta0::compare(handle).await;
     }
-    let stale_meta0 = result.iter().flat_map(|comparison| comparison.stale.clone()).collect();
-    let meta0_failure = result.as_ref().err().map(ToString::to_string);
-    let mark = handle.with(|state| state.own.meta0.mark.clone());
-    let down_meta0 = handle.with(|state| Vec::from_iter(state.own.meta0.down.clone()));
-    (result.ok(), Preview { stale_meta0, down_meta0, meta0_failure, mark, ..Preview::default() })
+
+    let mut preview = handle.with(|state| Preview {
+        mark: state.own.meta0.mark.clone(),
+        down_meta0: state.own.meta0.down.iter().cloned().collect(),
+        ..Preview::default()
+    });
+    match &result {
+        Ok(comparison) => preview.stale_meta0 = comparison.stale.iter().cloned().collect(),
+        Err(failure) => preview.meta0_failure = Some(failure.to_string()),
+    }
+    CheckedMeta0 { comparison: result.ok(), preview }
 }
 
 async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(), RunError> {
@@ -119,8 +165,10 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
 /// Confirms an empty mapping by looking up one base. If meta0 is only damaged, a link would cut all
 /// data off.
 pub(super) async fn check_missing(handle: &Handle, plan: &Plan) -> Result<(), RunError> {
-    let is_empty = handle.with(|state| meta0::is_empty(&state.own.mapping));
-    let Some(base) = plan.changed_bases().next().filter(|_| is_empty) else { return Ok(()) };
+    if !handle.with(|state| meta0::is_empty(&state.own.mapping)) {
+        return Ok(());
+    }
+    let Some(base) = plan.changed_bases().next() else { return Ok(()) };
     let request = Request::Has { base, services: Vec::new() };
     match ask(handle, 0, &request).await.cause() {
         Some(Cause::PartialMapping) => Ok(()),
@@ -148,18 +196,18 @@ async fn check_namespace(handle: &Handle, base: Base, service: &str) -> Result<(
 
 async fn read_mapping(handle: &Handle, digits: Digits) -> Result<PrefixMapping, RunError> {
     let request = Request::List { digits };
-    match ask(handle, 0, &request).await {
-        Answer::Mapping(mapping) => Ok(mapping),
-        answer => {
-            if matches!(answer, Answer::Unreadable { .. })
-                && let Answer::Mapping(all) =
-                    ask(handle, 0, &Request::List { digits: Digits::MAX }).await
-            {
-                check_keys(handle, &all).await?;
-            }
-            Err(RunError::proxy(0, &request, &answer))
+    let answer = ask(handle, 0, &request).await;
+    if let Answer::Mapping(mapping) = answer {
+        return Ok(mapping);
+    }
+    // Swapped keys make a list with fewer digits unreadable. They need an error of their own.
+    if let Answer::Unreadable { .. } = answer {
+        let with_all_digits = Request::List { digits: Digits::MAX };
+        if let Answer::Mapping(mapping) = ask(handle, 0, &with_all_digits).await {
+            check_keys(handle, &mapping).await?;
         }
     }
+    Err(RunError::proxy(0, &request, &answer))
 }
 
 /// Compares a mapping of 4 digits with the services that the proxy asks for some prefixes.
@@ -168,32 +216,46 @@ async fn check_keys(handle: &Handle, mapping: &PrefixMapping) -> Result<(), RunE
         // Swapped keys would give the prefixes of a base different services.
         return Ok(());
     }
-    let swapped =
-        |base: Base| Base::of(Prefix::new(base.first_prefix().get().swap_bytes()), Digits::MAX);
-    let differs = |base: &Base| !mapping.services_of(*base).eq(mapping.services_of(swapped(*base)));
-    let (mut right, mut wrong) = (0, 0);
-    // The proxy would wait for a service that hangs.
+    let is_missing = |base: Base| mapping.services_of(base).len() == 0;
     let hanging = handle.with(|state| state.services.hanging.clone());
-    let is_slow = |base: Base| mapping.services_of(base).any(|it| hanging.contains(it));
-    let bases = Digits::MAX.bases().filter(differs);
-    let (slow, quick): (Vec<_>, Vec<_>) =
-        bases.partition(|&base| is_slow(base) || is_slow(swapped(base)));
-    let bases = if quick.is_empty() { &slow[..slow.len().min(1)] } else { &quick };
-    for &base in bases.iter().take(PROBES) {
+    let mut right = 0;
+    let mut wrong = 0;
+    for base in bases_to_probe(mapping, &hanging) {
         let request = Request::Has { base, services: Vec::new() };
         match ask(handle, 0, &request).await {
             Answer::Peers(peers) => {
-                right += usize::from(peers.keys().eq(mapping.services_of(base)));
-                wrong += usize::from(peers.keys().eq(mapping.services_of(swapped(base))));
+                if peers.keys().eq(mapping.services_of(base)) {
+                    right += 1;
+                }
+                if peers.keys().eq(mapping.services_of(swapped(base))) {
+                    wrong += 1;
+                }
             }
             answer if answer.cause() == Some(Cause::DiskFails) => {}
-            // The mapping lacks the base.
-            Answer::Error { .. }
-                if mapping.services_of(base).len() == 0
-                    || mapping.services_of(swapped(base)).len() == 0 => {}
+            Answer::Error { .. } if is_missing(base) || is_missing(swapped(base)) => {}
             answer => return Err(RunError::proxy(0, &request, &answer)),
         }
     }
     // The cache of the proxy can be out of date for some prefixes.
     if wrong > right { Err(RunError::SwappedKeys) } else { Ok(()) }
+}
+
+/// Some bases that would have other services if the keys were swapped.
+fn bases_to_probe(mapping: &PrefixMapping, hanging: &Peers) -> Vec<Base> {
+    let differs = |base: &Base| !mapping.services_of(*base).eq(mapping.services_of(swapped(*base)));
+    let hangs = |base: Base| mapping.services_of(base).any(|service| hanging.contains(service));
+    let differing = Digits::MAX.bases().filter(differs);
+    // The proxy would wait for a service that hangs.
+    let (slow, quick): (Vec<_>, Vec<_>) =
+        differing.partition(|&base| hangs(base) || hangs(swapped(base)));
+    if quick.is_empty() {
+        return slow.into_iter().take(1).collect();
+    }
+    quick.into_iter().take(PROBES).collect()
+}
+
+/// The base `CDAB` for the base `ABCD`.
+fn swapped(base: Base) -> Base {
+    let prefix = Prefix::new(base.first_prefix().get().swap_bytes());
+    Base::of(prefix, Digits::MAX)
 }

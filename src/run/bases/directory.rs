@@ -88,7 +88,8 @@ impl Directory for InMeta0 {
 
     async fn record(&self, damage: Option<Damage>) -> Result<(), Hindrance> {
         let key = format!("{}{}", meta0::DAMAGE_PREFIX, self.base.first_prefix());
-        let text = damage.and_then(|it| serde_json::to_string(&it).ok()).unwrap_or_default();
+        let text =
+            damage.and_then(|damage| serde_json::to_string(&damage).ok()).unwrap_or_default();
         self.replicas.handle.with(|state| state.own.meta0.damage.remove(&self.base));
         meta0::record(&self.replicas.handle, [(key, text)].into()).await
     }
@@ -113,23 +114,37 @@ async fn confirm(
     row: &Fact<Peers>,
     memory: &mut Memory,
 ) -> Result<Files, Hindrance> {
-    let is_new = |row: &&Peers| !row.is_empty() && memory.confirmed.as_ref() != Some(row);
-    let Some(row) = row.known().filter(is_new) else { return Ok(Files::default()) };
+    let handle = &replicas.handle;
+    let Some(row) = row.known() else { return Ok(Files::default()) };
+    let is_confirmed = memory.confirmed.as_ref() == Some(row);
+    if row.is_empty() || is_confirmed {
+        return Ok(Files::default());
+    }
     // The proxy asks each service of the row, so while a service hangs, only a link can confirm the
     // row.
-    let is_renewed = replicas.handle.with(|state| {
-        let is_renewed = state.own.meta0.is_renewed && !state.own.meta0.is_doubted;
-        (state.own.may_link && !state.services.hanging.is_disjoint(row)).then_some(is_renewed)
-    });
-    let (is_confirmed, files) = match is_renewed {
-        Some(is_renewed) => (is_renewed, Files::default()),
-        None => replicas.row(row).await.map(|(shown, files)| (shown == *row, files))?,
+    let needs_link =
+        handle.with(|state| state.own.may_link && !state.services.hanging.is_disjoint(row));
+    let files = if needs_link {
+        let is_renewed =
+            handle.with(|state| state.own.meta0.is_renewed && !state.own.meta0.is_doubted);
+        if !is_renewed {
+            return Err(doubt_mapping(handle));
+        }
+        Files::default()
+    } else {
+        let (shown, files) = replicas.row(row).await?;
+        if shown != *row {
+            return Err(doubt_mapping(handle));
+        }
+        files
     };
-    if is_confirmed {
-        memory.confirmed = Some(row.clone());
-        return Ok(files);
-    }
-    replicas.handle.with(|state| state.own.meta0.is_doubted = true);
+    memory.confirmed = Some(row.clone());
+    Ok(files)
+}
+
+/// Records that the mapping may be out of date, and returns the failure of the job.
+fn doubt_mapping(handle: &Handle) -> Hindrance {
+    handle.with(|state| state.own.meta0.is_doubted = true);
     let message = "the proxy doesn't confirm the services that meta0 lists for the base";
-    Err(Hindrance::Failed { message: message.to_owned() })
+    Hindrance::Failed { message: message.to_owned() }
 }

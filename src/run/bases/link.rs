@@ -28,28 +28,65 @@ pub(super) struct NewRow {
     pub(super) old_master: Option<String>,
 }
 
+impl NewRow {
+    fn of(base: Base, link: &Link) -> Self {
+        Self {
+            base,
+            old: link.old_row().clone(),
+            new: link.new_row().clone(),
+            old_master: link.old_master().cloned(),
+        }
+    }
+}
+
+/// When the mapping has shown the rows of a link.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Listed {
+    AtOnce,
+    Later,
+    Never,
+}
+
+/// A request that makes a service load its bases.
+struct Load {
+    request: Request,
+    /// The number of times that the request has yet to be sent.
+    times_left: usize,
+}
+
 /// Links bases, unless their rows have changed meanwhile. The run gives up if that fails.
 pub(super) async fn link(handle: &Handle, mut links: Vec<(Base, Link)>) -> Result<(), Hindrance> {
     refresh(handle).await?;
     if let Some(message) = handle.with(|state| state.report.failure.clone()) {
         return Err(Hindrance::Failed { message });
     }
-    if handle.lock(|exchange, state| {
+    let is_empty_start_unsafe = handle.lock(|exchange, state| {
         state.late.has_link(exchange.now) || state.own.meta0.hanging.is_some()
-    }) {
-        // Either can have begun since these permits were made. Their jobs look again.
+    });
+    if is_empty_start_unsafe {
+        // The late link or the hang can have begun since these permits were made. Their jobs look again.
         links.retain(|(_, link)| !link.starts_empty());
     }
-    let leaps = links.iter().filter(|(_, link)| !link.kept().is_empty());
-    let kept = handle.with(|state| {
-        leaps.map(|(base, it)| state.own.masterless.add_kept(*base, it.kept())).collect()
-    });
-    record(handle, kept).await?;
+    record_kept(handle, &links).await?;
     let result = force(handle, &mut links).await;
     handle.end_wait();
-    result.inspect_err(|it| {
-        handle.lock(|exchange, state| state.give_up(it.to_string(), exchange.now));
-    })
+    if let Err(failure) = &result {
+        handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
+    }
+    result
+}
+
+/// Makes meta0 name the copies that are kept from these links on.
+async fn record_kept(handle: &Handle, links: &[(Base, Link)]) -> Result<(), Hindrance> {
+    let mut properties = BTreeMap::new();
+    for (base, link) in links {
+        if !link.kept().is_empty() {
+            let (key, names) =
+                handle.with(|state| state.own.masterless.add_kept(*base, link.kept()));
+            properties.insert(key, names);
+        }
+    }
+    record(handle, properties).await
 }
 
 /// Sends a link without rows, and reads the mapping. Each meta0 drops its cached list for a link.
@@ -70,34 +107,29 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
     let mut sending = Retry::new(handle);
     loop {
         running::renew(handle).await;
-        // A permit holds only for the row that it was made for.
-        handle.with(|state| {
-            links.retain(|(base, it)| [it.old_row(), it.new_row()].contains(&&state.row(*base)));
-        });
+        drop_outdated(handle, links);
         if links.is_empty() {
             return Ok(());
         }
-        let rows: Vec<_> = links.iter().map(NewRow::of).collect();
+        let rows: Vec<_> = links.iter().map(|(base, link)| NewRow::of(*base, link)).collect();
         let (request, answer) = send(handle, links).await?;
-        if answer == Answer::Done {
+        let is_done = answer == Answer::Done;
+        if is_done {
             // Until a receiver has loaded its bases, it refuses the clients that reach it.
             announce(handle, &rows).await;
         } else {
             handle.sleep(LINK_TIME).await;
         }
-        let mut reading = Retry::brief();
-        loop {
-            list(handle).await?;
-            if handle.with(|state| rows.iter().all(|row| state.row(row.base) == row.new)) {
-                let was_stale = handle.with(|state| state.needs_flush);
-                if answer != Answer::Done || reading.has_failed() || was_stale {
-                    announce(handle, &rows).await;
-                }
-                return Ok(());
+
+        let listed = list_until_shown(handle, &rows).await?;
+        if listed != Listed::Never {
+            // The first announcement counts only if meta0 already served the new rows.
+            let was_stale = handle.with(|state| state.needs_flush);
+            let is_announced = is_done && listed == Listed::AtOnce && !was_stale;
+            if !is_announced {
+                announce(handle, &rows).await;
             }
-            if !reading.again(handle).await {
-                break;
-            }
+            return Ok(());
         }
         if !sending.again(handle).await {
             return Err(match answer {
@@ -108,18 +140,45 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
     }
 }
 
+/// Drops the links of bases that have neither their old nor their new row. A permit holds only for the
+/// row that it was made for.
+fn drop_outdated(handle: &Handle, links: &mut Vec<(Base, Link)>) {
+    links.retain(|(base, link)| {
+        let row = handle.with(|state| state.row(*base));
+        row == *link.old_row() || row == *link.new_row()
+    });
+}
+
+/// Reads the mapping a few times, until it has all new rows.
+async fn list_until_shown(handle: &Handle, rows: &[NewRow]) -> Result<Listed, Hindrance> {
+    let mut retry = Retry::brief();
+    loop {
+        list(handle).await?;
+        let has_all = handle.with(|state| rows.iter().all(|row| state.row(row.base) == row.new));
+        if has_all {
+            return Ok(if retry.has_failed() { Listed::Later } else { Listed::AtOnce });
+        }
+        if !retry.again(handle).await {
+            return Ok(Listed::Never);
+        }
+    }
+}
+
 /// Sends a link once. Without a quick and clear answer, it may still arrive.
 async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answer), Hindrance> {
-    let request = Link::request(handle.with(|state| state.own.mapping.digits()), links);
-    let request = request.map_err(|error| Hindrance::Failed { message: error.to_string() })?;
+    let digits = handle.with(|state| state.own.mapping.digits());
+    let permitted = Link::request(digits, links)
+        .map_err(|error| Hindrance::Failed { message: error.to_string() })?;
     let may_overlap = handle.lock(|exchange, state| state.late.has_link(exchange.now));
-    let (request, answer) = handle.change(request).await;
+    let (request, answer) = handle.change(permitted).await;
     handle.lock(|exchange, state| {
         for (base, link) in links {
             let old = link.old_row();
-            // A missing base has no replicas to look at.
-            state.own.jobs.made.entry(*base).or_insert(if old.is_empty() { usize::MAX } else { 0 });
-            if may_overlap && !old.is_empty() {
+            let was_missing = old.is_empty();
+            // A missing base has no replicas to look at, so all its changes count as made.
+            let made = if was_missing { usize::MAX } else { 0 };
+            state.own.jobs.made.entry(*base).or_insert(made);
+            if may_overlap && !was_missing {
                 state.late.add_overlap(DatabaseId::Base(*base), old.clone(), exchange.now);
             }
         }
@@ -127,69 +186,96 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
     Ok((request, answer))
 }
 
-impl NewRow {
-    fn of((base, link): &(Base, Link)) -> Self {
-        let (old, new) = (link.old_row().clone(), link.new_row().clone());
-        Self { base: *base, old, new, old_master: link.old_master().cloned() }
+/// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
+/// a service also loads its bases when it starts, when a client reads one, and every minute.
+pub(super) async fn announce(handle: &Handle, rows: &[NewRow]) {
+    end_old_elections(handle, rows).await;
+    let loads = loads_for(handle, rows);
+    if handle.with(|state| state.services.lack_direct_requests) {
+        // The proxy chooses among the services of the row, so it needs the new row first.
+        flush(handle).await;
+        send_loads(handle, loads).await;
+    } else {
+        send_loads(handle, loads).await;
+        flush(handle).await;
     }
 }
 
-/// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
-/// a service also loads its bases when it starts, when a client reads one, and every minute.
-pub(super) async fn announce(handle: &Handle, links: &[NewRow]) {
+/// Makes the old services leave the election, for each row that names an old master.
+async fn end_old_elections(handle: &Handle, rows: &[NewRow]) {
+    let mut for_slaves = Vec::new();
+    let mut for_masters = Vec::new();
+    for row in rows {
+        let Some(master) = &row.old_master else { continue };
+        let slaves: Vec<_> = row.old.iter().filter(|service| *service != master).cloned().collect();
+        if !slaves.is_empty() {
+            for_slaves.push(Request::Leave { base: row.base, services: slaves });
+        }
+        if row.old.contains(master) {
+            for_masters.push(Request::Leave { base: row.base, services: vec![master.clone()] });
+        }
+    }
     // The master leaves last. Otherwise a candidate follows it, and the new services get its file.
-    for is_master in [false, true] {
-        let leave = |link: &NewRow| {
-            let master = link.old_master.as_ref()?;
-            let services = link.old.iter().filter(|service| (*service == master) == is_master);
-            let services: Vec<_> = services.cloned().collect();
-            (!services.is_empty()).then_some((None, Request::Leave { base: link.base, services }))
-        };
-        let mut leaves: Vec<_> = links.iter().filter_map(leave).collect();
-        let mut retry = Retry::brief();
-        loop {
-            let mut answers = handle.send_all(leaves.clone()).await.into_iter();
-            leaves.retain(|_| !matches!(answers.next(), Some(Answer::Peers(_))));
-            if leaves.is_empty() || !retry.again(handle).await {
-                break;
+    send_leaves(handle, for_slaves).await;
+    send_leaves(handle, for_masters).await;
+}
+
+/// Sends the requests, and briefly repeats those that fail.
+async fn send_leaves(handle: &Handle, mut leaves: Vec<Request>) {
+    let mut retry = Retry::brief();
+    loop {
+        let answers = handle.send_all(leaves.clone()).await;
+        let mut failed = Vec::new();
+        for (leave, answer) in leaves.into_iter().zip(answers) {
+            if !matches!(answer, Answer::Peers(_)) {
+                failed.push(leave);
+            }
+        }
+        if failed.is_empty() || !retry.again(handle).await {
+            return;
+        }
+        leaves = failed;
+    }
+}
+
+/// A load for each receiver that answers. One load is enough for all bases of a service.
+fn loads_for(handle: &Handle, rows: &[NewRow]) -> Vec<Load> {
+    let silent = handle.with(|state| state.silent());
+    let mut last_rows = BTreeMap::new();
+    for row in rows {
+        for receiver in row.new.difference(&row.old) {
+            if !silent.contains(receiver) {
+                last_rows.insert(receiver, row);
             }
         }
     }
-    // One load is enough for all bases of a service.
-    let mut receivers = BTreeMap::<&str, (Base, usize)>::new();
-    let silent = handle.with(|state| state.silent());
-    for link in links {
-        let new = link.new.difference(&link.old).filter(|service| !silent.contains(*service));
-        receivers.extend(new.map(|service| (&**service, (link.base, link.new.len()))));
+    let is_blind = handle.with(|state| state.services.lack_direct_requests);
+    let mut loads = Vec::new();
+    for (receiver, row) in last_rows {
+        let request = Request::Load { base: row.base, service: receiver.clone() };
+        let times_left = if is_blind { BLIND_LOADS * row.new.len() } else { 1 };
+        loads.push(Load { request, times_left });
     }
-    let is_direct = handle.with(|state| !state.services.lack_direct_requests);
-    let loads = receivers.into_iter().map(|(service, (base, peers))| {
-        let load = Request::Load { base, service: service.to_owned() };
-        (load, if is_direct { 1 } else { BLIND_LOADS * peers })
-    });
-    let loads = loads.collect();
-    if is_direct {
-        load(handle, loads).await;
-        flush(handle).await;
-    } else {
-        flush(handle).await;
-        load(handle, loads).await;
-    }
+    loads
 }
 
-/// Repeats each load request the given number of times. A base without a master delays each
-/// request, so a request that was slow and failed is not repeated.
-async fn load(handle: &Handle, mut loads: Vec<(Request, usize)>) {
+/// Sends each load its number of times. A base without a master delays each request, so a request
+/// that was slow and failed is not repeated.
+async fn send_loads(handle: &Handle, mut loads: Vec<Load>) {
     while !loads.is_empty() {
         let start = handle.now();
-        let requests = loads.iter().map(|(load, _)| (None, load.clone())).collect();
-        let mut answers = handle.send_all(requests).await.into_iter();
-        let is_slow = handle.now() >= start.saturating_add(LINK_TIME);
-        loads.retain_mut(|(_, count)| {
-            let is_loaded = answers.next().is_some_and(|it| it.error() == Some(NO_CONTAINER));
-            *count -= 1;
-            *count > 0 && (is_loaded || !is_slow)
-        });
+        let requests = loads.iter().map(|load| load.request.clone()).collect();
+        let answers = handle.send_all(requests).await;
+        let was_slow = handle.now() >= start.saturating_add(LINK_TIME);
+        for (load, answer) in loads.iter_mut().zip(answers) {
+            let has_failed = answer.error() != Some(NO_CONTAINER);
+            if was_slow && has_failed {
+                load.times_left = 0;
+            } else {
+                load.times_left -= 1;
+            }
+        }
+        loads.retain(|load| load.times_left > 0);
     }
 }
 

@@ -22,8 +22,16 @@ pub(super) struct Masterless {
     settled: BTreeSet<Base>,
 }
 
+/// The property that names the kept copies of a base.
 fn key(base: Base) -> String {
     format!("{KEPT_KEY}.{}", base.first_prefix())
+}
+
+/// The base whose kept copies a property names. This is the inverse of [`key`].
+fn base_of(key: &str, digits: Digits) -> Option<Base> {
+    let prefix = key.strip_prefix(KEPT_KEY)?.strip_prefix('.')?;
+    let prefix: Prefix = prefix.parse().ok()?;
+    Some(Base::of(prefix, digits))
 }
 
 fn joined(services: &Peers) -> String {
@@ -35,9 +43,8 @@ impl Masterless {
     pub(super) fn read(&mut self, properties: &BTreeMap<String, String>, digits: Digits) {
         for (key, names) in properties {
             let names = names_in(names);
-            let prefix = key.strip_prefix(KEPT_KEY).and_then(|rest| rest.strip_prefix('.'));
-            if let Some(prefix) = prefix.and_then(|prefix| prefix.parse::<Prefix>().ok()) {
-                self.kept.entry(Base::of(prefix, digits)).or_default().extend(names);
+            if let Some(base) = base_of(key, digits) {
+                self.kept.entry(base).or_default().extend(names);
             } else if key == RECEIVER_KEY {
                 self.receivers.extend(names);
             }
@@ -45,7 +52,10 @@ impl Masterless {
     }
 
     pub(super) fn kept(&self, base: Base) -> Peers {
-        self.kept.get(&base).filter(|_| !self.settled.contains(&base)).cloned().unwrap_or_default()
+        if self.settled.contains(&base) {
+            return Peers::new();
+        }
+        self.kept.get(&base).cloned().unwrap_or_default()
     }
 
     /// Adds kept copies of a base. Returns the property that names them.
@@ -61,7 +71,10 @@ impl Masterless {
     pub(super) fn add_receivers(&mut self, receivers: &Peers) -> Option<(String, String)> {
         self.own_receivers = receivers - &self.receivers;
         self.receivers.extend(receivers.iter().cloned());
-        (!self.own_receivers.is_empty()).then(|| (RECEIVER_KEY.to_owned(), joined(&self.receivers)))
+        if self.own_receivers.is_empty() {
+            return None;
+        }
+        Some((RECEIVER_KEY.to_owned(), joined(&self.receivers)))
     }
 
     /// The receivers that an earlier run has named.
@@ -78,10 +91,13 @@ impl Masterless {
     /// The obsolete properties, with the empty value that deletes them. `is_quiet` says whether no
     /// copy can be on its way to a service.
     pub(super) fn obsolete(&self, is_quiet: impl Fn(&String) -> bool) -> BTreeMap<String, String> {
-        let are_done = !self.receivers.is_empty() && self.receivers.iter().all(is_quiet);
-        let keys = self.settled.iter().map(|&base| key(base));
-        keys.chain(are_done.then(|| RECEIVER_KEY.to_owned()))
-            .map(|key| (key, String::new()))
-            .collect()
+        let mut obsolete = BTreeMap::new();
+        for &base in &self.settled {
+            obsolete.insert(key(base), String::new());
+        }
+        if !self.receivers.is_empty() && self.receivers.iter().all(is_quiet) {
+            obsolete.insert(RECEIVER_KEY.to_owned(), String::new());
+        }
+        obsolete
     }
 }

@@ -17,12 +17,15 @@ use crate::proxy::{
 };
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
-use crate::run::report::Hindrance;
+use crate::run::report::{Damage, Hindrance};
 use crate::run::times::MAPPING_AGE;
 use crate::util::first_few;
 
 /// The version of the table that has the mapping.
 pub(super) const VERSION_KEY: &str = "version:main.meta1";
+
+/// The version of the table that has the properties.
+const PROPERTIES_VERSION_KEY: &str = "version:main.admin";
 
 /// The start of the property that records the damage of a base. Its first prefix follows.
 pub(super) const DAMAGE_PREFIX: &str = "sys.meta0.damage.";
@@ -31,6 +34,9 @@ pub(super) const DAMAGE_PREFIX: &str = "sys.meta0.damage.";
 /// error and with the version of the others.
 pub(super) const EMPTY_LIST: &str =
     "meta0 lists no base. If its log reports a damaged file, stop that meta0 service";
+
+/// The system properties of a meta0 service.
+type Properties = BTreeMap<String, String>;
 
 pub(super) fn is_empty(mapping: &PrefixMapping) -> bool {
     mapping.iter().all(|(_, row)| row.len() == 0)
@@ -44,175 +50,277 @@ pub(super) struct Comparison {
     silent: Peers,
 }
 
+impl Comparison {
+    pub(super) fn has_stale(&self) -> bool {
+        !self.stale.is_empty()
+    }
+
+    /// Whether the silent services are still silent. A service that has returned may have answered
+    /// with an old mapping.
+    pub(super) async fn is_still_true(&self, handle: &Handle) -> bool {
+        self.silent.is_empty() || compare(handle).await.is_ok_and(|now| now == *self)
+    }
+}
+
+/// The addresses of the meta0 services.
+struct Services {
+    all: Peers,
+    /// The services that the conscience lists.
+    listed: Peers,
+}
+
+/// The meta0 services that don't answer.
+#[derive(Default)]
+struct Absent {
+    silent: Peers,
+    /// The first silent service that may still run.
+    hanging: Option<String>,
+}
+
+/// What a reading of the mapping does before it fails because of stale services.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum IfStale {
+    Update,
+    LeaveAlone,
+}
+
 fn database(services: impl IntoIterator<Item: Into<String>>) -> Database {
     Database::new("meta0", Reference::Cid("0".repeat(64))).on(services)
 }
 
-/// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves. Returns
-/// all services, and those that the conscience lists.
-async fn services(handle: &Handle) -> Result<(Peers, Peers), Hindrance> {
-    match handle.send(Request::Meta0Services).await {
-        // After a restart, the conscience can lack some meta0 services. The listed services name
-        // them as peers.
-        Answer::Addresses(listed) => {
-            let listed = Peers::from_iter(listed);
-            Ok((handle.with(|state| &state.own.meta0.peers | &listed), listed))
-        }
-        answer => Err(Hindrance::failed(&Request::Meta0Services, answer)),
-    }
+/// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
+async fn find_services(handle: &Handle) -> Result<Services, Hindrance> {
+    let listed = match handle.send(Request::Meta0Services).await {
+        Answer::Addresses(listed) => Peers::from_iter(listed),
+        answer => return Err(Hindrance::failed(&Request::Meta0Services, answer)),
+    };
+    // After a restart, the conscience can lack some meta0 services. The listed services name them as
+    // peers.
+    let all = handle.with(|state| &state.own.meta0.peers | &listed);
+    Ok(Services { all, listed })
 }
 
-/// Makes meta0 store what [bases without a master](super::masterless) can't. The run gives up if that fails for too long.
-pub(super) async fn record(
-    handle: &Handle,
-    properties: BTreeMap<String, String>,
-) -> Result<(), Hindrance> {
+/// Makes meta0 store what [bases without a master](super::masterless) can't. The run gives up if that
+/// fails for too long.
+pub(super) async fn record(handle: &Handle, properties: Properties) -> Result<(), Hindrance> {
     if properties.is_empty() {
         return Ok(());
     }
-    persist(handle, || store(handle, properties.clone())).await.inspect_err(|failure| {
-        // The deadline of one base says nothing about meta0.
-        if handle.has_time() {
-            handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
-        }
-    })
+    let result = persist(handle, || store(handle, properties.clone())).await;
+    // The deadline of one base says nothing about meta0.
+    if let Err(failure) = &result
+        && handle.has_time()
+    {
+        handle.lock(|exchange, state| state.give_up(failure.to_string(), exchange.now));
+    }
+    result
 }
 
 /// Makes the master of meta0 store system properties.
-pub(super) async fn store(
-    handle: &Handle,
-    system: BTreeMap<String, String>,
-) -> Result<(), Hindrance> {
-    let (mut services, _) = services(handle).await?;
-    handle
-        .with(|state| services.retain(|service| state.own.meta0.silent.as_ref() != Some(service)));
-    let request = AdminRequest::ElectionStatus(database(&services)).into();
-    let master = match handle.send(Request::clone(&request)).await {
-        Answer::Roles { masters, .. } if masters.len() == 1 => database(masters),
-        Answer::Roles { .. } => return Err(Hindrance::failed(&request, "meta0 has no master")),
-        answer => return Err(Hindrance::failed(&request, answer)),
-    };
-    let (database, user) = (master.clone(), BTreeMap::new());
-    let request =
-        AdminRequest::SetProperties { database, user, system: system.clone(), flush: false };
-    let request = Request::from(request);
+pub(super) async fn store(handle: &Handle, properties: Properties) -> Result<(), Hindrance> {
+    let master = find_master(handle).await?;
+    let request = Request::from(AdminRequest::SetProperties {
+        database: master.clone(),
+        user: BTreeMap::new(),
+        system: properties.clone(),
+        flush: false,
+    });
     let answer = handle.send(request.clone()).await;
-    // The proxy drops some errors of a service that it was told to ask.
+    // The proxy drops some errors of a service that it was told to ask, so read the properties back.
     match handle.send(AdminRequest::GetProperties(master).into()).await {
-        Answer::DatabaseProperties { system: stored, .. }
-            if system.iter().all(|(key, value)| stored.get(key).map_or("", |it| it) == value) =>
-        {
-            Ok(())
-        }
+        Answer::DatabaseProperties { system, .. } if has_all(&system, &properties) => Ok(()),
         _ => Err(Hindrance::failed(&request, answer)),
     }
 }
 
+/// Returns the database of meta0 on its master.
+async fn find_master(handle: &Handle) -> Result<Database, Hindrance> {
+    let mut services = find_services(handle).await?.all;
+    if let Some(silent) = handle.with(|state| state.own.meta0.silent.clone()) {
+        services.remove(&silent);
+    }
+    let request = Request::from(AdminRequest::ElectionStatus(database(&services)));
+    match handle.send(request.clone()).await {
+        Answer::Roles { masters, .. } if masters.len() == 1 => Ok(database(masters)),
+        Answer::Roles { .. } => Err(Hindrance::failed(&request, "meta0 has no master")),
+        answer => Err(Hindrance::failed(&request, answer)),
+    }
+}
+
+/// Whether all wanted properties are stored. An empty value stands for a deleted property.
+fn has_all(stored: &Properties, wanted: &Properties) -> bool {
+    wanted.iter().all(|(key, value)| stored.get(key).map_or("", String::as_str) == value)
+}
+
 /// Compares the versions of all meta0 services. Fails unless a majority reports a version.
 pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
-    let (services, listed) = services(handle).await?;
-    // A service that hangs holds this request for 5 s, and the request for its version for 30 s.
-    let info = |service: &String| (None, Request::Info { service: service.clone() });
-    let answers = handle.send_all(services.iter().map(info).collect()).await;
-    let is_down =
-        |it: &Answer| it.error().is_some_and(is_silence) || it.cause() == Some(Cause::DiskFails);
-    // A host that is off gives the same time-out as a service that hangs. The operator tells them
-    // apart by deregistering the service.
-    let hangs = |(service, answer): &(&String, &Answer)| {
-        listed.contains(*service) && answer.error().is_some_and(is_hanging)
-    };
-    let hanging = services.iter().zip(&answers).find(hangs).map(|(service, _)| service.clone());
-    let silent = services.iter().zip(answers).filter(|(_, it)| is_down(it));
-    let silent: Peers = silent.map(|(service, _)| service.clone()).collect();
-    handle.with(|state| state.own.meta0.down.clone_from(&silent));
-    let up = &services - &silent;
-    let read = |service| (None, AdminRequest::GetProperties(database([service])).into());
-    let answers = handle.send_all(up.iter().map(read).collect()).await;
-    note_marks(handle, &answers);
-    let version = |(service, answer)| match answer {
-        Answer::DatabaseProperties { system, .. } => {
-            // A majority has each property, and a majority is read.
-            handle.with(|state| {
-                state.own.masterless.read(&system, state.own.mapping.digits());
-                state
-                    .own
-                    .meta0
-                    .peers
-                    .extend(system.get(PEERS_KEY).into_iter().flat_map(|it| names_in(it)));
-            });
-            Some((service, version_in(system.get(VERSION_KEY)?)?))
-        }
-        _ => None,
-    };
-    let versions: BTreeMap<_, _> = up.iter().zip(answers).filter_map(version).collect();
-    let unasked = handle.with(|state| &state.own.meta0.peers - &services);
-    if let Some(service) = unasked.first() {
-        return Err(Hindrance::Failed {
-            message: format!("the conscience doesn't list the meta0 {service}"),
-        });
-    }
-    if versions.len() <= services.len() / 2 {
-        let (seen, all) = (versions.len(), services.len());
-        let message = format!("only {seen} of {all} meta0 services show their version");
-        return Err(Hindrance::Failed { message });
-    }
+    let services = find_services(handle).await?;
+    // A service that hangs holds `Info` for 5 s, and the request for its version for 30 s.
+    let absent = find_absent(handle, &services).await;
+    handle.with(|state| state.own.meta0.down.clone_from(&absent.silent));
+
+    let up = &services.all - &absent.silent;
+    let properties = read_properties(handle, &up).await;
+    note_marks(handle, &properties);
+    note_masterless_and_peers(handle, &properties);
+    check_all_asked(handle, &services.all)?;
+    let versions = mapping_versions(&properties);
+    check_majority(versions.len(), services.all.len())?;
+
     let newest = versions.values().max();
-    let stale = up.iter().filter(|service| versions.get(service) != newest).cloned().collect();
+    let stale = up.iter().filter(|service| versions.get(*service) != newest).cloned().collect();
+    note_absent(handle, &absent);
+    Ok(Comparison { stale, silent: absent.silent })
+}
+
+async fn find_absent(handle: &Handle, services: &Services) -> Absent {
+    let requests = services.all.iter().map(|service| Request::Info { service: service.clone() });
+    let answers = handle.send_all(requests.collect()).await;
+    let mut absent = Absent::default();
+    for (service, answer) in services.all.iter().zip(answers) {
+        if answer.error().is_some_and(is_silence) || answer.cause() == Some(Cause::DiskFails) {
+            absent.silent.insert(service.clone());
+        }
+        // A host that is off gives the same time-out as a service that hangs. The operator tells them
+        // apart by deregistering the service.
+        let hangs = answer.error().is_some_and(is_hanging) && services.listed.contains(service);
+        if hangs && absent.hanging.is_none() {
+            absent.hanging = Some(service.clone());
+        }
+    }
+    absent
+}
+
+fn note_absent(handle: &Handle, absent: &Absent) {
     handle.with(|state| {
+        let meta0 = &mut state.own.meta0;
         // A meta0 service that returns has missed the link, and may still have its cached list.
-        state.own.meta0.is_renewed &=
-            state.own.meta0.silent.as_ref().is_none_or(|it| silent.contains(it));
-        state.own.meta0.silent = silent.first().cloned();
-        state.own.meta0.hanging = hanging;
+        let has_returned =
+            meta0.silent.as_ref().is_some_and(|service| !absent.silent.contains(service));
+        if has_returned {
+            meta0.is_renewed = false;
+        }
+        meta0.silent = absent.silent.first().cloned();
+        meta0.hanging.clone_from(&absent.hanging);
     });
-    Ok(Comparison { stale, silent })
+}
+
+/// The properties of each service that shows them.
+async fn read_properties(handle: &Handle, services: &Peers) -> BTreeMap<String, Properties> {
+    let read = |service| AdminRequest::GetProperties(database([service])).into();
+    let answers = handle.send_all(services.iter().map(read).collect()).await;
+    let mut by_service = BTreeMap::new();
+    for (service, answer) in services.iter().zip(answers) {
+        if let Answer::DatabaseProperties { system, .. } = answer {
+            by_service.insert(service.clone(), system);
+        }
+    }
+    by_service
+}
+
+/// The version of the mapping on each service that shows it.
+fn mapping_versions(by_service: &BTreeMap<String, Properties>) -> BTreeMap<String, u64> {
+    let mut versions = BTreeMap::new();
+    for (service, properties) in by_service {
+        if let Some(version) = version_of(properties, VERSION_KEY) {
+            versions.insert(service.clone(), version);
+        }
+    }
+    versions
+}
+
+fn version_of(properties: &Properties, key: &str) -> Option<u64> {
+    version_in(properties.get(key)?)
+}
+
+/// Fails if the meta0 services have named a peer that was not asked.
+fn check_all_asked(handle: &Handle, asked: &Peers) -> Result<(), Hindrance> {
+    let unasked = handle.with(|state| &state.own.meta0.peers - asked);
+    let Some(service) = unasked.first() else { return Ok(()) };
+    let message = format!("the conscience doesn't list the meta0 {service}");
+    Err(Hindrance::Failed { message })
+}
+
+fn check_majority(seen: usize, all: usize) -> Result<(), Hindrance> {
+    if seen > all / 2 {
+        return Ok(());
+    }
+    let message = format!("only {seen} of {all} meta0 services show their version");
+    Err(Hindrance::Failed { message })
+}
+
+/// Records what any meta0 service stores about its peers, and about bases without a master. A majority
+/// has each property, and a majority is read.
+fn note_masterless_and_peers(handle: &Handle, by_service: &BTreeMap<String, Properties>) {
+    handle.with(|state| {
+        let digits = state.own.mapping.digits();
+        for properties in by_service.values() {
+            state.own.masterless.read(properties, digits);
+            if let Some(peers) = properties.get(PEERS_KEY) {
+                state.own.meta0.peers.extend(names_in(peers));
+            }
+        }
+    });
 }
 
 /// Records the mark of a run and the damage of bases, as the meta0 with the newest properties has them.
-fn note_marks(handle: &Handle, answers: &[Answer]) {
-    let all = answers.iter().filter_map(|answer| match answer {
-        Answer::DatabaseProperties { system, .. } => Some(system),
-        _ => None,
-    });
-    let newest = all.max_by_key(|it| it.get("version:main.admin").and_then(|it| version_in(it)));
-    let mark: Option<RunMark> =
-        newest.and_then(|system| serde_json::from_str(system.get(mark::KEY)?).ok());
+fn note_marks(handle: &Handle, by_service: &BTreeMap<String, Properties>) {
+    let newest =
+        by_service.values().max_by_key(|properties| version_of(properties, PROPERTIES_VERSION_KEY));
     handle.with(|state| {
-        let digits = state.own.mapping.digits();
-        let damage = |(key, text): (&String, &String)| {
-            let base = Base::of(key.strip_prefix(DAMAGE_PREFIX)?.parse().ok()?, digits);
-            Some((base, serde_json::from_str(text).ok()?))
+        let Some(properties) = newest else {
+            state.own.meta0.mark = None;
+            return;
         };
-        if let Some(system) = newest {
-            state.own.meta0.damage = system.iter().filter_map(damage).collect();
-        }
-        let is_killed = mark == state.options.killed;
-        state.own.meta0.mark =
-            mark.map(|it| RunMark { has_ended: it.has_ended || is_killed, ..it });
+        state.own.meta0.damage = damage_in(properties, state.own.mapping.digits());
+        state.own.meta0.mark = mark_in(properties, state.options.killed.as_ref());
     });
+}
+
+/// The mark of a run. It counts as ended if the caller has confirmed that its run was `killed`.
+fn mark_in(properties: &Properties, killed: Option<&RunMark>) -> Option<RunMark> {
+    let text = properties.get(mark::KEY)?;
+    let mut mark: RunMark = serde_json::from_str(text).ok()?;
+    if killed == Some(&mark) {
+        mark.has_ended = true;
+    }
+    Some(mark)
+}
+
+fn damage_in(properties: &Properties, digits: Digits) -> BTreeMap<Base, Damage> {
+    let mut by_base = BTreeMap::new();
+    for (key, text) in properties {
+        if let Some(prefix) = key.strip_prefix(DAMAGE_PREFIX)
+            && let Ok(prefix) = prefix.parse()
+            && let Ok(damage) = serde_json::from_str(text)
+        {
+            by_base.insert(Base::of(prefix, digits), damage);
+        }
+    }
+    by_base
 }
 
 /// Makes meta0 services join their election again. They then fetch the file of the master.
 async fn update(handle: &Handle, stale: &Peers) {
     handle.send(AdminRequest::ElectionLeave(database(stale)).into()).await;
     handle.send(AdminRequest::ElectionStatus(database(stale)).into()).await;
+    handle.with(|state| {
+        state.needs_flush = true;
+        state.own.meta0.is_renewed = false;
+    });
 }
 
-/// Reads the mapping once. With `may_update`, updates the meta0 services that are stale.
-async fn read(
-    handle: &Handle,
-    digits: Digits,
-    may_update: bool,
-) -> Result<PrefixMapping, Hindrance> {
+/// Reads the mapping once.
+async fn read(handle: &Handle, if_stale: IfStale) -> Result<PrefixMapping, Hindrance> {
     let before = compare(handle).await?;
-    if !before.stale.is_empty() {
-        if may_update {
+    if before.has_stale() {
+        if if_stale == IfStale::Update {
             update(handle, &before.stale).await;
-            handle.with(|state| (state.needs_flush, state.own.meta0.is_renewed) = (true, false));
         }
         let message = format!("meta0 stays out of date on {}", first_few(before.stale.iter(), 4));
         return Err(Hindrance::Failed { message });
     }
+    let digits = handle.with(|state| state.own.mapping.digits());
     let request = Request::List { digits };
     let mapping = match handle.send(request.clone()).await {
         Answer::Mapping(mapping) if mapping.digits() == digits => mapping,
@@ -228,22 +336,15 @@ async fn read(
     Err(Hindrance::failed(&request, "the meta0 services keep stopping and starting"))
 }
 
-impl Comparison {
-    /// Whether the silent services are still silent. A service that has returned may have answered
-    /// with an old mapping.
-    pub(super) async fn is_still_true(&self, handle: &Handle) -> bool {
-        self.silent.is_empty() || compare(handle).await.is_ok_and(|now| now == *self)
-    }
-}
-
 /// Reads the mapping. The run gives up if that fails for too long.
 pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
-    let (digits, mut retry) = (handle.with(|state| state.own.mapping.digits()), Retry::new(handle));
+    let mut retry = Retry::new(handle);
     loop {
         let asked = handle.now();
-        // During a link, the versions differ for a moment.
+        // During a link, the versions differ for a moment. So the first attempt updates no service.
         let may_update = retry.has_failed() && handle.with(|state| state.own.is_confirmed);
-        let failure = match read(handle, digits, may_update).await {
+        let if_stale = if may_update { IfStale::Update } else { IfStale::LeaveAlone };
+        let failure = match read(handle, if_stale).await {
             Ok(mapping) => {
                 handle.with(|state| state.set_mapping(mapping, asked));
                 handle.end_wait();
@@ -263,13 +364,15 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
 
 /// Reads the mapping if somebody else, or a late request, may have changed it.
 pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
-    let is_old = handle.lock(|exchange, state| {
-        let is_old = exchange.now.saturating_sub(state.own.meta0.listed) >= MAPPING_AGE;
-        state.own.meta0.is_known && is_old || state.is_list_due(exchange.now)
+    let is_due = handle.lock(|exchange, state| {
+        let age = exchange.now.saturating_sub(state.own.meta0.listed);
+        let is_old = state.own.meta0.is_known && age >= MAPPING_AGE;
+        is_old || state.is_list_due(exchange.now)
     });
-    if !is_old {
+    if !is_due {
         return Ok(());
     }
+    // The wait for the late requests of a silent proxy begins only when that proxy answers.
     if let Some(proxy) = handle.with(|state| state.late.silent_proxy()) {
         handle.send_to(proxy, Request::Config).await;
     }

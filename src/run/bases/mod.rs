@@ -110,8 +110,10 @@ impl Run {
     /// the services of the mapping and `services`, which should be all others.
     ///
     /// The result is in the [`Preview`]. Until then, the run changes nothing, and sends one request
-    /// for each base and 50 services. If bases have no file, it also reads up to 32 others. If you go on, it makes services fetch their missing files, and
-    /// removes stray ones. A base is repaired only if all its services are up. A stray file is
+    /// for each base and 50 services. If bases have no file, it also reads up to 32 others.
+    ///
+    /// If you go on, the run makes services fetch their missing files, and removes stray files.
+    /// A base is repaired only if all its services are up. A stray file is
     /// removed only if they all have the master's version, and it isn't
     /// [kept](RunOptions::remove_kept). No file is removed in the first 65 s, since the link of a
     /// killed run may still arrive.
@@ -158,13 +160,14 @@ impl Run {
 
     /// Prepares a run that only compares the meta0 services of a namespace, since one of them can
     /// keep serving an old mapping. The result is in [`Preview::stale_meta0`], [`Preview::down_meta0`],
-    /// [`Preview::meta0_failure`] and [`Preview::mark`]. The run then ends, and has changed nothing. Drive it as the
-    /// example of [`Run::audit`] does.
+    /// [`Preview::meta0_failure`] and [`Preview::mark`]. The run then ends, and has changed nothing.
+    /// Drive it as the example of [`Run::audit`] does.
     #[must_use]
     pub fn compare_meta0(options: &RunOptions) -> Self {
         Self::with_main(options, Digits::MAX, |handle| {
             Box::pin(async move {
-                state::confirm(&handle, checks::check_meta0(&handle).await.1).await;
+                let checked = checks::check_meta0(&handle).await;
+                state::confirm(&handle, checked.preview).await;
                 Ok(RunReport::default())
             })
         })
@@ -184,9 +187,12 @@ impl Run {
         if let Some(ending) = &self.machine.ending {
             return Next::Done(ending.clone());
         }
-        match self.machine.handle.with(|state| state.own.preview.take()) {
-            Some(preview) => Next::Confirm(preview),
-            None => self.machine.next_call().map_or_else(Next::Wait, Next::Send),
+        if let Some(preview) = self.machine.handle.with(|state| state.own.preview.take()) {
+            return Next::Confirm(preview);
+        }
+        match self.machine.next_call() {
+            Ok(call) => Next::Send(call),
+            Err(time) => Next::Wait(time),
         }
     }
 

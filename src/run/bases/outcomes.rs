@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::state::{Handle, State};
+use super::state::{Handle, Jobs, State};
 use crate::cluster::Base;
 use crate::run::job::Outcome;
 use crate::run::report::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
@@ -12,48 +12,73 @@ pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
     handle.lock(|exchange, state| {
         state.own.jobs.active.remove(&base);
         state.own.jobs.last_event = exchange.now;
-        let Some(mut outcome) = outcome else { return state.report.stopped = true };
-        // A job that has had only the rest of an earlier job's time shows no cause of its own.
-        if outcome.time_left.is_zero()
-            && matches!(outcome.hindrance, Some(Hindrance::Failed { .. }))
-            && let Some(Outcome { hindrance: hindrance @ Some(_), restart, .. }) =
-                state.own.jobs.outcomes.remove(&base)
-        {
-            (outcome.hindrance, outcome.restart) = (hindrance, restart);
-        }
+        let Some(mut outcome) = outcome else {
+            state.report.stopped = true;
+            return;
+        };
+        inherit_cause(&mut state.own.jobs, base, &mut outcome);
         state.count_failure(outcome.hindrance.as_ref(), "bases", exchange.now);
         for service in &outcome.renamed {
-            let bases = state.report.renamed.entry(service.clone()).or_default();
-            bases.binary_search(&base).map_or_else(|place| bases.insert(place, base), drop);
+            add_renamed(&mut state.report, service, base);
         }
-        if outcome.hindrance.is_none() {
-            state.own.jobs.made.entry(base).and_modify(|made| *made = outcome.done);
-        }
-        if outcome.hindrance.is_some() || !outcome.old_copies.is_empty() {
-            state.own.jobs.outcomes.insert(base, outcome);
-        } else {
-            state.own.jobs.outcomes.remove(&base);
-        }
+        store(&mut state.own.jobs, base, outcome);
     });
+}
+
+/// A job that has had only the rest of an earlier job's time shows no cause of its own. So it takes
+/// the cause of the earlier job.
+fn inherit_cause(jobs: &mut Jobs, base: Base, outcome: &mut Outcome) {
+    let has_failed = matches!(outcome.hindrance, Some(Hindrance::Failed { .. }));
+    let ran_out_of_time = has_failed && outcome.time_left.is_zero();
+    if ran_out_of_time
+        && let Some(earlier) = jobs.outcomes.remove(&base)
+        && earlier.hindrance.is_some()
+    {
+        outcome.hindrance = earlier.hindrance;
+        outcome.restart = earlier.restart;
+    }
+}
+
+/// Records that a service has renamed its file of a base.
+fn add_renamed(report: &mut RunReport, service: &str, base: Base) {
+    let bases = report.renamed.entry(service.to_owned()).or_default();
+    if let Err(place) = bases.binary_search(&base) {
+        bases.insert(place, base);
+    }
+}
+
+/// Records the changes that a job has made, and keeps its outcome if the report has to name the base.
+fn store(jobs: &mut Jobs, base: Base, outcome: Outcome) {
+    let is_stuck = outcome.hindrance.is_some();
+    if !is_stuck && let Some(made) = jobs.made.get_mut(&base) {
+        *made = outcome.done;
+    }
+    if is_stuck || !outcome.old_copies.is_empty() {
+        jobs.outcomes.insert(base, outcome);
+    } else {
+        jobs.outcomes.remove(&base);
+    }
 }
 
 /// Adds the bases that are stuck or have old copies to a report.
 pub(super) fn with_outcomes(mut report: RunReport, state: &mut State) -> RunReport {
     let mut old_copies = BTreeMap::<(String, Retention), Vec<Base>>::new();
     for (base, outcome) in std::mem::take(&mut state.own.jobs.outcomes) {
-        let (half_changed, restart) = (outcome.is_half_changed, Vec::from_iter(outcome.restart));
-        report.stuck.extend(outcome.hindrance.map(|reason| StuckBase {
-            base,
-            reason,
-            half_changed,
-            restart,
-        }));
-        for key in outcome.old_copies {
-            old_copies.entry(key).or_default().push(base);
+        if let Some(reason) = outcome.hindrance {
+            report.stuck.push(StuckBase {
+                base,
+                reason,
+                half_changed: outcome.is_half_changed,
+                restart: Vec::from_iter(outcome.restart),
+            });
+        }
+        for (service, reason) in outcome.old_copies {
+            old_copies.entry((service, reason)).or_default().push(base);
         }
     }
-    let old_copies = old_copies.into_iter();
-    report.old_copies =
-        old_copies.map(|((service, reason), bases)| OldCopies { service, reason, bases }).collect();
+    report.old_copies = old_copies
+        .into_iter()
+        .map(|((service, reason), bases)| OldCopies { service, reason, bases })
+        .collect();
     report
 }

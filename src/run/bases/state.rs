@@ -55,8 +55,9 @@ pub(super) struct Meta0 {
     /// Whether each meta0 service has dropped its cached list for a link, and has not been stale
     /// since.
     pub(super) is_renewed: bool,
-    /// The mark that meta0 has shown last, and the time to renew the mark of this run.
+    /// The mark that meta0 has shown last.
     pub(super) mark: Option<RunMark>,
+    /// The time to renew the mark of this run.
     pub(super) renew_mark_at: Duration,
     /// What meta0 records of damaged files.
     pub(super) damage: BTreeMap<Base, Damage>,
@@ -66,8 +67,9 @@ pub(super) struct Meta0 {
 #[derive(Default)]
 pub(super) struct Jobs {
     pub(super) active: BTreeSet<Base>,
-    /// The jobs that wait for the next link, and the time since which the first one waits.
+    /// The jobs that wait for the next link.
     pub(super) links: Vec<WaitingLink>,
+    /// The time since which the first of these jobs waits.
     pub(super) first_link: Duration,
     /// The results of links, by task.
     pub(super) linked: BTreeMap<usize, Result<(), Hindrance>>,
@@ -77,6 +79,13 @@ pub(super) struct Jobs {
     pub(super) made: BTreeMap<Base, usize>,
     /// The bases that are not as planned, or have old copies.
     pub(super) outcomes: BTreeMap<Base, Outcome>,
+}
+
+impl Jobs {
+    /// The outcome of the latest job of a base, if that job is stuck.
+    pub(super) fn stuck(&self, base: Base) -> Option<&Outcome> {
+        self.outcomes.get(&base).filter(|outcome| outcome.hindrance.is_some())
+    }
 }
 
 /// The part of a link for one base, and the task that waits for it.
@@ -115,15 +124,22 @@ impl State {
 
     /// Records a mapping from meta0 services that are up to date.
     pub(super) fn set_mapping(&mut self, mapping: PrefixMapping, asked: Duration) {
-        (self.own.mapping, self.own.meta0.listed, self.own.meta0.is_known) = (mapping, asked, true);
+        self.own.mapping = mapping;
+        self.own.meta0.listed = asked;
+        self.own.meta0.is_known = true;
         self.late.note_list(asked);
+    }
+
+    /// Whether the run goes on, but has no mapping from meta0 services that are up to date.
+    pub(super) const fn lacks_known_mapping(&self) -> bool {
+        !self.own.meta0.is_known && self.stop.is_none()
     }
 
     /// Whether jobs wait for the mapping to be read, since a late request has ended.
     pub(super) fn is_list_due(&self, now: Duration) -> bool {
         self.own.meta0.is_known
             && self.late.is_list_due(now)
-            && self.waits.values().any(|(reason, _)| *reason == WaitFor::LateRequest)
+            && self.waits.values().any(|wait| wait.reason == WaitFor::LateRequest)
     }
 
     /// Whether the main task has to renew the list of meta0. An audit sends no link for this.
@@ -141,6 +157,6 @@ pub(super) async fn confirm(handle: &Handle, preview: Preview) {
     handle.with(|state| {
         state.own.preview = Some(Preview { failing: state.services.failing.clone(), ..preview });
     });
-    handle.until(|_, state| state.own.preview.is_none().then_some(())).await;
+    handle.until_true(|_, state| state.own.preview.is_none()).await;
     handle.with(|state| state.own.is_confirmed = true);
 }

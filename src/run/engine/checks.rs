@@ -1,7 +1,7 @@
 //! The checks of proxies and services that every run makes before its first change.
 
 use super::deadline::Retry;
-use super::hanging::note;
+use super::hanging::{info, note};
 use super::state::Handle;
 use crate::plan::Peers;
 use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
@@ -34,47 +34,77 @@ pub(in crate::run) async fn check_services<O: Send + 'static>(
     handle: &Handle<O>,
     services: &Peers,
 ) -> Result<(Peers, Vec<String>), RunError> {
-    let info = |service: &String| Request::Info { service: service.clone() };
-    let answers = handle.send_all(services.iter().map(|it| (Some(0), info(it))).collect()).await;
-    let (mut down, mut awaited) = (Peers::new(), Vec::new());
-    for (service, mut answer) in services.iter().cloned().zip(answers) {
-        if is_inconclusive(&answer) && !is_down(&answer) {
-            answer = ask(handle, 0, &info(&service)).await;
-        }
-        if let Answer::Info { replication: Some(_), version: version @ None } = &mut answer {
-            let request = Request::Version { service: service.clone() };
-            match ask(handle, 0, &request).await {
-                Answer::Info { version: shown, .. } => *version = shown,
-                failure if is_down(&failure) => answer = failure,
-                failure => return Err(RunError::proxy(0, &request, &failure)),
+    let requests = services.iter().map(|service| (0, info(service))).collect();
+    let answers = handle.send_all_to(requests).await;
+    let mut down = Peers::new();
+    let mut hanging = Vec::new();
+    for (service, answer) in services.iter().zip(answers) {
+        let answer = complete_info(handle, service, answer).await?;
+        if is_down(&answer) {
+            note(handle, service, &answer);
+            down.insert(service.clone());
+            if makes_proxy_wait(&answer) {
+                hanging.push(service.clone());
             }
+        } else {
+            let version = supported_version(service, answer)?;
+            note_features(handle, &version);
         }
-        let version = match answer {
-            Answer::Info { replication: Some(mode), .. } if mode == "NONE" => {
-                return Err(RunError::NoReplication { service });
-            }
-            Answer::Info { replication: Some(_), version: Some(version) } => version,
-            answer if is_down(&answer) => {
-                note(handle, &service, &answer);
-                if answer.error().is_some_and(|it| is_hanging(it) && it != AVOIDED) {
-                    awaited.push(service.clone());
-                }
-                down.insert(service);
-                continue;
-            }
-            answer => return Err(RunError::proxy(0, &info(&service), &answer)),
-        };
-        if is_old(&version) {
-            return Err(RunError::OldVersion { service, version });
-        }
-        handle.with(|state| {
-            state.services.lack_vacuum |= matches!(numbers(&version)[..], [4, _, ..]);
-            state.services.lack_check_types |=
-                !matches!(numbers(&version)[..], [5, (9..), ..] | [7, (2..), ..] | [(8..), _, ..]);
-        });
     }
     handle.lock(|exchange, state| state.set_dead(down.clone(), exchange.now));
-    Ok((down, awaited))
+    Ok((down, hanging))
+}
+
+/// Repeats an `Info` whose answer is inconclusive, and asks for the version if the answer lacks it.
+async fn complete_info<O: Send>(
+    handle: &Handle<O>,
+    service: &str,
+    mut answer: Answer,
+) -> Result<Answer, RunError> {
+    if is_inconclusive(&answer) && !is_down(&answer) {
+        answer = ask(handle, 0, &info(service)).await;
+    }
+    let Answer::Info { replication: replication @ Some(_), version: None } = answer else {
+        return Ok(answer);
+    };
+    let request = Request::Version { service: service.to_owned() };
+    match ask(handle, 0, &request).await {
+        Answer::Info { version, .. } => Ok(Answer::Info { replication, version }),
+        failure if is_down(&failure) => Ok(failure),
+        failure => Err(RunError::proxy(0, &request, &failure)),
+    }
+}
+
+/// The version in the answer to `Info`. Fails if the service doesn't replicate, or is too old.
+fn supported_version(service: &str, answer: Answer) -> Result<String, RunError> {
+    let service = service.to_owned();
+    let version = match answer {
+        Answer::Info { replication: Some(mode), .. } if mode == "NONE" => {
+            return Err(RunError::NoReplication { service });
+        }
+        Answer::Info { replication: Some(_), version: Some(version) } => version,
+        answer => return Err(RunError::proxy(0, &info(&service), &answer)),
+    };
+    if is_old(&version) {
+        return Err(RunError::OldVersion { service, version });
+    }
+    Ok(version)
+}
+
+/// Records the features that a version of OpenIO lacks.
+fn note_features<O: Send>(handle: &Handle<O>, version: &str) {
+    let numbers = numbers(version);
+    let lacks_vacuum = matches!(numbers[..], [4, _, ..]);
+    let has_check_types = matches!(numbers[..], [5, (9..), ..] | [7, (2..), ..] | [(8..), _, ..]);
+    handle.with(|state| {
+        state.services.lack_vacuum |= lacks_vacuum;
+        state.services.lack_check_types |= !has_check_types;
+    });
+}
+
+/// Whether a service hangs, and the proxy doesn't avoid it yet.
+fn makes_proxy_wait(answer: &Answer) -> bool {
+    answer.error().is_some_and(|status| is_hanging(status) && status != AVOIDED)
 }
 
 /// Whether a proxy says that a service can't be reached, or can't use its disk.
@@ -83,6 +113,7 @@ fn is_down(answer: &Answer) -> bool {
         || matches!(answer.cause(), Some(Cause::Unreachable | Cause::DiskFails))
 }
 
+/// The leading numbers of a version: `[5, 2]` for `master/5.2`.
 fn numbers(version: &str) -> Vec<u32> {
     let number = version.rsplit('/').next().unwrap_or(version).trim_start_matches('v');
     number.split(['.', '-']).map_while(|part| part.parse().ok()).collect()

@@ -9,9 +9,12 @@
 
 use std::time::Duration;
 
-use super::state::{Handle, State, WaitFor};
+use super::state::{Handle, State, TaskWait, WaitFor};
 use crate::run::report::Hindrance;
 use crate::run::times::{ALLOWANCE, BRIEF_PATIENCE, MIN_PATIENCE, POLL, RESERVE, RETRY_PAUSES};
+
+const FIRST_PAUSE: Duration = RETRY_PAUSES[0];
+const LONGEST_PAUSE: Duration = RETRY_PAUSES[1];
 
 /// Repeated attempts at one operation.
 pub(in crate::run) struct Retry {
@@ -33,7 +36,7 @@ impl Retry {
 
     /// Allows three quick attempts, or two slow ones.
     pub(in crate::run) const fn brief() -> Self {
-        Self { patience: BRIEF_PATIENCE, since: None, pause: RETRY_PAUSES[0] }
+        Self { patience: BRIEF_PATIENCE, since: None, pause: FIRST_PAUSE }
     }
 
     /// Counts from now on, for attempts that follow a failure.
@@ -47,20 +50,22 @@ impl Retry {
 
     /// Records a failure. Pauses and returns true if there is time for another attempt.
     pub(in crate::run) async fn again<O: Send>(&mut self, handle: &Handle<O>) -> bool {
-        let (now, own) = (handle.now(), handle.own_time());
-        let spent = own.saturating_sub(*self.since.get_or_insert(own));
-        let is_cut = spent >= MIN_PATIENCE && handle.with(|state| state.has_given_up(now));
-        if spent >= self.patience || is_cut || !handle.has_time() {
+        let now = handle.now();
+        let own_time = handle.own_time();
+        let first_failure = *self.since.get_or_insert(own_time);
+        let spent = own_time.saturating_sub(first_failure);
+        if spent >= self.patience || !handle.has_time() {
             return false;
         }
         if spent >= MIN_PATIENCE {
-            handle.show_wait(
-                WaitFor::Success,
-                now.saturating_add(self.patience.saturating_sub(spent)),
-            );
+            if handle.with(|state| state.has_given_up(now)) {
+                return false;
+            }
+            let left = self.patience.saturating_sub(spent);
+            handle.show_wait(WaitFor::Success, now.saturating_add(left));
         }
         handle.sleep(self.pause).await;
-        self.pause = RETRY_PAUSES[1].min(2 * self.pause);
+        self.pause = LONGEST_PAUSE.min(2 * self.pause);
         true
     }
 
@@ -70,15 +75,14 @@ impl Retry {
         handle: &Handle<O>,
         attempt: impl Fn() -> F,
     ) -> Result<T, E> {
-        loop {
-            let result = attempt().await;
-            if result.is_ok() || !self.again(handle).await {
-                if self.has_failed() {
-                    handle.end_wait();
-                }
-                return result;
-            }
+        let mut result = attempt().await;
+        while result.is_err() && self.again(handle).await {
+            result = attempt().await;
         }
+        if self.has_failed() {
+            handle.end_wait();
+        }
+        result
     }
 }
 
@@ -109,8 +113,9 @@ impl<O: Send> Handle<O> {
 
     /// Shows in the progress of the run that this task waits, at most until `end`.
     pub(in crate::run) fn show_wait(&self, reason: WaitFor, end: Duration) {
-        let end = end.min(self.now().saturating_add(self.time_left()));
-        self.with(|state| state.waits.insert(self.task, (reason, end)));
+        let deadline = self.now().saturating_add(self.time_left());
+        let wait = TaskWait { reason, end: end.min(deadline) };
+        self.with(|state| state.waits.insert(self.task, wait));
     }
 
     pub(in crate::run) fn end_wait(&self) {

@@ -15,61 +15,86 @@ pub(in crate::run) async fn diagnose<O: Send + 'static>(
     members: &Peers,
     dropped: &Peers,
 ) -> (Hindrance, Peers) {
-    let (hindrance, suspects) = handle.with(|state| state.suspects(hindrance, members, dropped));
-    let mut failing = handle.with(|state| state.services.failing.clone()).into_iter();
-    if let Some((service, message)) = failing.find(|(service, _)| suspects.contains(service)) {
-        return (Hindrance::DiskFails { service, message }, Peers::new());
+    let hindrance = match handle.with(|state| state.culprit(&hindrance, members)) {
+        Some(service) => Hindrance::Down { service },
+        None => hindrance,
+    };
+    let suspects = handle.with(|state| state.suspects(&hindrance, members, dropped));
+    if let Some(of_disk) = disk_fault(handle, id, &suspects).await {
+        return (of_disk, Peers::new());
     }
-    match hung_disks(handle, id, &suspects).await.pop_first() {
-        Some(service) => (Hindrance::DiskHangs { service }, Peers::new()),
-        None if matches!(hindrance, Hindrance::Down { .. }) => (hindrance, Peers::new()),
-        None => (hindrance, suspects),
+    match hindrance {
+        // The hindrance already names the service to start.
+        Hindrance::Down { .. } => (hindrance, Peers::new()),
+        _ => (hindrance, suspects),
     }
 }
 
+/// Finds a suspect whose disk fails, or else a suspect whose disk hangs.
+async fn disk_fault<O: Send + 'static>(
+    handle: &Handle<O>,
+    id: DatabaseId,
+    suspects: &Peers,
+) -> Option<Hindrance> {
+    let failing = handle.with(|state| state.services.failing.clone());
+    for (service, message) in failing {
+        if suspects.contains(&service) {
+            return Some(Hindrance::DiskFails { service, message });
+        }
+    }
+    let service = hung_disks(handle, id, suspects).await.pop_first()?;
+    Some(Hindrance::DiskHangs { service })
+}
+
 impl<O> State<O> {
-    fn suspects(
-        &self,
-        hindrance: Hindrance,
-        members: &Peers,
-        dropped: &Peers,
-    ) -> (Hindrance, Peers) {
-        let (silent, hanging) = (members & &self.silent(), &self.services.hanging);
-        let hindrance = self
-            .culprit(&hindrance, members)
-            .map_or(hindrance, |service| Hindrance::Down { service });
-        let suspects = match &hindrance {
+    /// The services that may be behind a hindrance.
+    fn suspects(&self, hindrance: &Hindrance, members: &Peers, dropped: &Peers) -> Peers {
+        match hindrance {
             Hindrance::Down { service } => Peers::from([service.clone()]),
-            Hindrance::NoQuorum | Hindrance::NoFile => silent,
-            // A service deletes its orphan node when it joins the election, but a dropped service
-            // can't join.
-            Hindrance::NoMaster => [members & hanging, dropped - &silent, members - &silent]
-                .into_iter()
-                .find(|it| !it.is_empty())
-                .unwrap_or_default(),
+            Hindrance::NoQuorum | Hindrance::NoFile => members & &self.silent(),
+            Hindrance::NoMaster => self.election_blockers(members, dropped),
             _ => Peers::new(),
-        };
-        (hindrance, suspects)
+        }
+    }
+
+    /// The services that most probably block an election.
+    fn election_blockers(&self, members: &Peers, dropped: &Peers) -> Peers {
+        let hanging = members & &self.services.hanging;
+        if !hanging.is_empty() {
+            return hanging;
+        }
+        // A service deletes its orphan node when it joins the election, but a dropped service
+        // can't join.
+        let silent_members = members & &self.silent();
+        let may_have_orphan = dropped - &silent_members;
+        if !may_have_orphan.is_empty() {
+            return may_have_orphan;
+        }
+        members - &silent_members
     }
 
     /// The silent service that explains a failure. A run works around services that are down from
     /// its start, as long as the others are a majority.
     fn culprit(&self, hindrance: &Hindrance, members: &Peers) -> Option<String> {
-        let is_blocked = !has_quorum(members, |service| !self.is_silent(service));
-        (members & &self.silent()).into_iter().find(|service| {
-            let (is_new, hangs) =
-                (!self.services.dead.contains(service), self.services.hanging.contains(service));
+        let lacks_quorum = !has_quorum(members, |service| !self.is_silent(service));
+        let explains_failure = |service: &String| {
+            let was_up = !self.services.dead.contains(service);
+            let hangs = self.services.hanging.contains(service);
             match hindrance {
                 Hindrance::Failed { message } => {
-                    is_blocked
-                        || self.services.failing.contains_key(service)
-                        || is_new && (hangs || message.contains(service))
+                    let disk_fails = self.services.failing.contains_key(service);
+                    let is_involved = hangs || message.contains(service);
+                    let broke_request = was_up && is_involved;
+                    lacks_quorum || disk_fails || broke_request
                 }
-                Hindrance::SlowCopy { .. } | Hindrance::Unanswered { .. } => is_new,
-                Hindrance::NoMaster => (is_new || is_blocked) && !hangs,
-                Hindrance::Behind { .. } => is_blocked,
+                Hindrance::SlowCopy { .. } | Hindrance::Unanswered { .. } => was_up,
+                Hindrance::NoMaster if hangs => false,
+                Hindrance::NoMaster => was_up || lacks_quorum,
+                Hindrance::Behind { .. } => lacks_quorum,
                 _ => false,
             }
-        })
+        };
+        let silent_members = members & &self.silent();
+        silent_members.into_iter().find(explains_failure)
     }
 }

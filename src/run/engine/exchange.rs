@@ -76,7 +76,7 @@ impl Call {
     }
 }
 
-/// Requests are sent in this order, and then by task: a base that has begun comes first.
+/// Requests are sent in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
     /// A link takes seconds, and doesn't count as a job.
@@ -90,6 +90,23 @@ enum Urgency {
     Other,
 }
 
+impl Urgency {
+    /// Whether the request counts towards the maximum number of requests at the same time.
+    const fn counts_as_job(self) -> bool {
+        !matches!(self, Self::Link | Self::Aside)
+    }
+}
+
+/// The place of a request in the queue. The lowest is sent first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Turn {
+    urgency: Urgency,
+    /// Older tasks have lower numbers, so a base that has begun comes first.
+    task: usize,
+    id: u64,
+}
+
+/// A request that waits for its turn.
 struct Unsent {
     posted: Duration,
     request: Request,
@@ -101,13 +118,23 @@ struct Unsent {
 /// The time of one task. It stands still while the requests of the task wait for their turn.
 #[derive(Default)]
 pub(super) struct Clock {
-    /// The total of these waits, and the end of the latest.
+    /// The total of these waits.
     queued: Duration,
+    /// The end of the latest wait.
     dequeued: Duration,
     /// Measured by this clock. Only the task of a database has a deadline.
     deadline: Option<Duration>,
     /// The time that the task may use after `deadline`.
     pub(super) reserve: Duration,
+}
+
+impl Clock {
+    /// Adds the wait of a request. If several requests wait at the same time, that time counts once.
+    fn add_wait(&mut self, posted: Duration, now: Duration) {
+        let start = posted.max(self.dequeued);
+        self.queued += now.saturating_sub(start);
+        self.dequeued = now;
+    }
 }
 
 /// A request that is under way.
@@ -121,6 +148,19 @@ struct Open {
     token: Weak<()>,
 }
 
+/// An answer, and the proxy that got its request.
+pub(super) struct Reply {
+    pub(super) proxy: usize,
+    pub(super) answer: Answer,
+}
+
+/// The time at which a task wakes. The earliest alarm is the lowest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Alarm {
+    time: Duration,
+    task: usize,
+}
+
 pub(in crate::run) struct Exchange {
     pub(in crate::run) now: Duration,
     namespace: Arc<str>,
@@ -129,16 +169,16 @@ pub(in crate::run) struct Exchange {
     /// The proxy that gets the requests, until it fails to answer one.
     proxy: usize,
     next_id: u64,
-    unsent: BTreeMap<(Urgency, usize, u64), Unsent>,
+    unsent: BTreeMap<Turn, Unsent>,
     sent: BTreeMap<u64, Open>,
-    /// Each with the proxy that got its request.
-    answers: BTreeMap<u64, (usize, Answer)>,
-    alarms: BTreeSet<(Duration, usize)>,
+    replies: BTreeMap<u64, Reply>,
+    alarms: BTreeSet<Alarm>,
     pub(super) clocks: BTreeMap<usize, Clock>,
     pub(in crate::run) woken: BTreeSet<usize>,
     /// New tasks with their numbers, until the run takes them.
     pub(in crate::run) started: Vec<(usize, Task<()>)>,
-    tasks: usize,
+    /// The number of the newest task.
+    last_task: usize,
 }
 
 impl Exchange {
@@ -152,21 +192,23 @@ impl Exchange {
             next_id: 0,
             unsent: BTreeMap::new(),
             sent: BTreeMap::new(),
-            answers: BTreeMap::new(),
+            replies: BTreeMap::new(),
             alarms: BTreeSet::new(),
             clocks: BTreeMap::new(),
             woken: BTreeSet::new(),
             started: Vec::new(),
-            tasks: MAIN,
+            last_task: MAIN,
         }
     }
 
     /// Lets time pass, and wakes the tasks that waited for it.
     pub(in crate::run) fn advance(&mut self, now: Duration) {
         self.now = self.now.max(now);
-        while let Some(&(_, task)) = self.alarms.first().filter(|(time, _)| *time <= self.now) {
+        while let Some(&alarm) = self.alarms.first()
+            && alarm.time <= self.now
+        {
             self.alarms.pop_first();
-            self.woken.insert(task);
+            self.woken.insert(alarm.task);
         }
     }
 
@@ -175,36 +217,48 @@ impl Exchange {
     }
 
     pub(in crate::run) fn set_alarm(&mut self, time: Duration, task: usize) {
-        self.alarms.insert((time, task));
+        self.alarms.insert(Alarm { time, task });
     }
 
     /// The time until a task wakes by itself.
     pub(in crate::run) fn next_alarm(&self) -> Option<Duration> {
-        self.alarms.first().map(|(time, _)| time.saturating_sub(self.now))
+        self.alarms.first().map(|alarm| alarm.time.saturating_sub(self.now))
     }
 
     /// Whether a request waits for its turn among the jobs.
     pub(in crate::run) fn has_unsent(&self) -> bool {
-        self.unsent.last_key_value().is_some_and(|((urgency, ..), _)| *urgency > Urgency::Aside)
+        self.unsent.last_key_value().is_some_and(|(turn, _)| turn.urgency.counts_as_job())
     }
 
     /// Takes the next request, if it may be sent now.
     pub(in crate::run) fn next_call(&mut self) -> Option<Call> {
-        let first = self.unsent.first_entry()?;
-        let (urgency, task, id) = *first.key();
-        let busy = self.sent.values().filter(|open| open.urgency > Urgency::Aside).count();
-        if urgency > Urgency::Aside && busy >= self.jobs {
+        let (next, _) = self.unsent.first_key_value()?;
+        if next.urgency.counts_as_job() && self.is_full() {
             return None;
         }
-        let Unsent { posted, request, wave, proxy } = first.remove();
-        let (now, clock) = (self.now, self.clock(task));
-        clock.queued += now.saturating_sub(posted.max(clock.dequeued));
-        clock.dequeued = now;
-        let (proxy, token) = (proxy.unwrap_or(self.proxy), Arc::new(()));
+        let (turn, unsent) = self.unsent.pop_first()?;
+        Some(self.open(turn, unsent))
+    }
+
+    /// Whether the maximum number of jobs is under way.
+    fn is_full(&self) -> bool {
+        let jobs = self.sent.values().filter(|open| open.urgency.counts_as_job());
+        jobs.count() >= self.jobs
+    }
+
+    /// Records that a request is under way, and returns its call.
+    fn open(&mut self, turn: Turn, unsent: Unsent) -> Call {
+        let Turn { urgency, task, id } = turn;
+        let Unsent { posted, request, wave, proxy } = unsent;
+        let now = self.now;
+        self.clock(task).add_wait(posted, now);
+
+        let proxy = proxy.unwrap_or(self.proxy);
         let tests_proxy = urgency != Urgency::Aside && request.rdir().is_none();
+        let token = Arc::new(());
         let open = Open { urgency, task, proxy, tests_proxy, token: Arc::downgrade(&token) };
         self.sent.insert(id, open);
-        Some(Call { id, wave, proxy, namespace: Arc::clone(&self.namespace), request, token })
+        Call { id, wave, proxy, namespace: Arc::clone(&self.namespace), request, token }
     }
 
     /// Whether this is a call of this run that has no answer yet. All runs use the same IDs.
@@ -221,24 +275,32 @@ impl Exchange {
     /// have sent them, so they count as unanswered, and not as unsent.
     pub(in crate::run) fn close_dropped(&mut self) {
         let dropped = self.sent.iter().filter(|(_, open)| open.token.strong_count() == 0);
-        for id in dropped.map(|(&id, _)| id).collect::<Vec<_>>() {
+        let ids: Vec<u64> = dropped.map(|(&id, _)| id).collect();
+        for id in ids {
             self.close(id, Answer::none("the call was dropped"));
         }
     }
 
     fn close(&mut self, id: u64, answer: Answer) {
         let Some(Open { task, proxy, tests_proxy, .. }) = self.sent.remove(&id) else { return };
-        if proxy == self.proxy && tests_proxy && !answer.is_from_proxy() {
+        let has_proxy_failed = tests_proxy && !answer.is_from_proxy();
+        if has_proxy_failed && proxy == self.proxy {
             self.proxy = (self.proxy + 1) % self.proxies;
         }
-        self.answers.insert(id, (proxy, answer));
+        self.replies.insert(id, Reply { proxy, answer });
         self.woken.insert(task);
     }
 }
 
+/// What all tasks share.
+struct Shared<S> {
+    exchange: Exchange,
+    state: S,
+}
+
 /// What one task uses to send requests, to wait, and to reach the `S` that all tasks share.
 pub(in crate::run) struct Handle<S> {
-    shared: Arc<Mutex<(Exchange, S)>>,
+    shared: Arc<Mutex<Shared<S>>>,
     pub(in crate::run) task: usize,
     wave: usize,
 }
@@ -246,7 +308,8 @@ pub(in crate::run) struct Handle<S> {
 impl<S: Send> Handle<S> {
     /// The handle of the main task.
     pub(in crate::run) fn new(exchange: Exchange, state: S) -> Self {
-        Self { shared: Arc::new(Mutex::new((exchange, state))), task: MAIN, wave: 0 }
+        let shared = Arc::new(Mutex::new(Shared { exchange, state }));
+        Self { shared, task: MAIN, wave: 0 }
     }
 
     /// Another handle of the same task.
@@ -257,7 +320,8 @@ impl<S: Send> Handle<S> {
     /// Gives access to the exchange and the state. The lock only makes a run `Send`: tasks never run
     /// at the same time.
     pub(in crate::run) fn lock<T>(&self, access: impl FnOnce(&mut Exchange, &mut S) -> T) -> T {
-        let (exchange, state) = &mut *self.shared.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shared = self.shared.lock().unwrap_or_else(PoisonError::into_inner);
+        let Shared { exchange, state } = &mut *shared;
         access(exchange, state)
     }
 
@@ -280,22 +344,26 @@ impl<S: Send> Handle<S> {
             let clock = exchange.clock(self.task);
             Some(clock.deadline?.saturating_add(clock.reserve))
         });
-        end.map_or(Duration::MAX, |end| end.saturating_sub(self.own_time()))
+        match end {
+            Some(end) => end.saturating_sub(self.own_time()),
+            None => Duration::MAX,
+        }
     }
 
     pub(in crate::run) fn set_time_left(&self, time: Duration) {
-        let deadline = Some(self.own_time().saturating_add(time));
+        let deadline = self.own_time().saturating_add(time);
         self.lock(|exchange, _| {
             let clock = exchange.clock(self.task);
-            (clock.deadline, clock.reserve) = (deadline, Duration::ZERO);
+            clock.deadline = Some(deadline);
+            clock.reserve = Duration::ZERO;
         });
     }
 
     /// Starts a task for a change of a wave.
     pub(in crate::run) fn start(&self, wave: usize, task: impl FnOnce(Self) -> Task<()>) {
         let number = self.lock(|exchange, _| {
-            exchange.tasks += 1;
-            exchange.tasks
+            exchange.last_task += 1;
+            exchange.last_task
         });
         let task = task(Self { shared: Arc::clone(&self.shared), task: number, wave });
         self.lock(|exchange, _| {
@@ -313,43 +381,57 @@ impl<S: Send> Handle<S> {
         poll_fn(|_| self.lock(&mut find).map_or(Poll::Pending, Poll::Ready)).await
     }
 
+    /// Waits until a condition holds. It is tested whenever the task is woken.
+    pub(in crate::run) async fn until_true(
+        &self,
+        mut holds: impl FnMut(&mut Exchange, &mut S) -> bool,
+    ) {
+        poll_fn(|_| if self.lock(&mut holds) { Poll::Ready(()) } else { Poll::Pending }).await;
+    }
+
     pub(in crate::run) async fn sleep(&self, time: Duration) {
         let end = self.now().saturating_add(time);
         self.lock(|exchange, _| exchange.set_alarm(end, self.task));
-        self.until(|exchange, _| (exchange.now >= end).then_some(())).await;
+        self.until_true(|exchange, _| exchange.now >= end).await;
     }
 
     /// Sends a request to any proxy.
     pub(in crate::run) async fn send(&self, request: Request) -> Answer {
-        self.receive(self.post_harmless(None, request)).await.1
+        let id = self.post_harmless(None, request);
+        self.receive(id).await.answer
     }
 
     pub(in crate::run) async fn send_to(&self, proxy: usize, request: Request) -> Answer {
-        self.receive(self.post_harmless(Some(proxy), request)).await.1
+        let id = self.post_harmless(Some(proxy), request);
+        self.receive(id).await.answer
     }
 
     /// Sends a request that will probably wait for long.
     pub(in crate::run) async fn send_aside(&self, request: Request) -> Answer {
         assert!(!request.can_destroy(), "{} needs a permit", request.action());
-        self.receive(self.post_as(Urgency::Aside, None, request)).await.1
+        let id = self.post_as(Urgency::Aside, None, request);
+        self.receive(id).await.answer
     }
 
-    /// Sends requests at the same time, each to one proxy or to any.
-    pub(in crate::run) async fn send_all(
-        &self,
-        requests: Vec<(Option<usize>, Request)>,
-    ) -> Vec<Answer> {
-        let ids: Vec<_> = requests.into_iter().map(|(to, it)| self.post_harmless(to, it)).collect();
-        let mut answers = Vec::with_capacity(ids.len());
-        for id in ids {
-            answers.push(self.receive(id).await.1);
+    /// Sends requests at the same time, to any proxy. The answers are in the order of the requests.
+    pub(in crate::run) async fn send_all(&self, requests: Vec<Request>) -> Vec<Answer> {
+        let ids = requests.into_iter().map(|request| self.post_harmless(None, request)).collect();
+        self.receive_all(ids).await
+    }
+
+    /// Like [`Self::send_all`], but each request names its proxy.
+    pub(super) async fn send_all_to(&self, requests: Vec<(usize, Request)>) -> Vec<Answer> {
+        let mut ids = Vec::with_capacity(requests.len());
+        for (proxy, request) in requests {
+            ids.push(self.post_harmless(Some(proxy), request));
         }
-        answers
+        self.receive_all(ids).await
     }
 
-    /// Also returns the proxy that got the request. Only [`Self::change`] may call this.
-    pub(super) async fn send_unguarded(&self, request: Request) -> (usize, Answer) {
-        self.receive(self.post(None, request)).await
+    /// Sends a request that may destroy data. Only [`Self::change`] may call this.
+    pub(super) async fn send_unguarded(&self, request: Request) -> Reply {
+        let id = self.post(None, request);
+        self.receive(id).await
     }
 
     fn post_harmless(&self, proxy: Option<usize>, request: Request) -> u64 {
@@ -367,23 +449,32 @@ impl<S: Send> Handle<S> {
         self.post_as(urgency, proxy, request)
     }
 
+    /// Queues a request, and returns its ID. After the deadline of the task, the request fails at once.
     fn post_as(&self, urgency: Urgency, proxy: Option<usize>, request: Request) -> u64 {
         let is_too_late = self.time_left().is_zero();
         self.lock(|exchange, _| {
             exchange.next_id += 1;
+            let id = exchange.next_id;
             if is_too_late {
-                exchange
-                    .answers
-                    .insert(exchange.next_id, (exchange.proxy, Answer::none(TIME_IS_UP)));
+                let reply = Reply { proxy: exchange.proxy, answer: Answer::none(TIME_IS_UP) };
+                exchange.replies.insert(id, reply);
             } else {
                 let unsent = Unsent { posted: exchange.now, request, wave: self.wave, proxy };
-                exchange.unsent.insert((urgency, self.task, exchange.next_id), unsent);
+                exchange.unsent.insert(Turn { urgency, task: self.task, id }, unsent);
             }
-            exchange.next_id
+            id
         })
     }
 
-    async fn receive(&self, id: u64) -> (usize, Answer) {
-        self.until(|exchange, _| exchange.answers.remove(&id)).await
+    async fn receive(&self, id: u64) -> Reply {
+        self.until(|exchange, _| exchange.replies.remove(&id)).await
+    }
+
+    async fn receive_all(&self, ids: Vec<u64>) -> Vec<Answer> {
+        let mut answers = Vec::with_capacity(ids.len());
+        for id in ids {
+            answers.push(self.receive(id).await.answer);
+        }
+        answers
     }
 }

@@ -20,11 +20,17 @@ pub(in crate::run) fn askable<O: Send + 'static>(
     id: DatabaseId,
     services: &Peers,
 ) -> Vec<String> {
+    let hanging = watch_hanging(handle, id, services);
+    services.difference(&hanging).cloned().collect()
+}
+
+/// Watches the given services that hang, and returns them.
+fn watch_hanging<O: Send + 'static>(handle: &Handle<O>, id: DatabaseId, services: &Peers) -> Peers {
     let hanging = handle.with(|state| &state.services.hanging & services);
     for service in &hanging {
         watch(handle, id, service);
     }
-    services.difference(&hanging).cloned().collect()
+    hanging
 }
 
 /// Starts the tasks that ask a service for a file until it answers, unless they are running.
@@ -48,14 +54,15 @@ struct Watch<O> {
 }
 
 impl<O: Send + 'static> Watch<O> {
-    fn is_due(&self) -> bool {
+    /// Whether this watch goes on. A later watch of the same service has another start.
+    fn is_current(&self) -> bool {
         self.handle.with(|state| state.services.watched.get(&self.service) == Some(&self.since))
     }
 
     async fn ask(&self, request: Request) -> Answer {
         let answer = self.handle.send_aside(request).await;
         // Another task may have had a later answer.
-        if self.is_due() {
+        if self.is_current() {
             note(&self.handle, &self.service, &answer);
         }
         answer
@@ -68,7 +75,7 @@ impl<O: Send + 'static> Watch<O> {
 
     /// Only `Has` reaches a service that the proxy takes for down.
     async fn poll_file(self) {
-        while self.is_due() {
+        while self.is_current() {
             self.ask_for_file().await;
             self.handle.sleep(POLL).await;
         }
@@ -76,35 +83,51 @@ impl<O: Send + 'static> Watch<O> {
 
     /// `Info` times out soon, so it notices a return first. Its answers also show that the proxy works.
     async fn poll_info(self) {
-        let mut answers = 0_u32;
-        while self.is_due() {
-            let is_running = matches!(self.ask(info(&self.service)).await, Answer::Info { .. });
-            answers = if is_running && self.is_due() { answers.saturating_add(1) } else { 0 };
-            // Earlier requests for the file may be lost in a proxy that has hung.
-            if [1, CERTAIN / 2].contains(&answers) {
-                self.handle.start(0, |handle| {
-                    let once = Self { handle, service: self.service.clone(), ..self };
-                    Box::pin(async move { once.ask_for_file().await })
-                });
+        let mut answers_in_a_row = 0_u32;
+        while self.is_current() {
+            let answer = self.ask(info(&self.service)).await;
+            let is_running = matches!(answer, Answer::Info { .. });
+            if is_running && self.is_current() {
+                answers_in_a_row = answers_in_a_row.saturating_add(1);
+            } else {
+                answers_in_a_row = 0;
             }
-            if answers == CERTAIN {
-                self.handle.lock(|exchange, state| {
-                    state.heard(&self.service, READ_TIMEOUT, exchange.now);
-                    state.services.diskless.insert(self.service.clone());
-                });
+            // Earlier requests for the file may be lost in a proxy that has hung.
+            if answers_in_a_row == 1 || answers_in_a_row == CERTAIN / 2 {
+                self.start_asking_for_file();
+            }
+            if answers_in_a_row == CERTAIN {
+                self.blame_disk();
             }
             self.handle.sleep(POLL).await;
         }
     }
+
+    /// Starts a task that asks for the file once.
+    fn start_asking_for_file(&self) {
+        self.handle.start(0, |handle| {
+            let once = Self { handle, service: self.service.clone(), ..*self };
+            Box::pin(async move { once.ask_for_file().await })
+        });
+    }
+
+    /// Records that the service hangs because of its disk.
+    fn blame_disk(&self) {
+        self.handle.lock(|exchange, state| {
+            state.heard(&self.service, READ_TIMEOUT, exchange.now);
+            state.services.diskless.insert(self.service.clone());
+        });
+    }
 }
 
-fn info(service: &str) -> Request {
+pub(super) fn info(service: &str) -> Request {
     Request::Info { service: service.to_owned() }
 }
 
 /// Records what an answer shows of the only service that was asked.
 pub(super) fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer: &Answer) {
     handle.lock(|exchange, state| match *answer {
+        // `Info` needs no disk, so its answer doesn't end a watch.
         Answer::Info { .. } if state.is_watched(service) => {}
         Answer::Info { .. } => state.heard(service, OK, exchange.now),
         Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => {
@@ -129,10 +152,16 @@ pub(in crate::run) async fn probe<O: Send + 'static>(
     handle: &Handle<O>,
     services: &[String],
 ) -> Peers {
-    let answers = handle.send_all(services.iter().map(|it| (None, info(it))).collect()).await;
-    services.iter().zip(&answers).for_each(|(service, answer)| note(handle, service, answer));
-    let up = services.iter().zip(answers).filter(|(_, it)| matches!(it, Answer::Info { .. }));
-    up.map(|(service, _)| service.clone()).collect()
+    let requests = services.iter().map(|service| info(service)).collect();
+    let answers = handle.send_all(requests).await;
+    let mut up = Peers::new();
+    for (service, answer) in services.iter().zip(answers) {
+        note(handle, service, &answer);
+        if let Answer::Info { .. } = answer {
+            up.insert(service.clone());
+        }
+    }
+    up
 }
 
 /// Finds the services that made a request fail, if it took long since `start` or a disk has failed.
@@ -147,17 +176,24 @@ pub(in crate::run) async fn find<O: Send + 'static>(
     if answer.cause() == Some(Cause::DiskFails) {
         probe(handle, services).await;
     }
-    if handle.own_time() < start.saturating_add(SLOW_FAILURE) {
-        return;
+    let was_slow = handle.own_time() >= start.saturating_add(SLOW_FAILURE);
+    if was_slow {
+        watch_briefly(handle, id, services).await;
     }
-    let mut open: Peers = services.iter().cloned().collect();
+}
+
+/// Watches services, and waits until each has answered or is silent, at most for [`PROBE_TIME`].
+async fn watch_briefly<O: Send + 'static>(handle: &Handle<O>, id: DatabaseId, services: &[String]) {
     for service in services {
         watch(handle, id, service);
     }
+    let mut undecided: Peers = services.iter().cloned().collect();
     let end = handle.now().saturating_add(PROBE_TIME);
-    while !open.is_empty() && handle.now() < end {
+    while !undecided.is_empty() && handle.now() < end {
         handle.sleep(POLL).await;
-        handle.with(|state| open.retain(|it| state.is_watched(it) && !state.is_silent(it)));
+        handle.with(|state| {
+            undecided.retain(|service| state.is_watched(service) && !state.is_silent(service));
+        });
     }
 }
 
@@ -167,15 +203,14 @@ pub(super) async fn hung_disks<O: Send + 'static>(
     id: DatabaseId,
     services: &Peers,
 ) -> Peers {
-    let hanging = handle.with(|state| &state.services.hanging & services);
-    for service in &hanging {
-        watch(handle, id, service);
-    }
-    let latest = handle.with(|state| {
-        hanging.iter().filter_map(|it| state.services.watched.get(it).copied()).max()
+    let hanging = watch_hanging(handle, id, services);
+    let latest_start = handle.with(|state| {
+        let starts = hanging.iter().filter_map(|service| state.services.watched.get(service));
+        starts.max().copied()
     });
-    if let Some(since) = latest {
-        handle.sleep(since.saturating_add(PROBE_TIME).saturating_sub(handle.now())).await;
+    if let Some(start) = latest_start {
+        let end = start.saturating_add(PROBE_TIME);
+        handle.sleep(end.saturating_sub(handle.now())).await;
     }
     handle.with(|state| &hanging & &state.services.diskless)
 }

@@ -10,20 +10,35 @@ use crate::run::times::{LATE_TIME, RESEND_TIME};
 
 #[derive(Default)]
 pub(in crate::run) struct LateRequests {
-    by_database: BTreeMap<DatabaseId, Vec<(Late, Wait)>>,
+    by_database: BTreeMap<DatabaseId, Vec<Entry>>,
     /// The links of all bases, since each writes all rows back.
     links: Vec<Wait>,
     /// The proxies that may hold one of the requests.
     silent_proxies: BTreeSet<usize>,
-    /// The services that have been silent: `None` while they are, and then the time of their return.
-    returns: BTreeMap<String, Option<Duration>>,
+    /// The services that have been silent.
+    silences: BTreeMap<String, Silence>,
     /// The time at which all proxies had answered, so that none holds a request of an earlier run.
     pub(in crate::run) start: Duration,
-    /// The time at which the mapping was last read, and the first end of a request after it.
+    /// The time at which the mapping was last read.
     listed: Duration,
+    /// The first end of a request after that time.
     due: Option<Duration>,
     /// The time at which the row of each container was last read.
     read: BTreeMap<DatabaseId, Duration>,
+}
+
+/// A late request about one database.
+#[derive(PartialEq, Eq)]
+struct Entry {
+    late: Late,
+    wait: Wait,
+}
+
+/// The latest time in which a service did not answer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Silence {
+    Lasting,
+    EndedAt(Duration),
 }
 
 /// How long a request can take effect.
@@ -41,8 +56,12 @@ impl Wait {
         Self { proxy, since, lasts: LATE_TIME }
     }
 
-    fn end(self) -> Option<Duration> {
-        self.proxy.is_none().then(|| self.since.saturating_add(self.lasts))
+    /// `None` while the proxy is silent.
+    const fn end(self) -> Option<Duration> {
+        if self.proxy.is_some() {
+            return None;
+        }
+        Some(self.since.saturating_add(self.lasts))
     }
 }
 
@@ -52,13 +71,17 @@ const fn link_of(row: Peers) -> Late {
 
 impl LateRequests {
     pub(super) fn add(&mut self, id: DatabaseId, late: Late, wait: Wait) {
-        let entry = (late, wait);
+        let entry = Entry { late, wait };
         let read = self.read.get(&id).copied().unwrap_or(self.listed);
-        if self.is_open(&entry, read) && !self.entries(id).any(|other| *other == entry) {
-            self.silent_proxies.extend(wait.proxy);
-            self.due = self.due.into_iter().chain(self.end(&entry)).min();
-            self.by_database.entry(id).or_default().push(entry);
+        let is_known = self.entries(id).any(|other| *other == entry);
+        if is_known || !self.is_open(&entry, read) {
+            return;
         }
+        self.silent_proxies.extend(wait.proxy);
+        if let Some(end) = self.end(&entry) {
+            self.due = Some(self.due.map_or(end, |due| due.min(end)));
+        }
+        self.by_database.entry(id).or_default().push(entry);
     }
 
     /// Records a request that an earlier run may have sent.
@@ -106,41 +129,53 @@ impl LateRequests {
     /// A proxy that hangs keeps requests in its socket, so the wait for these requests begins when
     /// the proxy answers.
     pub(in crate::run) fn heard_proxy(&mut self, proxy: usize, now: Duration) {
-        if self.silent_proxies.remove(&proxy) {
-            let waits = self.by_database.values_mut().flatten().map(|(_, wait)| wait);
-            for wait in waits.chain(&mut self.links).filter(|wait| wait.proxy == Some(proxy)) {
-                (wait.proxy, wait.since) = (None, now);
-            }
-            self.find_due();
+        let was_silent = self.silent_proxies.remove(&proxy);
+        if !was_silent {
+            return;
         }
+        let of_databases = self.by_database.values_mut().flatten().map(|entry| &mut entry.wait);
+        for wait in of_databases.chain(&mut self.links) {
+            if wait.proxy == Some(proxy) {
+                wait.proxy = None;
+                wait.since = now;
+            }
+        }
+        self.find_due();
     }
 
-    /// A service that hangs keeps the requests about its file in its socket too.
-    pub(in crate::run) fn heard_service(
-        &mut self,
-        service: &str,
-        has_answered: bool,
-        now: Duration,
-    ) {
-        if !has_answered {
-            self.returns.insert(service.to_owned(), None);
-        } else if let Some(time @ None) = self.returns.get_mut(service) {
-            *time = Some(now);
+    /// Records that a service doesn't answer. A service that hangs keeps the requests about its file
+    /// in its socket.
+    pub(super) fn note_silence(&mut self, service: &str) {
+        self.silences.insert(service.to_owned(), Silence::Lasting);
+    }
+
+    /// Records that a service answers. If it was silent, the wait for the requests about its file
+    /// begins.
+    pub(super) fn note_answer(&mut self, service: &str, now: Duration) {
+        if let Some(silence) = self.silences.get_mut(service)
+            && *silence == Silence::Lasting
+        {
+            *silence = Silence::EndedAt(now);
             self.find_due();
         }
     }
 
     /// The time at which a request has ended. `None` while its proxy or its service is silent.
-    fn end(&self, (late, wait): &(Late, Wait)) -> Option<Duration> {
-        let returned = match &late.effect {
-            Effect::File(service) => self.returns.get(service).copied(),
+    fn end(&self, entry: &Entry) -> Option<Duration> {
+        let silence = match &entry.late.effect {
+            Effect::File(service) => self.silences.get(service).copied(),
             Effect::Peers(_) | Effect::Property | Effect::Unknown => None,
         };
-        Wait { since: wait.since.max(returned.unwrap_or(Some(Duration::ZERO))?), ..*wait }.end()
+        let since = match silence {
+            None => entry.wait.since,
+            Some(Silence::EndedAt(time)) => entry.wait.since.max(time),
+            Some(Silence::Lasting) => return None,
+        };
+        Wait { since, ..entry.wait }.end()
     }
 
     /// A request counts until the row has been `read` after its end.
-    fn is_open(&self, entry: &(Late, Wait), read: Duration) -> bool {
+    fn is_open(&self, entry: &Entry, read: Duration) -> bool {
         self.end(entry).is_none_or(|end| end > read)
     }
 
@@ -149,7 +184,9 @@ impl LateRequests {
         self.read.insert(id, asked);
         let mut entries = self.by_database.remove(&id).unwrap_or_default();
         entries.retain(|entry| self.is_open(entry, asked));
-        self.by_database.extend((!entries.is_empty()).then_some((id, entries)));
+        if !entries.is_empty() {
+            self.by_database.insert(id, entries);
+        }
     }
 
     /// Forgets a finished container. Its open requests stay, since a list can name it again.
@@ -157,6 +194,7 @@ impl LateRequests {
         self.read.remove(&id);
     }
 
+    /// Records that the mapping was read, and forgets the requests that had ended by then.
     pub(in crate::run) fn note_list(&mut self, asked: Duration) {
         self.listed = asked;
         let mut by_database = std::mem::take(&mut self.by_database);
@@ -177,33 +215,34 @@ impl LateRequests {
         self.due.is_some_and(|due| due <= now)
     }
 
-    fn entries(&self, id: DatabaseId) -> impl Iterator<Item = &(Late, Wait)> {
+    fn entries(&self, id: DatabaseId) -> impl Iterator<Item = &Entry> {
         self.by_database.get(&id).into_iter().flatten()
     }
 
     /// The requests about a database that may still take effect.
     pub(in crate::run) fn of(&self, id: DatabaseId) -> Vec<Late> {
-        self.entries(id).map(|(late, _)| late.clone()).collect()
+        self.entries(id).map(|entry| entry.late.clone()).collect()
     }
 
     /// The time at which the last late request expires, among the requests that can expire. A base
     /// also waits for the main task to read the mapping, whereas the job of a container reads its
     /// row itself.
     pub(in crate::run) fn last_end(&self, id: DatabaseId, now: Duration) -> Option<Duration> {
-        let end = self.entries(id).filter_map(|entry| self.end(entry)).max();
-        end.filter(|&end| matches!(id, DatabaseId::Base(_)) || now < end)
+        let end = self.entries(id).filter_map(|entry| self.end(entry)).max()?;
+        let waits_for_mapping = matches!(id, DatabaseId::Base(_));
+        if now < end || waits_for_mapping { Some(end) } else { None }
     }
 
     /// The time from which no copy of an earlier run can reach a service. `None` while it is silent.
     pub(in crate::run) fn earlier_copy_end(&self, service: &str) -> Option<Duration> {
         let late = Late { request: "", effect: Effect::File(service.to_owned()) };
-        self.end(&(late, Wait::after_failure(None, self.start)))
+        self.end(&Entry { late, wait: Wait::after_failure(None, self.start) })
     }
 
     /// Whether a recorded copy can be on its way to a service.
     pub(in crate::run) fn has_copy(&self, service: &str) -> bool {
         let effect = Effect::File(service.to_owned());
-        self.by_database.values().flatten().any(|(late, _)| late.effect == effect)
+        self.by_database.values().flatten().any(|entry| entry.late.effect == effect)
     }
 
     /// A proxy that may still hold a request.

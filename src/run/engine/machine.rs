@@ -38,22 +38,12 @@ impl<O: Send> Machine<O> {
             exchange.advance(now);
             exchange.close_dropped();
         });
-        let context = &mut Context::from_waker(Waker::noop());
+        let mut context = Context::from_waker(Waker::noop());
         while self.ending.is_none() {
-            while let Some(task) = self.handle.lock(|exchange, _| {
-                self.jobs.extend(exchange.started.drain(..));
-                exchange.woken.pop_first()
-            }) {
-                if self.jobs.get_mut(&task).is_some_and(|job| job.as_mut().poll(context).is_ready())
-                {
-                    self.jobs.remove(&task);
-                    self.handle.lock(|exchange, state| {
-                        exchange.clocks.remove(&task);
-                        state.waits.remove(&task);
-                    });
-                }
+            while let Some(task) = self.next_woken() {
+                self.poll_job(task, &mut context);
             }
-            if let Poll::Ready(ending) = self.main.as_mut().poll(context) {
+            if let Poll::Ready(ending) = self.main.as_mut().poll(&mut context) {
                 self.ending = Some(ending);
             }
             if self.handle.lock(|exchange, _| exchange.woken.is_empty()) {
@@ -62,12 +52,35 @@ impl<O: Send> Machine<O> {
         }
     }
 
+    /// Takes over the tasks that were started, and returns the number of the next woken task.
+    fn next_woken(&mut self) -> Option<usize> {
+        self.handle.lock(|exchange, _| {
+            self.jobs.extend(exchange.started.drain(..));
+            exchange.woken.pop_first()
+        })
+    }
+
+    /// Lets a task work until it waits, and forgets the task if it has ended.
+    fn poll_job(&mut self, task: usize, context: &mut Context<'_>) {
+        let Some(job) = self.jobs.get_mut(&task) else { return };
+        if job.as_mut().poll(context).is_pending() {
+            return;
+        }
+        self.jobs.remove(&task);
+        self.handle.lock(|exchange, state| {
+            exchange.clocks.remove(&task);
+            state.waits.remove(&task);
+        });
+    }
+
     /// The next request, or else the time to wait.
     pub(in crate::run) fn next_call(&self) -> Result<Call, Duration> {
         self.handle.lock(|exchange, _| {
-            exchange
-                .next_call()
-                .ok_or_else(|| exchange.next_alarm().unwrap_or(CALLER_WAIT).min(CALLER_WAIT))
+            if let Some(call) = exchange.next_call() {
+                return Ok(call);
+            }
+            let until_alarm = exchange.next_alarm().unwrap_or(CALLER_WAIT);
+            Err(until_alarm.min(CALLER_WAIT))
         })
     }
 
@@ -85,8 +98,8 @@ impl<O: Send> Machine<O> {
 
     pub(in crate::run) fn progress(&self) -> RunProgress {
         self.handle.lock(|exchange, state| {
-            let count = |reason| state.waits.values().filter(|(it, _)| *it == reason).count();
-            let end = state.waits.values().max().map_or(Duration::ZERO, |(_, end)| *end);
+            let count = |reason| state.waits.values().filter(|wait| wait.reason == reason).count();
+            let end = state.waits.values().max().map_or(Duration::ZERO, |wait| wait.end);
             RunProgress {
                 waiting: count(WaitFor::LateRequest),
                 waiting_for_services: count(WaitFor::Service),
@@ -98,6 +111,8 @@ impl<O: Send> Machine<O> {
     }
 
     pub(in crate::run) fn stop(&self) {
-        self.handle.lock(|exchange, state| _ = state.stop.get_or_insert(exchange.now));
+        self.handle.lock(|exchange, state| {
+            state.stop.get_or_insert(exchange.now);
+        });
     }
 }

@@ -24,6 +24,14 @@ pub(in crate::run) enum WaitFor {
     LateRequest,
 }
 
+/// The wait of one task. Waits compare by reason and then by end, and the progress shows the maximum.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::run) struct TaskWait {
+    pub(in crate::run) reason: WaitFor,
+    /// The expected end.
+    pub(super) end: Duration,
+}
+
 pub(in crate::run) struct State<O> {
     pub(in crate::run) options: RunOptions,
     pub(in crate::run) services: Services,
@@ -35,8 +43,8 @@ pub(in crate::run) struct State<O> {
     /// The number of databases since the last success whose requests failed each time.
     failures: usize,
     pub(in crate::run) progress: RunProgress,
-    /// The tasks that wait, each with the reason and the expected end.
-    pub(in crate::run) waits: BTreeMap<usize, (WaitFor, Duration)>,
+    /// The tasks that wait, by their numbers.
+    pub(in crate::run) waits: BTreeMap<usize, TaskWait>,
     pub(in crate::run) report: RunReport,
     /// The state that is specific to bases or to containers.
     pub(in crate::run) own: O,
@@ -66,6 +74,16 @@ pub(in crate::run) struct Services {
     pub(in crate::run) failing: BTreeMap<String, String>,
 }
 
+impl Services {
+    /// Records that a service doesn't hang. This ends its watch.
+    fn clear_hanging(&mut self, service: &str) {
+        self.hanging.remove(service);
+        self.watched.remove(service);
+        self.diskless.remove(service);
+        self.failing.remove(service);
+    }
+}
+
 impl<O> State<O> {
     pub(super) fn new(options: RunOptions, own: O) -> Self {
         Self {
@@ -87,30 +105,27 @@ impl<O> State<O> {
         let end = now.saturating_add(self.options.patience / 4);
         self.services.silent = services.iter().map(|service| (service.clone(), end)).collect();
         for service in &services {
-            self.late.heard_service(service, false, now);
+            self.late.note_silence(service);
         }
         self.services.dead = services;
     }
 
     /// Records the status of a request to a service.
     pub(in crate::run) fn heard(&mut self, service: &str, status: u16, now: Duration) {
-        let has_answered = !is_silence(status);
         if is_hanging(status) {
             self.services.hanging.insert(service.to_owned());
         } else {
-            self.services.hanging.remove(service);
-            self.services.watched.remove(service);
-            self.services.diskless.remove(service);
-            self.services.failing.remove(service);
+            self.services.clear_hanging(service);
         }
-        self.late.heard_service(service, has_answered, now);
-        if has_answered {
+        if is_silence(status) {
+            self.late.note_silence(service);
+            // The wait for a service counts from its first silence.
+            let end = now.saturating_add(self.options.patience);
+            self.services.silent.entry(service.to_owned()).or_insert(end);
+        } else {
+            self.late.note_answer(service, now);
             self.services.silent.remove(service);
             self.services.dead.remove(service);
-        } else if !self.services.silent.contains_key(service) {
-            self.services
-                .silent
-                .insert(service.to_owned(), now.saturating_add(self.options.patience));
         }
     }
 
@@ -132,8 +147,10 @@ impl<O> State<O> {
         self.awaited_until(service, now).is_some()
     }
 
+    /// The end of the wait for a silent service. `None` if the run doesn't wait for the service.
     pub(in crate::run) fn awaited_until(&self, service: &str, now: Duration) -> Option<Duration> {
-        self.services.silent.get(service).copied().filter(|&end| now < end && self.is_in_grace(now))
+        let end = *self.services.silent.get(service)?;
+        if now < end && self.is_in_grace(now) { Some(end) } else { None }
     }
 
     /// Whether the run has given up, and its grace period is over. A stop on request ends no
@@ -142,6 +159,7 @@ impl<O> State<O> {
         self.report.failure.is_some() && !self.is_in_grace(now)
     }
 
+    /// Whether the run has not stopped, or has stopped less than [`GRACE`] ago.
     fn is_in_grace(&self, now: Duration) -> bool {
         self.stop.is_none_or(|stop| now < stop.saturating_add(GRACE))
     }

@@ -11,9 +11,11 @@ use crate::run::database::Fact;
 /// The version of the table that has the containers. It begins at 1.
 const VERSION_KEY: &str = "version:main.users";
 
-/// The maximum and the minimum number of bases in the sample.
-const SAMPLE: usize = 32;
-const LEAST: usize = 5;
+/// The maximum number of bases in the sample.
+const MAX_SAMPLE: usize = 32;
+
+/// The minimum number of bases in the sample.
+const MIN_SAMPLE: usize = 5;
 
 /// Empty bases count as destroyed if the probability that they are all unused is below 1 in this
 /// number.
@@ -27,34 +29,55 @@ const MANY: u64 = 100;
 /// Whether `empty` bases without a file are too many to be merely unused. `whole` are the bases
 /// with all their files. Unknown if too many requests fail.
 pub(super) async fn are_destroyed(handle: &Handle, empty: usize, whole: &[Base]) -> Fact<bool> {
-    if empty == 0 || whole.len() < LEAST {
+    if empty == 0 || whole.len() < MIN_SAMPLE {
         return Fact::Known(false);
     }
-    let sample = whole.iter().step_by(whole.len().div_ceil(SAMPLE)).filter_map(|&base| {
-        let service = handle.with(|state| state.row(base)).pop_first()?;
-        Some((None, Request::Properties { base, service }))
-    });
-    let answers = handle.send_all(sample.collect()).await;
-    let version = |answer| match answer {
-        Answer::Properties(system) => version_in(system.get(VERSION_KEY)?),
-        _ => None,
-    };
-    let has_failed = answers.iter().any(|it| !it.is_from_proxy() || it.error() >= Some(500));
-    let versions: Vec<_> = answers.into_iter().filter_map(version).collect();
-    if has_failed && versions.len() < LEAST {
+    let answers = handle.send_all(sample_requests(handle, whole)).await;
+    let versions: Vec<u64> = answers.iter().filter_map(version_of).collect();
+    if versions.len() < MIN_SAMPLE && answers.iter().any(is_failure) {
         return Fact::Unknown;
     }
     Fact::Known(exceeds_chance(empty, empty + whole.len(), versions))
 }
 
+/// The requests for the versions of evenly spaced bases.
+fn sample_requests(handle: &Handle, bases: &[Base]) -> Vec<Request> {
+    let spacing = bases.len().div_ceil(MAX_SAMPLE);
+    let mut requests = Vec::new();
+    for &base in bases.iter().step_by(spacing) {
+        let mut row = handle.with(|state| state.row(base));
+        if let Some(service) = row.pop_first() {
+            requests.push(Request::Properties { base, service });
+        }
+    }
+    requests
+}
+
+fn version_of(answer: &Answer) -> Option<u64> {
+    let Answer::Properties(system) = answer else { return None };
+    version_in(system.get(VERSION_KEY)?)
+}
+
+fn is_failure(answer: &Answer) -> bool {
+    !answer.is_from_proxy() || answer.error().is_some_and(|status| status >= 500)
+}
+
+/// Whether chance can't explain that `empty` of all `bases` have never had a container.
 fn exceeds_chance(empty: usize, bases: usize, mut versions: Vec<u64>) -> bool {
+    if versions.len() < MIN_SAMPLE {
+        return false;
+    }
     // Other writes raise a version too, so the lower quartile stands for the mean.
     versions.sort_unstable();
-    let version = versions.get(versions.len() / 4).filter(|_| versions.len() >= LEAST);
-    let containers = version.map_or(0, |version| version.saturating_sub(1));
-    // Markov's inequality, with 2^(10/7) < e.
-    (empty as u64) << (containers.min(30) * 10 / 7) >= ODDS * bases as u64
-        && (2 * empty < bases || containers >= MANY)
+    let containers = versions[versions.len() / 4].saturating_sub(1);
+    let is_mostly_empty = 2 * empty >= bases;
+    if is_mostly_empty && containers < MANY {
+        return false;
+    }
+    // By Markov's inequality, the probability is at most `bases / (empty * e^containers)`. A power
+    // of two stands for that of e, with 2^(10/7) < e.
+    let exponent = containers.min(30) * 10 / 7;
+    (empty as u64) << exponent >= ODDS * bases as u64
 }
 
 #[cfg(test)]
@@ -72,7 +95,8 @@ mod tests {
         };
         for (empty, bases, least) in [(1, 16, 10), (10, 16, 100), (1, 65_536, 19), (500, 4096, 10)]
         {
-            assert_eq!((0..200).find(|&it| is_destroyed(empty, bases, it)), Some(least));
+            let first = (0..200).find(|&containers| is_destroyed(empty, bases, containers));
+            assert_eq!(first, Some(least));
         }
         assert!(exceeds_chance(1, 65_536, vec![u64::MAX; 8]));
         assert!(!exceeds_chance(1, 16, vec![1000; 4]));

@@ -7,96 +7,134 @@
 mod destroyed;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use self::destroyed::are_destroyed;
-use super::checks::check_cluster;
+use super::checks::{CheckedCluster, check_cluster};
 use super::directory::InMeta0;
 use super::outcomes::{record, with_outcomes};
-use super::state::{Bases, Handle, confirm};
+use super::state::{Bases, Handle, State, confirm};
 use super::{link, meta0};
 use crate::cluster::Base;
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::Fact;
 use crate::run::engine::{Retry, Task};
 use crate::run::job::{Directory, Files, Job, Outcome, Replicas};
-use crate::run::report::{Audit, Preview, RunError, RunReport, StuckBase};
+use crate::run::report::{Audit, Preview, RunError, RunProgress, RunReport, StuckBase};
 
 impl Audit {
+    /// Compares the row of a base with its files.
     fn add(&mut self, base: Base, row: &Peers, files: &Files) {
-        let (is_seen, is_used) = (row.is_subset(&files.up), !row.is_disjoint(&files.held));
-        let missing = if is_used { &(row & &files.up) - &files.held } else { Peers::new() };
-        let is_endangered = !missing.is_empty() && !has_quorum(row, |it| files.held.contains(it));
-        let lists = [
-            (&mut self.endangered, is_endangered),
-            (&mut self.stranded, is_seen && !is_used && !files.held.is_empty()),
-            (&mut self.unused, is_seen && files.held.is_empty()),
-            (&mut self.unseen, !is_seen),
-        ];
-        lists.into_iter().filter(|(_, is_in)| *is_in).for_each(|(list, _)| list.push(base));
-        for (lists, services) in
-            [(&mut self.missing, missing), (&mut self.stray, &files.held - row)]
-        {
-            for service in services {
-                lists.entry(service).or_default().push(base);
-            }
+        let is_seen = row.is_subset(&files.up);
+        let row_has_file = !row.is_disjoint(&files.held);
+        if !is_seen {
+            self.unseen.push(base);
+        } else if files.held.is_empty() {
+            self.unused.push(base);
+        } else if !row_has_file {
+            self.stranded.push(base);
+        }
+
+        let missing = missing_files(row, files);
+        if !missing.is_empty() && !has_quorum(row, |service| files.held.contains(service)) {
+            self.endangered.push(base);
+        }
+        for service in missing {
+            self.missing.entry(service).or_default().push(base);
+        }
+        for service in &files.held - row {
+            self.stray.entry(service).or_default().push(base);
         }
     }
 
     fn sort(&mut self) {
-        let lists = [&mut self.endangered, &mut self.stranded, &mut self.unused, &mut self.unseen];
-        let lists =
-            lists.into_iter().chain(self.missing.values_mut().chain(self.stray.values_mut()));
-        lists.for_each(|list| list.sort_unstable());
+        self.endangered.sort_unstable();
+        self.stranded.sort_unstable();
+        self.unused.sort_unstable();
+        self.unseen.sort_unstable();
+        for bases in self.missing.values_mut().chain(self.stray.values_mut()) {
+            bases.sort_unstable();
+        }
     }
+
+    /// The bases to repair, each with the services that have a stray file of it.
+    fn repairs(&self) -> BTreeMap<Base, Peers> {
+        let mut repairs = BTreeMap::new();
+        let damaged = self.damaged.iter().map(|stuck| stuck.base);
+        for base in self.differing().into_iter().chain(damaged) {
+            repairs.insert(base, Peers::new());
+        }
+        for (service, bases) in &self.stray {
+            for &base in bases {
+                repairs.entry(base).or_default().insert(service.clone());
+            }
+        }
+        repairs
+    }
+}
+
+/// The services of a row that answer and lack the file, although another service of the row has it.
+fn missing_files(row: &Peers, files: &Files) -> Peers {
+    if row.is_disjoint(&files.held) {
+        return Peers::new();
+    }
+    let up = row & &files.up;
+    &up - &files.held
 }
 
 /// Looks at all bases, shows the result, and repairs them if the caller goes on.
 pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport, RunError> {
-    let (services, checked) = check_cluster(handle, services).await?;
+    let CheckedCluster { services, preview } = check_cluster(handle, services).await?;
     let mut audit = survey(handle, &services).await?;
-    match are_destroyed(handle, audit.unused.len(), &whole_bases(handle, &audit)).await {
+    judge_unused(handle, &mut audit).await;
+    add_damaged(handle, &mut audit);
+
+    let repairs = audit.repairs();
+    let down = handle.with(|state| state.silent().into_iter().collect());
+    confirm(handle, Preview { changes: repairs.len(), down, audit: Some(audit), ..preview }).await;
+    Ok(repair(handle, &repairs).await)
+}
+
+/// Decides whether the bases without a file are unused, destroyed, or of unknown state.
+async fn judge_unused(handle: &Handle, audit: &mut Audit) {
+    let whole = whole_bases(handle, audit);
+    match are_destroyed(handle, audit.unused.len(), &whole).await {
         Fact::Known(true) => audit.destroyed = std::mem::take(&mut audit.unused),
         Fact::Known(false) => {}
         Fact::Unknown => audit.unseen.append(&mut audit.unused),
     }
     audit.sort();
-    let mut strays: BTreeMap<_, _> =
-        audit.differing().into_iter().map(|base| (base, Peers::new())).collect();
-    for (service, bases) in &audit.stray {
-        for &base in bases {
-            strays.entry(base).or_default().insert(service.clone());
-        }
-    }
+}
+
+/// Adds the bases that meta0 records as damaged.
+fn add_damaged(handle: &Handle, audit: &mut Audit) {
     for (base, damage) in handle.with(|state| state.own.meta0.damage.clone()) {
-        if let Some(reason) = damage.hindrance() {
-            audit.damaged.push(StuckBase {
-                base,
-                reason,
-                half_changed: false,
-                restart: Vec::new(),
-            });
-            audit.unused.retain(|it| *it != base);
-            strays.entry(base).or_default();
-        }
+        let Some(reason) = damage.hindrance() else { continue };
+        audit.damaged.push(StuckBase { base, reason, half_changed: false, restart: Vec::new() });
+        audit.unused.retain(|&unused| unused != base);
     }
-    let changes = strays.len();
-    let down = handle.with(|state| state.silent().into_iter().collect());
-    confirm(handle, Preview { changes, down, audit: Some(audit), ..checked }).await;
-    if !handle.with(|state| state.own.meta0.is_known || state.stop.is_some()) {
+}
+
+/// Runs a job for each of the [repairs](Audit::repairs).
+async fn repair(handle: &Handle, repairs: &BTreeMap<Base, Peers>) -> RunReport {
+    if handle.with(|state| state.lacks_known_mapping()) {
         _ = meta0::list(handle).await;
     }
     if handle.with(|state| state.stop.is_none()) {
         // Each job asks a proxy to confirm its row.
         link::flush(handle).await;
     }
-    for_each(handle, strays.keys().copied().collect(), |directory, base| {
-        Box::pin(Job::repair(directory, strays[&base].clone()))
+    let bases: Vec<Base> = repairs.keys().copied().collect();
+    run_tasks(handle, &bases, |directory, base| {
+        let strays = repairs[&base].clone();
+        Box::pin(Job::repair(directory, strays))
     })
     .await;
-    Ok(handle.with(|state| {
+    handle.with(|state| {
         let done = state.progress.done - state.own.jobs.outcomes.len();
-        with_outcomes(RunReport { done, left: changes - done, ..state.report.clone() }, state)
-    }))
+        let report = RunReport { done, left: repairs.len() - done, ..state.report.clone() };
+        with_outcomes(report, state)
+    })
 }
 
 /// The bases that were seen with a file on each of their services, and on no other.
@@ -114,51 +152,61 @@ fn mapped_bases(handle: &Handle) -> Vec<Base> {
 }
 
 /// Runs a task for each base, a few at a time, until the run stops.
-async fn for_each(
+async fn run_tasks(
     handle: &Handle,
-    bases: Vec<Base>,
+    bases: &[Base],
     task: impl Fn(InMeta0, Base) -> Task<Option<Outcome>> + Send,
 ) {
+    let total = bases.len();
     handle.with(|state| {
-        let progress = &mut state.progress;
-        (progress.changes, progress.parts) = (bases.len(), bases.len());
-        (progress.begun, progress.done, progress.parts_done) = (0, 0, 0);
+        state.progress = RunProgress { changes: total, parts: total, ..RunProgress::default() };
     });
-    for base in bases {
-        wait_for_tasks(handle, handle.with(|state| state.options.jobs - 1)).await;
+    let jobs = handle.with(|state| state.options.jobs);
+    for &base in bases {
+        wait_for_tasks(handle, jobs - 1).await;
         if handle.with(|state| state.stop.is_some()) {
             handle.with(|state| state.report.stopped = true);
             break;
         }
-        handle.with(|state| {
-            state.own.jobs.active.insert(base);
-            state.progress.begun += 1;
-        });
-        handle.start(0, |handle| {
-            handle.renew_deadline();
-            let task = task(InMeta0::new(&handle, base), base);
-            Box::pin(async move {
-                let outcome = task.await;
-                let done = usize::from(outcome.is_some());
-                record(&handle, base, outcome);
-                handle.with(|state| {
-                    state.progress.done += done;
-                    state.progress.parts_done += 1;
-                });
-            })
-        });
+        start_task(handle, base, &task);
     }
     wait_for_tasks(handle, 0).await;
 }
 
+fn start_task(
+    handle: &Handle,
+    base: Base,
+    task: impl FnOnce(InMeta0, Base) -> Task<Option<Outcome>>,
+) {
+    handle.with(|state| {
+        state.own.jobs.active.insert(base);
+        state.progress.begun += 1;
+    });
+    handle.start(0, |handle| {
+        handle.renew_deadline();
+        let task = task(InMeta0::new(&handle, base), base);
+        Box::pin(async move { end_task(&handle, base, task.await) })
+    });
+}
+
+fn end_task(handle: &Handle, base: Base, outcome: Option<Outcome>) {
+    handle.with(|state| {
+        if outcome.is_some() {
+            state.progress.done += 1;
+        }
+        state.progress.parts_done += 1;
+    });
+    record(handle, base, outcome);
+}
+
 /// Waits until at most this number of tasks is left. Repairs need a mapping that is up to date.
 async fn wait_for_tasks(handle: &Handle, most: usize) {
+    let are_few = |state: &State| state.own.jobs.active.len() <= most;
     loop {
-        let is_done = handle.until(|exchange, state| {
-            let is_done = state.own.jobs.active.len() <= most;
-            (is_done || state.is_list_due(exchange.now)).then_some(is_done)
-        });
-        let is_done = is_done.await;
+        handle
+            .until_true(|exchange, state| are_few(state) || state.is_list_due(exchange.now))
+            .await;
+        let is_done = handle.with(|state| are_few(state));
         _ = meta0::refresh(handle).await;
         if is_done {
             return;
@@ -169,12 +217,9 @@ async fn wait_for_tasks(handle: &Handle, most: usize) {
 /// Asks all services for their files. This changes nothing, and starts no election.
 async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
     let bases = mapped_bases(handle);
-    for_each(handle, bases.clone(), |directory, base| {
-        let services = handle.lock(|exchange, state| {
-            let is_asked =
-                |it: &&String| !state.is_silent(it) || state.is_awaited(it, exchange.now);
-            services.iter().filter(is_asked).cloned().collect()
-        });
+    run_tasks(handle, &bases, |directory, base| {
+        let services =
+            handle.lock(|exchange, state| services_to_ask(state, services, exchange.now));
         Box::pin(async move { Some(look(directory.replicas(), base, &services).await) })
     })
     .await;
@@ -184,24 +229,32 @@ async fn survey(handle: &Handle, services: &Peers) -> Result<Audit, RunError> {
         }
         let mut audit = std::mem::take(&mut state.own.audit);
         audit.bases = bases.len();
-        audit.unseen.extend(&bases[state.progress.begun..]);
+        let skipped = &bases[state.progress.begun..];
+        audit.unseen.extend(skipped);
         audit.sort();
         state.own.jobs.outcomes.clear();
         Ok(audit)
     })
 }
 
+/// The services that answer, or for which the run still waits.
+fn services_to_ask(state: &State, services: &Peers, now: Duration) -> Peers {
+    let may_answer = |service: &str| !state.is_silent(service) || state.is_awaited(service, now);
+    services.iter().filter(|service| may_answer(service)).cloned().collect()
+}
+
 /// Adds one base to the audit.
 async fn look(replicas: &Replicas<Bases>, base: Base, services: &Peers) -> Outcome {
     let handle = &replicas.handle;
     let row = handle.with(|state| state.row(base));
-    let mut files = replicas.all_files(services).await;
+    let mut result = replicas.all_files(services).await;
     // A client may be creating the base, so that only some services have it yet.
-    let is_settled = |it: &Files| row.is_disjoint(&it.held) || (&row & &it.up).is_subset(&it.held);
-    if !files.as_ref().is_ok_and(is_settled) && Retry::brief().again(handle).await {
-        files = replicas.all_files(services).await;
+    let is_settled = result.as_ref().is_ok_and(|files| missing_files(&row, files).is_empty());
+    if !is_settled && Retry::brief().again(handle).await {
+        result = replicas.all_files(services).await;
     }
-    handle
-        .with(|state| state.own.audit.add(base, &row, files.as_ref().unwrap_or(&Files::default())));
-    Outcome { hindrance: files.err(), ..Outcome::default() }
+    let hindrance = result.as_ref().err().cloned();
+    let files = result.unwrap_or_default();
+    handle.with(|state| state.own.audit.add(base, &row, &files));
+    Outcome { hindrance, ..Outcome::default() }
 }

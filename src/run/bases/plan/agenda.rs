@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan, has_quorum};
+use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan, WithoutSteps, has_quorum};
 use crate::run::bases::link::NewRow;
 use crate::run::bases::state::State;
 use crate::run::database::Kind;
@@ -21,6 +21,13 @@ pub(super) struct PendingJob {
     /// The wave of the change. `None` if the mapping has the change, and the job only checks that
     /// the replicas have it too.
     pub(super) wave: Option<usize>,
+}
+
+impl PendingJob {
+    /// Whether the job makes a change, and doesn't only check one.
+    pub(super) const fn is_change(&self) -> bool {
+        self.wave.is_some()
+    }
 }
 
 /// The plan in the direction of a run.
@@ -46,34 +53,74 @@ struct Standing {
     point: CoursePoint,
 }
 
+impl Standing {
+    /// The method by which the base reaches its next row, while the `dead` services are down.
+    fn method(&self, dead: &Peers) -> Result<Method, WithoutSteps> {
+        self.course.method(&self.row, self.point.done, |service| !dead.contains(service))
+    }
+
+    /// The wave of the next change.
+    fn next_wave(&self) -> Option<usize> {
+        self.course.waves.get(self.point.done).copied()
+    }
+
+    /// The wave of the latest change that is done or half done.
+    fn latest_wave(&self) -> Option<usize> {
+        let begun = self.point.done + usize::from(self.point.is_joined);
+        self.course.waves[..begun].last().copied()
+    }
+
+    /// The row before each remaining change that adds a service.
+    fn rows_before_copies(&self) -> impl Iterator<Item = &Peers> {
+        let rows = &self.course.rows[self.point.done..];
+        let changes = rows.iter().zip(&rows[1..]);
+        changes.filter(|(before, after)| !after.is_subset(before)).map(|(before, _)| before)
+    }
+}
+
+/// A change in the order of a run. The latest is the greatest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Change {
+    wave: usize,
+    base: Base,
+}
+
+/// The services that a mapping names for a base.
+fn row_in(mapping: &PrefixMapping, base: Base) -> Peers {
+    mapping.services_of(base).map(str::to_owned).collect()
+}
+
 impl Agenda {
     /// Fails if the plan doesn't fit the mapping.
     pub(super) fn new(plan: Plan, state: &State) -> Result<Self, RunError> {
-        let (mapping, options, dead) = (&state.own.mapping, &state.options, &state.services.dead);
-        let (progress, waves) = (plan.progress(mapping), plan.waves().len());
+        let mapping = &state.own.mapping;
+        let options = &state.options;
+        let progress = plan.progress(mapping);
         let foreign = progress.foreign().to_vec();
-        if !(progress.is_on_the_way()
-            || options.settle
-            || options.allow_changed && foreign.is_empty())
-        {
+        let is_change_allowed = options.allow_changed && foreign.is_empty();
+        let may_run = progress.is_on_the_way() || options.settle || is_change_allowed;
+        if !may_run {
             return Err(RunError::OtherMapping { foreign });
         }
+        let waves = plan.waves().len();
         if options.wave.is_some_and(|wave| wave >= waves) {
             return Err(RunError::NoSuchWave { waves });
         }
+
         let starting_empty = plan.starting_empty().collect();
-        let courses = Courses::new(if options.back { plan.inverse() } else { plan }, mapping);
+        let plan = if options.back { plan.inverse() } else { plan };
+        let courses =
+            Courses::new(plan, mapping).with_senders(&state.services.dead, options.sites.as_ref());
         let mut agenda = Self {
+            courses,
             starting_empty,
             wave: options.wave.map(|wave| if options.back { waves - 1 - wave } else { wave }),
             is_back: options.back,
             is_settling: options.settle,
             left_out: foreign,
-            ..Self::whole(courses.with_senders(dead, options.sites.as_ref()))
+            is_resumed: false,
         };
-        let is_begun = |it: Standing| it.row != it.course.rows[0];
-        agenda.is_resumed =
-            options.back || options.settle || agenda.standings(mapping).any(is_begun);
+        agenda.is_resumed = options.back || options.settle || agenda.has_begun(mapping);
         Ok(agenda)
     }
 
@@ -103,24 +150,33 @@ impl Agenda {
         }
     }
 
+    /// The bases of the plan that are not left out, ascending.
+    fn bases(&self) -> impl Iterator<Item = Base> {
+        let bases = self.courses.plan().changed_bases();
+        bases.filter(|base| self.left_out.binary_search(base).is_err())
+    }
+
+    /// `None` if the base is in no state of the plan.
+    fn standing(&self, mapping: &PrefixMapping, base: Base) -> Option<Standing> {
+        let row = row_in(mapping, base);
+        let course = self.courses.get(base);
+        let point = course.point(&row)?;
+        Some(Standing { base, row, course, point })
+    }
+
     /// The bases of the plan, ascending, without foreign ones.
     fn standings(&self, mapping: &PrefixMapping) -> impl Iterator<Item = Standing> {
-        let bases = self.courses.plan().changed_bases();
-        bases.filter(|base| self.left_out.binary_search(base).is_err()).filter_map(|base| {
-            let (row, course) =
-                (mapping.services_of(base).map(str::to_owned).collect(), self.courses.get(base));
-            Some(Standing { base, point: course.point(&row)?, row, course })
-        })
+        self.bases().filter_map(|base| self.standing(mapping, base))
     }
 
     /// The bases that somebody else has changed during the run.
     pub(super) fn foreign(&self, state: &State) -> Vec<Base> {
-        let bases = self.courses.plan().changed_bases();
-        let is_foreign = |base: &Base| {
-            self.left_out.binary_search(base).is_err()
-                && self.courses.get(*base).point(&state.row(*base)).is_none()
-        };
-        bases.filter(is_foreign).collect()
+        self.bases().filter(|&base| self.standing(&state.own.mapping, base).is_none()).collect()
+    }
+
+    /// Whether any base has left its first row.
+    fn has_begun(&self, mapping: &PrefixMapping) -> bool {
+        self.standings(mapping).any(|standing| standing.row != standing.course.rows[0])
     }
 
     fn covers(&self, wave: usize) -> bool {
@@ -130,150 +186,198 @@ impl Agenda {
     /// The changes of a base that the run has yet to make.
     fn open(&self, standing: &Standing) -> impl Iterator<Item = PendingJob> {
         let Standing { base, course, point, .. } = standing;
-        let count = if self.is_settling { usize::from(point.is_joined) } else { usize::MAX };
-        let changes = course.waves.iter().enumerate().skip(point.done).take(count);
-        let changes = changes.filter(|(_, wave)| self.covers(**wave));
-        changes.map(|(done, &wave)| PendingJob { base: *base, goal: done + 1, wave: Some(wave) })
+        // A run that settles only ends a change that is half done.
+        let most = if self.is_settling { usize::from(point.is_joined) } else { usize::MAX };
+        let remaining = course.waves.iter().enumerate().skip(point.done).take(most);
+        let covered = remaining.filter(|(_, wave)| self.covers(**wave));
+        covered.map(|(done, &wave)| PendingJob { base: *base, goal: done + 1, wave: Some(wave) })
     }
 
     /// The changes that the run has yet to make, in their order.
     pub(super) fn changes(&self, mapping: &PrefixMapping) -> Vec<PendingJob> {
         let mut changes = Vec::new();
-        self.standings(mapping).for_each(|standing| changes.extend(self.open(&standing)));
-        changes.sort_by_key(|item| item.wave);
+        for standing in self.standings(mapping) {
+            changes.extend(self.open(&standing));
+        }
+        changes.sort_by_key(|job| job.wave);
         changes
     }
 
     /// All jobs in their order. An interrupted run leaves up to `recent` bases half changed, next
     /// to the first open change. They are checked first, and the other finished bases last.
-    pub(super) fn items(&self, mapping: &PrefixMapping, recent: usize) -> VecDeque<PendingJob> {
-        let mut checks = Vec::new();
-        for Standing { base, course, point: CoursePoint { done, is_joined }, .. } in
-            self.standings(mapping)
-        {
-            let seen = if self.is_settling { &course.waves[..] } else { &course.waves[..done] };
-            if let Some(&wave) = seen.iter().rfind(|wave| !is_joined && self.covers(**wave)) {
-                let order = if self.is_back { base.number() } else { !base.number() };
-                checks.push((Reverse(wave), order, PendingJob { base, goal: 0, wave: None }));
-            }
+    pub(super) fn jobs(&self, mapping: &PrefixMapping, recent: usize) -> VecDeque<PendingJob> {
+        let checks = self.checks(mapping);
+        let (first_checks, last_checks) = checks.split_at(recent.min(checks.len()));
+        let mut jobs = VecDeque::new();
+        jobs.extend(first_checks);
+        jobs.extend(self.changes(mapping));
+        jobs.extend(last_checks);
+        jobs
+    }
+
+    /// The jobs that only check the replicas of a base, with the latest wave first. In a wave, the
+    /// bases descend, or ascend on the way back.
+    fn checks(&self, mapping: &PrefixMapping) -> Vec<PendingJob> {
+        let mut changes: Vec<Change> = self
+            .standings(mapping)
+            .filter_map(|standing| self.change_to_check(&standing))
+            .collect();
+        if !self.is_back {
+            changes.reverse();
         }
-        checks.sort_unstable_by_key(|&(wave, order, _)| (wave, order));
-        let mut checks = checks.into_iter().map(|(_, _, item)| item);
-        let mut items: VecDeque<_> = checks.by_ref().take(recent).collect();
-        items.extend(self.changes(mapping));
-        items.extend(checks);
-        items
+        changes.sort_by_key(|change| Reverse(change.wave));
+        changes.iter().map(|change| PendingJob { base: change.base, goal: 0, wave: None }).collect()
+    }
+
+    /// The latest change of a base that its replicas may have only in part. `None` if the mapping
+    /// shows a half-done change, since that change has a job of its own.
+    fn change_to_check(&self, standing: &Standing) -> Option<Change> {
+        let Standing { base, course, point, .. } = standing;
+        if point.is_joined {
+            return None;
+        }
+        let waves = if self.is_settling { &course.waves[..] } else { &course.waves[..point.done] };
+        let wave = waves.iter().copied().rfind(|&wave| self.covers(wave))?;
+        Some(Change { wave, base: *base })
     }
 
     /// The rows of all missing bases. meta0 accepts no link while others are missing.
     pub(super) fn missing(&self, state: &State) -> Vec<(Base, Link)> {
-        let open = self
-            .standings(&state.own.mapping)
-            .filter(|it| !it.course.last().is_empty() && !self.is_settling);
-        let link = |it: Standing| {
-            Some((it.base, Link::first(&state.known_row(it.base), it.course.last())?))
-        };
-        open.filter_map(link).collect()
+        if self.is_settling {
+            return Vec::new();
+        }
+        let mut links = Vec::new();
+        for Standing { base, course, .. } in self.standings(&state.own.mapping) {
+            if !course.last().is_empty()
+                && let Some(link) = Link::first(&state.known_row(base), course.last())
+            {
+                links.push((base, link));
+            }
+        }
+        links
     }
 
     /// The services that can receive a copy of a base without a quorum.
     pub(super) fn restoring_receivers(&self, state: &State) -> Peers {
-        let is_restored = |it: &Standing| {
-            !self.starts_empty(it.base)
-                && it.course.has_copies
-                && state.may_abandon(it.base)
-                && !has_quorum(&it.row, |service| !state.services.dead.contains(service))
-        };
-        let restored = self.standings(&state.own.mapping).filter(is_restored);
-        restored.flat_map(|it| &it.course.services() - &it.row).collect()
+        let mut receivers = Peers::new();
+        for Standing { base, row, course, .. } in self.standings(&state.own.mapping) {
+            let is_copied = course.has_copies && !self.starts_empty(base);
+            let lacks_quorum = !has_quorum(&row, |service| !state.services.dead.contains(service));
+            if is_copied && lacks_quorum && state.may_abandon(base) {
+                receivers.extend(&course.services() - &row);
+            }
+        }
+        receivers
     }
 
     /// The links to announce again, since an earlier run may have stopped before announcing them.
     /// They include the last base that each service received.
     pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<NewRow> {
-        let (mut links, mut last) = (Vec::new(), BTreeMap::new());
-        for Standing { base, row, course, point } in self.standings(mapping) {
-            let Some(begun) = (point.done + usize::from(point.is_joined)).checked_sub(1) else {
-                continue;
-            };
-            if self.is_back && self.starts_empty(base) {
+        let mut links = Vec::new();
+        let mut last_received = BTreeMap::new();
+        for standing in self.standings(mapping) {
+            let Some(wave) = standing.latest_wave() else { continue };
+            let Standing { base, row, course, .. } = standing;
+            if self.kind(base) == Kind::Return {
                 // Nothing may make the old services join before the others have left.
                 let old = course.rows[0].clone();
                 let old_master = old.last().cloned();
                 links.push(NewRow { base, old, new: Peers::new(), old_master });
                 continue;
             }
-            for service in &row - &course.rows[0] {
-                let latest = last.entry(service).or_insert((0, base));
-                *latest = (course.waves[begun], base).max(*latest);
+            let change = Change { wave, base };
+            for receiver in &row - &course.rows[0] {
+                let last = last_received.entry(receiver).or_insert(change);
+                *last = change.max(*last);
             }
         }
-        for (service, (_, base)) in last {
-            let new: Peers = mapping.services_of(base).map(str::to_owned).collect();
-            links.push(NewRow { base, old: &new - &Peers::from([service]), new, old_master: None });
+        for (receiver, Change { base, .. }) in last_received {
+            let new = row_in(mapping, base);
+            let mut old = new.clone();
+            old.remove(&receiver);
+            links.push(NewRow { base, old, new, old_master: None });
         }
         links
     }
 
-    /// What the run is about to do. Fails if another wave has to come first.
-    pub(super) fn preview(&self, state: &State) -> Result<Preview, RunError> {
+    /// Fails if the run is for one wave, and a base can still make a change of an earlier wave.
+    pub(super) fn check_wave_order(&self, state: &State) -> Result<(), RunError> {
+        let Some(only) = self.wave else { return Ok(()) };
+        if self.is_settling {
+            return Ok(());
+        }
+        let standings = self.standings(&state.own.mapping);
+        let movable = standings.filter(|standing| standing.method(&state.services.dead).is_ok());
+        match movable.filter_map(|standing| standing.next_wave()).min() {
+            Some(first) if first < only => {
+                let waves = self.courses.plan().waves().len();
+                let wave = if self.is_back { waves - 1 - first } else { first };
+                Err(RunError::WaveOrder { wave })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// What the run is about to do.
+    pub(super) fn preview(&self, state: &State) -> Preview {
         let mut preview = Preview {
             down: state.services.dead.iter().cloned().collect(),
             foreign: self.left_out.clone(),
             ..Preview::default()
         };
-        let mut earlier: Option<usize> = None;
         for standing in self.standings(&state.own.mapping) {
-            let Standing { base, ref row, ref course, point } = standing;
-            let method =
-                course.method(row, point.done, |service| !state.services.dead.contains(service));
-            let next = course.waves.get(point.done).copied();
-            if method.is_ok() && !self.is_settling && next.is_some() && next < self.wave {
-                earlier = next.into_iter().chain(earlier).min();
-            }
             let changes = self.open(&standing).count();
             preview.changes += changes;
-            preview.done_before += point.done;
-            if changes == 0 {
-                continue;
-            }
-            // A receiver that is down may return during the run.
-            let later = course.method(row, point.done, |it| {
-                !row.contains(it) || !state.services.dead.contains(it)
-            });
-            let is_dead = method == Ok(Method::StartEmpty);
-            match (&later, self.starts_empty(base)) {
-                (_, true) if self.is_back => preview.returning.push(base),
-                (Ok(Method::StartEmpty), true) => preview.starting_empty.push(base),
-                (Ok(Method::Restore(_)), false) => preview.restored.push(base),
-                _ => {}
-            }
-            let is_single = |rows: &[Peers]| rows[0].len() == 1 && !rows[1].is_subset(&rows[0]);
-            let has_one_file = |rows: &[Peers]| (&rows[0] - &state.services.dead).len() == 1;
-            let mut copies =
-                course.rows[point.done..].windows(2).filter(|it| !it[1].is_subset(&it[0]));
-            if later.is_ok() && self.kind(base) == Kind::Move && copies.any(has_one_file) {
-                preview.only_file.push(base);
-            }
-            if state.services.lack_vacuum
-                && later == Ok(Method::Move)
-                && self.kind(base) == Kind::Move
-                && course.rows[point.done..].windows(2).any(is_single)
-            {
-                preview.single.push(base);
-            }
-            if !(self.is_back && self.starts_empty(base))
-                && (method.is_err() || is_dead != self.starts_empty(base))
-            {
-                preview.blocked.push(base);
+            preview.done_before += standing.point.done;
+            if changes > 0 {
+                self.add_risks(&mut preview, &standing, state);
             }
         }
-        let waves = self.courses.plan().waves().len();
-        match earlier {
-            Some(wave) => Err(RunError::WaveOrder {
-                wave: if self.is_back { waves - 1 - wave } else { wave },
-            }),
-            None => Ok(preview),
+        preview
+    }
+
+    /// Adds a base that is about to change to the lists of a preview.
+    fn add_risks(&self, preview: &mut Preview, standing: &Standing, state: &State) {
+        let base = standing.base;
+        let kind = self.kind(base);
+        if kind == Kind::Return {
+            preview.returning.push(base);
+            return;
+        }
+        let dead = &state.services.dead;
+        if self.is_blocked(standing, dead) {
+            preview.blocked.push(base);
+        }
+
+        // A receiver that is down may return during the run.
+        let dead_replicas = &standing.row & dead;
+        let Ok(method) = standing.method(&dead_replicas) else { return };
+        match method {
+            Method::StartEmpty if kind == Kind::StartEmpty => preview.starting_empty.push(base),
+            Method::Restore(_) if kind != Kind::StartEmpty => preview.restored.push(base),
+            _ => {}
+        }
+        if kind != Kind::Move {
+            return;
+        }
+        let copies_only_file =
+            standing.rows_before_copies().any(|row| row.difference(dead).count() == 1);
+        if copies_only_file {
+            preview.only_file.push(base);
+        }
+        let copies_single_replica = standing.rows_before_copies().any(|row| row.len() == 1);
+        if copies_single_replica && method == Method::Move && state.services.lack_vacuum {
+            preview.single.push(base);
+        }
+    }
+
+    /// Whether a base can't change as planned while the `dead` services are down.
+    fn is_blocked(&self, standing: &Standing, dead: &Peers) -> bool {
+        let is_planned_empty = self.starts_empty(standing.base);
+        match standing.method(dead) {
+            Ok(Method::StartEmpty) => !is_planned_empty,
+            Ok(_) => is_planned_empty,
+            Err(_) => true,
         }
     }
 }

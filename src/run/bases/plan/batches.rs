@@ -4,22 +4,20 @@
 //! while a link is under way. So each link adds the services of one batch, and drops those of the
 //! batch before.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::agenda::{Agenda, PendingJob};
+use super::queue::Queue;
 use crate::cluster::Base;
-use crate::run::bases::directory::InMeta0;
-use crate::run::bases::outcomes::{record, with_outcomes};
-use crate::run::bases::state::{Handle, State};
+use crate::plan::Peers;
+use crate::run::bases::outcomes::with_outcomes;
+use crate::run::bases::state::{Handle, State, WaitingLink};
 use crate::run::bases::{link, meta0, running};
 use crate::run::engine::{MAIN, WaitFor, hanging};
-use crate::run::job::{Job, Outcome, PARTS};
+use crate::run::job::Outcome;
 use crate::run::report::{Hindrance, RunReport};
 use crate::run::times::{BATCH_LULL, BATCH_WAIT, LINK_TIME};
-
-/// The number of batches that can be under way: adding, dropping, and removing.
-const OPEN_BATCHES: usize = 3;
 
 /// The number of times that a run returns to unfinished bases. A return renews no deadline.
 const RETURNS: usize = 2;
@@ -27,42 +25,18 @@ const RETURNS: usize = 2;
 /// Carries out an agenda on a namespace that has passed the checks.
 pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
     let changes = handle.with(|state| agenda.changes(&state.own.mapping));
-    handle.with(|state| (state.progress.changes, state.own.may_link) = (changes.len(), true));
+    handle.with(|state| {
+        state.progress.changes = changes.len();
+        state.own.may_link = true;
+    });
     if prepare(handle, agenda).await.is_ok() {
-        let mut only = None;
-        for _ in 0..=RETURNS {
-            work(handle, agenda, only.as_ref()).await;
-            only = unfinished(handle, agenda).await;
-            if only.is_none() {
-                break;
-            }
-        }
+        work_in_passes(handle, agenda).await;
     }
     if handle.with(|state| state.needs_flush || !state.report.unflushed.is_empty()) {
         link::flush(handle).await;
     }
-    // The receivers of a killed run stay in meta0 until its copies can't arrive.
-    let earlier = handle.with(|state| state.own.masterless.earlier_receivers());
-    let end = |state: &State| {
-        earlier
-            .iter()
-            .try_fold(Duration::ZERO, |end, it| Some(end.max(state.late.earlier_copy_end(it)?)))
-    };
-    handle
-        .wait(WaitFor::LateRequest, |state, now| {
-            end(state).filter(|&end| now < end && state.stop.is_none())
-        })
-        .await;
-    let obsolete = handle.lock(|exchange, state| {
-        let has_ended = end(state).is_some_and(|end| end <= exchange.now);
-        state.own.masterless.obsolete(|service| has_ended && !state.late.has_copy(service))
-    });
-    if !handle.with(|state| state.report.failure.is_some()) {
-        // If the properties can't be deleted, the report has the failure, and the next run deletes
-        // them.
-        _ = meta0::record(handle, obsolete).await;
-    }
-    report(handle, agenda, &changes)
+    delete_obsolete_properties(handle).await;
+    handle.with(|state| report(state, agenda, &changes))
 }
 
 /// Completes a link that an earlier run may have left unfinished, and links the missing bases.
@@ -72,21 +46,37 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
         link::flush(handle).await;
     }
     if agenda.is_resumed {
-        // The last link of the earlier run would overlap with ours.
-        if handle.with(|state| state.own.meta0.listed < LINK_TIME) {
-            handle.sleep(LINK_TIME.saturating_sub(handle.now())).await;
-            meta0::list(handle).await?;
-        }
-        link::announce(handle, &handle.with(|state| agenda.last_links(&state.own.mapping))).await;
+        complete_earlier_link(handle, agenda).await?;
     }
     if handle.with(|state| state.stop.is_some()) {
         return Ok(());
     }
-    let receivers = handle.with(|state| {
+    record_receivers(handle, agenda).await?;
+    link_missing(handle, agenda).await
+}
+
+async fn complete_earlier_link(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
+    // The last link of the earlier run would overlap with ours.
+    if handle.with(|state| state.own.meta0.listed < LINK_TIME) {
+        handle.sleep(LINK_TIME.saturating_sub(handle.now())).await;
+        meta0::list(handle).await?;
+    }
+    let rows = handle.with(|state| agenda.last_links(&state.own.mapping));
+    link::announce(handle, &rows).await;
+    Ok(())
+}
+
+/// Makes meta0 name the services that can receive a copy of a base without a quorum.
+async fn record_receivers(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
+    let property = handle.with(|state| {
         let receivers = agenda.restoring_receivers(state);
         state.own.masterless.add_receivers(&receivers)
     });
-    meta0::record(handle, receivers.into_iter().collect()).await?;
+    let Some(property) = property else { return Ok(()) };
+    meta0::record(handle, [property].into()).await
+}
+
+async fn link_missing(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     let missing = handle.with(|state| agenda.missing(state));
     if missing.is_empty() {
         return Ok(());
@@ -96,212 +86,200 @@ async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     link::link(handle, missing).await
 }
 
-/// Does the jobs of all bases, or of `only` some.
-async fn work(handle: &Handle, agenda: &Agenda, only: Option<&BTreeSet<Base>>) {
-    let items = handle.with(|state| {
-        let mut items =
-            agenda.items(&state.own.mapping, state.options.batch.saturating_mul(OPEN_BATCHES));
-        items.retain(|item| only.is_none_or(|bases| bases.contains(&item.base)));
-        state.progress.parts += items.iter().map(parts).sum::<usize>();
-        if only.is_none() {
-            // The link of the missing bases, or a link of an earlier run, has made the other
-            // changes.
-            let open = items.iter().filter(|item| item.wave.is_some()).count();
-            let made = state.progress.changes.saturating_sub(open);
-            (state.progress.begun, state.progress.done) = (made, made);
+/// Does the jobs of all bases, and then returns to the unfinished bases.
+async fn work_in_passes(handle: &Handle, agenda: &Agenda) {
+    let mut only = None;
+    for _ in 0..=RETURNS {
+        let queue = handle.with(|state| Queue::new(agenda, state, only.as_ref()));
+        work(handle, agenda, queue).await;
+        let bases = unfinished(handle, agenda).await;
+        if bases.is_empty() {
+            return;
         }
-        items
-    });
-    let mut queue = Queue { items, begun: BTreeSet::new() };
+        only = Some(bases);
+    }
+}
+
+/// Does the jobs of a queue.
+async fn work(handle: &Handle, agenda: &Agenda, mut queue: Queue) {
     loop {
-        running::renew(handle).await;
-        if handle.with(|state| state.is_renewal_due()) {
-            link::renew(handle).await;
-        }
-        if handle.with(|state| state.needs_flush && !state.report.unflushed.is_empty()) {
-            link::flush(handle).await;
-        }
+        do_upkeep(handle).await;
         let links = handle.with(|state| std::mem::take(&mut state.own.jobs.links));
         if links.is_empty() {
             _ = meta0::refresh(handle).await;
+            queue.start_batch(handle, agenda);
+        } else {
+            // The next batch works while the link is under way.
+            queue.start_batch(handle, agenda);
+            link_for_jobs(handle, links).await;
         }
-        queue.start_batch(handle, agenda);
-        if !links.is_empty() {
-            let tasks: Vec<_> = links.iter().map(|link| link.task).collect();
-            let links = links.into_iter().map(|link| (link.base, link.permit)).collect();
-            let result = link::link(handle, links).await;
-            handle.lock(|exchange, state| {
-                state.own.jobs.linked.extend(tasks.iter().map(|&task| (task, result.clone())));
-                exchange.woken.extend(tasks);
-                state.own.jobs.last_event = exchange.now;
-            });
-        }
-        if handle.with(|state| {
-            state.own.jobs.active.is_empty() && (queue.items.is_empty() || state.stop.is_some())
-        }) {
-            return handle.with(|state| state.report.stopped |= !queue.items.is_empty());
+
+        if handle.with(|state| state.own.jobs.active.is_empty()) {
+            if queue.is_empty() {
+                return;
+            }
+            if handle.with(|state| state.stop.is_some()) {
+                handle.with(|state| state.report.stopped = true);
+                return;
+            }
         }
         wait_for_jobs(handle).await;
     }
 }
 
-const fn parts(item: &PendingJob) -> usize {
-    if item.wave.is_some() { PARTS } else { 1 }
+/// Renews the mark and the list of meta0, and repeats a failed flush, if these are due.
+async fn do_upkeep(handle: &Handle) {
+    running::renew(handle).await;
+    if handle.with(|state| state.is_renewal_due()) {
+        link::renew(handle).await;
+    }
+    if handle.with(|state| state.needs_flush && !state.report.unflushed.is_empty()) {
+        link::flush(handle).await;
+    }
+}
+
+/// Sends one link for the jobs that wait, and wakes them with its result.
+async fn link_for_jobs(handle: &Handle, waiting: Vec<WaitingLink>) {
+    let tasks: Vec<_> = waiting.iter().map(|link| link.task).collect();
+    let links = waiting.into_iter().map(|link| (link.base, link.permit)).collect();
+    let result = link::link(handle, links).await;
+    handle.lock(|exchange, state| {
+        for task in tasks {
+            state.own.jobs.linked.insert(task, result.clone());
+            exchange.woken.insert(task);
+        }
+        state.own.jobs.last_event = exchange.now;
+    });
 }
 
 /// Waits until all jobs wait for a link, or until the others are late.
 async fn wait_for_jobs(handle: &Handle) {
-    let (start, mut alarm) = (handle.now(), Duration::ZERO);
-    handle
-        .until(|exchange, state| {
-            let now = exchange.now;
-            let is_lull = !exchange.has_unsent()
-                && now >= state.own.jobs.last_event.max(start).saturating_add(BATCH_LULL);
-            let is_overdue = !state.own.jobs.links.is_empty()
-                && now >= state.own.jobs.first_link.saturating_add(BATCH_WAIT);
-            if now >= alarm {
-                alarm = now.saturating_add(BATCH_LULL / 4);
-                exchange.set_alarm(alarm, MAIN);
-            }
-            let is_ready =
-                state.own.jobs.links.len() == state.own.jobs.active.len() || state.is_renewal_due();
-            (is_ready
-                || is_lull
-                || is_overdue
-                || state.own.jobs.links.is_empty() && state.is_list_due(now))
-            .then_some(())
-        })
-        .await;
+    let start = handle.now();
+    let mut alarm = Duration::ZERO;
+    let wait = handle.until_true(|exchange, state| {
+        let now = exchange.now;
+        // A lull has no event that would wake this task.
+        if now >= alarm {
+            alarm = now.saturating_add(BATCH_LULL / 4);
+            exchange.set_alarm(alarm, MAIN);
+        }
+        let quiet_since = state.own.jobs.last_event.max(start);
+        let is_lull = !exchange.has_unsent() && now >= quiet_since.saturating_add(BATCH_LULL);
+        is_lull || needs_main_task(state, now)
+    });
+    wait.await;
 }
 
-/// The jobs that have not begun.
-struct Queue {
-    items: VecDeque<PendingJob>,
-    /// The bases of which a change has begun.
-    begun: BTreeSet<Base>,
-}
-
-impl Queue {
-    /// The size of the next batch. A small remainder of the wave joins the batch, which saves a
-    /// link.
-    fn size(&self, batch: usize) -> usize {
-        let most = batch.saturating_add(batch / 2);
-        let wave_at = |at| self.items.get(at).map(|item| item.wave);
-        if wave_at(most) == wave_at(0) { batch } else { most }
+/// Whether a link, a renewal or a reading of the mapping is due.
+fn needs_main_task(state: &State, now: Duration) -> bool {
+    let jobs = &state.own.jobs;
+    let all_wait_for_link = jobs.links.len() == jobs.active.len();
+    if all_wait_for_link || state.is_renewal_due() {
+        return true;
     }
-
-    /// Starts the next jobs of one wave. A job waits while its base is still changing.
-    fn start_batch(&mut self, handle: &Handle, agenda: &Agenda) {
-        let mut room = handle.lock(|exchange, state| {
-            let batch = state.options.batch;
-            let is_full = exchange.has_unsent()
-                || state.own.jobs.active.len() > batch.saturating_mul(OPEN_BATCHES);
-            if is_full || state.stop.is_some() { 0 } else { self.size(batch) }
-        });
-        let (wave, mut waiting) = (self.items.front().map(|item| item.wave), Vec::new());
-        while room > 0
-            && let Some(item) = self.items.pop_front_if(|item| Some(item.wave) == wave)
-        {
-            if handle.with(|state| state.own.jobs.active.contains(&item.base)) {
-                waiting.push(item);
-            } else if self.start(handle, agenda, item) {
-                room -= 1;
-            }
-        }
-        waiting.into_iter().rev().for_each(|item| self.items.push_front(item));
+    if jobs.links.is_empty() {
+        return state.is_list_due(now);
     }
-
-    /// Starts a job, unless an earlier one has done its work or is stuck.
-    fn start(&mut self, handle: &Handle, agenda: &Agenda, item: PendingJob) -> bool {
-        let PendingJob { base, goal, wave } = item;
-        let course = agenda.courses.get(base);
-        let is_needed = handle.lock(|exchange, state| {
-            let outcome = state.own.jobs.outcomes.get(&base);
-            let is_stuck = outcome.is_some_and(|it| it.hindrance.is_some());
-            let is_done = course.point(&state.row(base)).is_some_and(|it| it.done >= goal);
-            if self.begun.contains(&base) && (is_stuck || is_done)
-                || outcome.is_some_and(Outcome::is_damaged)
-            {
-                state.progress.parts_done += parts(&item);
-                state.progress.begun += usize::from(wave.is_some());
-                state.progress.done += usize::from(wave.is_some() && is_done);
-                return false;
-            }
-            state.own.jobs.last_event = exchange.now;
-            state.own.jobs.active.insert(base)
-        });
-        if is_needed {
-            self.begun.extend(wave.map(|_| base));
-            let kind = agenda.kind(base);
-            handle.start(wave.unwrap_or(0), |handle| {
-                let left = handle.with(|state| {
-                    let stuck =
-                        state.own.jobs.outcomes.get(&base).filter(|it| it.hindrance.is_some());
-                    stuck.map(|it| it.time_left)
-                });
-                match left {
-                    Some(left) => handle.set_time_left(left),
-                    None => handle.renew_deadline(),
-                }
-                let job = Job::new(InMeta0::new(&handle, base), course, kind, goal, parts(&item));
-                Box::pin(async move { record(&handle, base, job.carry_out().await) })
-            });
-        }
-        is_needed
-    }
+    now >= jobs.first_link.saturating_add(BATCH_WAIT)
 }
 
 /// The bases for which another attempt makes sense: a service that they lacked is back, or an
-/// overlapping link has undone their change. `None` if there are none.
-async fn unfinished(handle: &Handle, agenda: &Agenda) -> Option<BTreeSet<Base>> {
+/// overlapping link has undone their change.
+async fn unfinished(handle: &Handle, agenda: &Agenda) -> BTreeSet<Base> {
     if handle.with(|state| state.stop.is_some()) {
-        return None;
+        return BTreeSet::new();
     }
     if !handle.with(|state| state.own.jobs.outcomes.is_empty()) {
         let silent = handle.with(|state| &state.silent() - &state.services.hanging);
         hanging::probe(handle, &Vec::from_iter(silent)).await;
     }
-    meta0::list(handle).await.ok()?;
-    let bases = handle.with(|state| {
-        let silent = state.silent();
-        let is_possible = |it: &Outcome| {
-            !it.lacked.is_subset(&silent) && !it.time_left.is_zero() && !it.is_damaged()
-        };
-        let open = agenda.changes(&state.own.mapping).into_iter().map(|item| item.base);
-        let mut bases: BTreeSet<_> = open
-            .filter(|base| {
-                state.own.jobs.outcomes.get(base).is_none_or(|it| it.hindrance.is_none())
-            })
-            .collect();
-        bases.extend(
-            state.own.jobs.outcomes.iter().filter(|(_, it)| is_possible(it)).map(|(base, _)| base),
-        );
-        bases
-    });
-    (!bases.is_empty()).then_some(bases)
+    if meta0::list(handle).await.is_err() {
+        return BTreeSet::new();
+    }
+    handle.with(|state| &undone_bases(state, agenda) | &unblocked_bases(state))
 }
 
-/// `changes` are the planned changes of this run. A change counts as made when the replicas were
-/// seen with it. A row that only somebody else has linked counts as neither made nor left.
-fn report(handle: &Handle, agenda: &Agenda, changes: &[PendingJob]) -> RunReport {
-    handle.with(|state| {
-        for base in agenda.foreign(state) {
-            state.own.jobs.outcomes.insert(
-                base,
-                Outcome { hindrance: Some(Hindrance::Foreign), ..Outcome::default() },
-            );
+/// The bases that lack a change, although they are not stuck.
+fn undone_bases(state: &State, agenda: &Agenda) -> BTreeSet<Base> {
+    let open = agenda.changes(&state.own.mapping).into_iter().map(|job| job.base);
+    open.filter(|&base| state.own.jobs.stuck(base).is_none()).collect()
+}
+
+/// The bases that lacked a service which is back, and that may have another job.
+fn unblocked_bases(state: &State) -> BTreeSet<Base> {
+    let silent = state.silent();
+    let mut bases = BTreeSet::new();
+    for (&base, outcome) in &state.own.jobs.outcomes {
+        let is_service_back = !outcome.lacked.is_subset(&silent);
+        let has_time = !outcome.time_left.is_zero();
+        if is_service_back && has_time && !outcome.is_damaged() {
+            bases.insert(base);
         }
-        let mut report = std::mem::take(&mut state.report);
-        report.left = agenda.changes(&state.own.mapping).len();
-        for &PendingJob { base, goal, .. } in changes {
-            match (agenda.courses.get(base).point(&state.row(base)), state.own.jobs.made.get(&base))
-            {
-                (Some(point), _) if point.done < goal => {}
-                (Some(_), Some(&made)) if made >= goal => report.done += 1,
-                (Some(_), None) => {}
-                _ => report.left += 1,
-            }
+    }
+    bases
+}
+
+/// Deletes what meta0 records for bases without a master, as far as no later run needs it.
+async fn delete_obsolete_properties(handle: &Handle) {
+    // The receivers of a killed run stay in meta0 until its copies can't arrive.
+    let receivers = handle.with(|state| state.own.masterless.earlier_receivers());
+    wait_for_earlier_copies(handle, &receivers).await;
+    let obsolete = handle.lock(|exchange, state| {
+        let have_ended =
+            earlier_copies_end(state, &receivers).is_some_and(|end| end <= exchange.now);
+        state.own.masterless.obsolete(|service| have_ended && !state.late.has_copy(service))
+    });
+    if handle.with(|state| state.report.failure.is_none()) {
+        // If the properties can't be deleted, the report has the failure, and the next run deletes
+        // them.
+        _ = meta0::record(handle, obsolete).await;
+    }
+}
+
+/// Waits until no copy of an earlier run can arrive, unless a receiver is silent or the run stops.
+async fn wait_for_earlier_copies(handle: &Handle, receivers: &Peers) {
+    let expected_end = |state: &State, now: Duration| {
+        let end = earlier_copies_end(state, receivers)?;
+        if now < end && state.stop.is_none() { Some(end) } else { None }
+    };
+    handle.wait(WaitFor::LateRequest, expected_end).await;
+}
+
+/// The time from which no copy of an earlier run can reach any receiver. `None` while one is silent.
+fn earlier_copies_end(state: &State, receivers: &Peers) -> Option<Duration> {
+    let mut last_end = Duration::ZERO;
+    for receiver in receivers {
+        let end = state.late.earlier_copy_end(receiver)?;
+        last_end = last_end.max(end);
+    }
+    Some(last_end)
+}
+
+/// `changes` are the planned changes of this run.
+fn report(state: &mut State, agenda: &Agenda, changes: &[PendingJob]) -> RunReport {
+    for base in agenda.foreign(state) {
+        let outcome = Outcome { hindrance: Some(Hindrance::Foreign), ..Outcome::default() };
+        state.own.jobs.outcomes.insert(base, outcome);
+    }
+    let mut report = std::mem::take(&mut state.report);
+    report.left = agenda.changes(&state.own.mapping).len();
+    for &PendingJob { base, goal, .. } in changes {
+        let Some(point) = agenda.courses.get(base).point(&state.row(base)) else {
+            // The base is foreign, so the agenda omits its changes.
+            report.left += 1;
+            continue;
+        };
+        if point.done < goal {
+            // The agenda still has the change, so it is already counted as left.
+            continue;
         }
-        with_outcomes(report, state)
-    })
+        // A change counts as made when the replicas were seen with it.
+        match state.own.jobs.made.get(&base) {
+            Some(&made) if made >= goal => report.done += 1,
+            Some(_) => report.left += 1,
+            // A row that only somebody else has linked counts as neither made nor left.
+            None => {}
+        }
+    }
+    with_outcomes(report, state)
 }

@@ -1,21 +1,16 @@
 //! The steps of a plan: the requests of a run on a namespace where all goes well.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::agenda::Agenda;
 use super::batches;
+use super::ideal::IdealNamespace;
 use crate::cluster::{Base, Level, Topology};
 use crate::mapping::PrefixMapping;
-use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError, has_quorum};
-use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, REFUSED, SLAVE};
-use crate::proxy::{
-    AdminRequest, Answer, Fetch, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request,
-    Step, percent_encode,
-};
-use crate::run::bases::meta0::VERSION_KEY;
+use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError};
+use crate::proxy::{Request, Step, percent_encode};
 use crate::run::bases::state::Bases;
-use crate::run::engine::Machine;
+use crate::run::engine::{Call, Machine};
 use crate::run::options::RunOptions;
 
 impl Plan {
@@ -123,10 +118,14 @@ impl Plan {
         let compare = |sites| {
             Self::compare_steps(text.as_ref(), |name| self.rehearse(mapping, topology, sites, name))
         };
-        compare(Some(topology)).or_else(|error| {
-            let has_sites = topology.domains(Level::Site).len() > 1;
-            has_sites.then(|| compare(None).ok()).flatten().ok_or(error)
-        })
+        let with_sites = compare(Some(topology));
+        if with_sites.is_err()
+            && topology.domains(Level::Site).len() > 1
+            && let Ok(steps) = compare(None)
+        {
+            return Ok(steps);
+        }
+        with_sites
     }
 
     /// `namespace` is percent-encoded.
@@ -141,246 +140,122 @@ impl Plan {
         let mapping = self.accept(mapping)?.into_owned();
         let down = self.down_in(&mapping, topology);
         let plan = self.clone().starting_on(&mapping, topology);
-        let mut agenda =
-            Agenda::whole(Courses::starting_at(plan, mapping.clone()).with_senders(&down, sites));
+        let courses = Courses::starting_at(plan, mapping.clone()).with_senders(&down, sites);
+        let mut agenda = Agenda::whole(courses);
         agenda.left_out = left_out.into_iter().map(|(base, _)| base).collect();
         Ok(Rehearsal::new(agenda, &RunOptions::new(""), namespace, mapping, down))
     }
 }
 
-/// A run, and a namespace that answers it. Nothing fails, and no service starts or stops.
+/// A run, and a namespace that answers it.
 pub(super) struct Rehearsal {
     run: Machine<Bases>,
     now: Duration,
-    /// Percent-encoded.
-    namespace: String,
-    mapping: PrefixMapping,
-    /// The properties of meta0.
-    meta0: BTreeMap<String, String>,
-    down: Peers,
-    /// The plan, whose services have no files to begin with, unless they only get new addresses.
-    agenda: Agenda,
-    /// The bases that a job has touched and may touch again.
-    bases: BTreeMap<Base, Database>,
-    /// The base of the latest step, and the latest wave.
+    /// The name of the namespace, percent-encoded.
+    name: String,
+    namespace: IdealNamespace,
+    /// The base of the latest step.
     latest: Option<Base>,
+    /// The latest wave.
     wave: usize,
+    /// Whether the run has sent any request but a flush.
     has_begun: bool,
-}
-
-/// All copies of a base.
-struct Database {
-    files: Peers,
-    stored: Peers,
-    kept: String,
-    receiver: String,
-    /// The services after the plan.
-    last: Peers,
-    version: u32,
-    /// The peers of its election, if it has one.
-    cached: Option<Peers>,
-    /// The services that have joined the election, the oldest first.
-    queue: Vec<String>,
-    /// The latest fetch of the receiver. A load makes it fetch before the source is elected.
-    fetch: Fetch,
 }
 
 impl Rehearsal {
     pub(super) fn new(
         agenda: Agenda,
         options: &RunOptions,
-        namespace: String,
+        name: String,
         mapping: PrefixMapping,
         down: Peers,
     ) -> Self {
-        let options = RunOptions { mark: None, ..options.clone() };
-        let options = options.proxies(1).patience(Duration::ZERO);
-        let own = agenda.clone();
-        let run = Machine::new(&options, Bases::new(mapping.digits()), |handle| {
-            handle.with(|state| {
-                state.set_mapping(mapping.clone(), Duration::ZERO);
-                state.set_dead(down.clone(), Duration::ZERO);
-            });
-            Box::pin(async move { Ok(batches::carry_out(&handle, &own).await) })
-        });
-        let latest =
+        let run = run_after_checks(agenda.clone(), options, &mapping, &down);
+        let first_base =
             agenda.courses.plan().changed_bases().find(|base| !agenda.left_out.contains(base));
         Self {
             run,
             now: Duration::ZERO,
-            namespace,
-            mapping,
-            meta0: [(VERSION_KEY.to_owned(), "1".to_owned())].into(),
-            down,
-            agenda,
-            bases: BTreeMap::new(),
-            latest,
+            name,
+            namespace: IdealNamespace::new(agenda, mapping, down),
+            latest: first_base,
             wave: 0,
             has_begun: false,
         }
     }
 
-    fn answer(&mut self, request: &Request) -> Answer {
-        match (request, request.base()) {
-            (Request::List { .. }, _) => Answer::Mapping(self.mapping.clone()),
-            (Request::Meta0Services, _) => Answer::Addresses(vec!["meta0".to_owned()]),
-            (Request::Admin(AdminRequest::ElectionStatus(_)), _) => Answer::Roles {
-                masters: vec!["meta0".to_owned()],
-                slaves: Vec::new(),
-                peers: BTreeMap::new(),
-            },
-            (Request::Admin(AdminRequest::SetProperties { system, .. }), _) => {
-                self.meta0.extend(system.clone());
-                self.meta0.retain(|_, value| !value.is_empty());
-                Answer::Done
+    /// Lets time pass until the run sends a request. `None` if the run has ended.
+    fn next_call(&mut self) -> Option<Call> {
+        loop {
+            self.run.poll(self.now);
+            if self.run.ending.is_some() {
+                return None;
             }
-            (Request::Admin(_), _) => {
-                Answer::DatabaseProperties { user: BTreeMap::new(), system: self.meta0.clone() }
+            match self.run.next_call() {
+                Ok(call) => return Some(call),
+                Err(time) => self.now += time,
             }
-            (Request::Link { rows }, _) => {
-                let is_linked =
-                    self.mapping.try_extend(rows.iter().filter(|(_, row)| row.len() > 0));
-                is_linked.map_or_else(Answer::none, |()| Answer::Done)
-            }
-            (Request::Load { base, .. }, _) => {
-                self.bases.entry(*base).and_modify(|it| it.fetch = Fetch::Earlier);
-                Answer::Error { status: NO_CONTAINER, message: String::new() }
-            }
-            (_, Some(base)) => self.answer_for(base, request),
-            (_, None) => Answer::Done,
         }
     }
 
-    fn answer_for(&mut self, base: Base, request: &Request) -> Answer {
-        let row: Peers = self.mapping.services_of(base).map(str::to_owned).collect();
-        let is_up = |service: &str| !self.down.contains(service);
-        let database = self.bases.entry(base).or_insert_with(|| {
-            let course = self.agenda.courses.get(base);
-            let files = match () {
-                () if course.rows[0].is_empty() => Peers::new(),
-                () if !course.has_copies => course.last().clone(),
-                () if self.agenda.starts_empty(base) => {
-                    &row | &(&course.services() - &course.rows[0])
-                        .into_iter()
-                        .filter(|_| self.agenda.is_back)
-                        .collect()
-                }
-                () => row.clone(),
-            };
-            Database {
-                files,
-                stored: row.clone(),
-                kept: String::new(),
-                receiver: String::new(),
-                last: course.last().clone(),
-                version: 1,
-                cached: None,
-                queue: Vec::new(),
-                fetch: Fetch::FromMaster,
+    /// The step for a call. `None` if the steps omit its request.
+    fn step_for(&mut self, call: &Call) -> Option<Step> {
+        let request = call.request();
+        // Readers take the namespace from the first route, and that of a flush has none.
+        if !self.has_begun && *request == Request::Flush {
+            return None;
+        }
+        self.has_begun = true;
+
+        let mut step = Step::new(request, &self.name, self.latest)?;
+        self.latest = Some(step.base());
+        self.wave = self.wave.max(call.wave);
+        step.wave = self.wave;
+        step.down = self.down_services(request);
+        if let Request::Copy { base, from, .. } = request {
+            step.alternatives = self.other_senders(*base, from);
+        }
+        Some(step)
+    }
+
+    /// The services that a request is for, and that are down.
+    fn down_services(&self, request: &Request) -> Vec<String> {
+        let mut services = match request {
+            // The proxy asks each service of the row.
+            Request::Has { base, services } if services.is_empty() => {
+                self.namespace.mapping.services_of(*base).map(str::to_owned).collect()
             }
-        });
-        if matches!(request, Request::Has { services, .. } if services.is_empty()) {
-            let peer = |service: &String| {
-                let status = if database.files.contains(service) { OK } else { NO_BASE };
-                let status = if is_up(service) { status } else { REFUSED };
-                (service.clone(), PeerAnswer::new(status, String::new()))
-            };
-            return Answer::Peers(row.iter().map(peer).collect());
-        }
-        let answer = database.answer(request, &row, is_up);
-        if matches!(request, Request::Announce { .. } | Request::Has { .. })
-            && row == database.last
-            && database.stored == row
-            && database.cached.is_some()
-            && database.receiver.is_empty()
-            && database.files == row
-            && database.kept.is_empty()
-        {
-            self.bases.remove(&base);
-        }
-        answer
+            _ => request.services().to_vec(),
+        };
+        services.retain(|service| self.namespace.down.contains(service));
+        services
+    }
+
+    /// The services of a base that are up, besides the sender of its copy.
+    fn other_senders(&self, base: Base, sender: &str) -> Vec<String> {
+        let row = self.namespace.mapping.services_of(base);
+        let others =
+            row.filter(|&service| service != sender && !self.namespace.down.contains(service));
+        others.map(str::to_owned).collect()
     }
 }
 
-impl Database {
-    fn answer(&mut self, request: &Request, row: &Peers, is_up: impl Fn(&str) -> bool) -> Answer {
-        match request {
-            Request::Properties { .. } => {
-                let peers = self.stored.iter().cloned().collect::<Vec<_>>().join(",");
-                let system = [
-                    (PEERS_KEY, &*peers),
-                    (KEPT_KEY, &self.kept),
-                    (RECEIVER_KEY, &self.receiver),
-                    ("version:main.admin", &self.version.to_string()),
-                ];
-                return Answer::Properties(
-                    system.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
-                );
-            }
-            Request::SetPeers { peers, kept, .. } => {
-                self.stored = peers.iter().cloned().collect();
-                self.kept = kept.as_ref().map_or(std::mem::take(&mut self.kept), |it| it.join(","));
-            }
-            Request::SetFinalPeers { peers, .. } => {
-                (self.stored, self.receiver) = (peers.iter().cloned().collect(), String::new());
-            }
-            Request::Announce { receiver, .. } => self.receiver.clone_from(receiver),
-            Request::Vacuum { .. } => self.version += 1,
-            Request::Copy { to, .. } | Request::Fetch { service: to, .. } => {
-                self.files.insert(to.clone());
-                self.fetch = Fetch::FromMaster;
-            }
-            Request::Remove { service, .. } => _ = self.files.remove(service),
-            Request::Leave { services, .. } => {
-                self.cached = None;
-                self.queue.retain(|it| !services.contains(it));
-            }
-            Request::Status { .. } if self.cached.is_none() => {
-                if self.stored.is_disjoint(row) && self.files.is_disjoint(row) {
-                    self.stored.clone_from(row);
-                }
-                self.cached =
-                    Some(if has_quorum(&self.stored, &is_up) { &self.stored } else { row }.clone());
-                self.files.extend(row.iter().cloned());
-            }
-            _ => {}
-        }
-        if request.services().is_empty() {
-            return Answer::Done;
-        }
-        let members = self.cached.iter().flatten();
-        if let Request::Status { services, .. } = request {
-            let mut joining =
-                services.iter().filter(|it| !self.queue.contains(it)).collect::<Vec<_>>();
-            joining.sort_by_key(|it| !self.last.contains(*it));
-            self.queue.extend(joining.into_iter().cloned());
-        }
-        let master =
-            self.queue.iter().find(|it| is_up(it) && members.clone().any(|own| own == *it));
-        let peer = |service: &String| {
-            let (status, message) = match request {
-                Request::Has { .. } if !self.files.contains(service) => (NO_BASE, None),
-                Request::Status { .. } if master != Some(service) => (SLAVE, master.cloned()),
-                _ => (OK, None),
-            };
-            let fetch = if *service == self.receiver { self.fetch } else { Fetch::Never };
-            let history = History { fetch, has_resigned: false };
-            let is_member = members.clone().any(|it| it == service);
-            let election = (is_member && matches!(request, Request::Election { .. }))
-                .then(|| members.clone().cloned().collect());
-            (
-                service.clone(),
-                PeerAnswer {
-                    election,
-                    history,
-                    ..PeerAnswer::new(status, message.unwrap_or_default())
-                },
-            )
-        };
-        Answer::Peers(
-            request.services().iter().filter(|service| is_up(service)).map(peer).collect(),
-        )
-    }
+/// A run whose checks have found this mapping, and these services down.
+fn run_after_checks(
+    agenda: Agenda,
+    options: &RunOptions,
+    mapping: &PrefixMapping,
+    down: &Peers,
+) -> Machine<Bases> {
+    let options = RunOptions { mark: None, ..options.clone() };
+    let options = options.proxies(1).patience(Duration::ZERO);
+    Machine::new(&options, Bases::new(mapping.digits()), |handle| {
+        handle.with(|state| {
+            state.set_mapping(mapping.clone(), Duration::ZERO);
+            state.set_dead(down.clone(), Duration::ZERO);
+        });
+        Box::pin(async move { Ok(batches::carry_out(&handle, &agenda).await) })
+    })
 }
 
 impl Iterator for Rehearsal {
@@ -388,42 +263,12 @@ impl Iterator for Rehearsal {
 
     fn next(&mut self) -> Option<Step> {
         loop {
-            self.run.poll(self.now);
-            let call = match self.run.next_call() {
-                _ if self.run.ending.is_some() => return None,
-                Ok(call) => call,
-                Err(time) => {
-                    self.now += time;
-                    continue;
-                }
-            };
-            let request = call.request();
-            let answer = self.answer(request);
+            let call = self.next_call()?;
+            let answer = self.namespace.answer(call.request());
             self.run.answer(&call, answer);
-            // Readers take the namespace from the first route, and that of a flush has none.
-            self.has_begun |= *request != Request::Flush;
-            if !self.has_begun {
-                continue;
+            if let Some(step) = self.step_for(&call) {
+                return Some(step);
             }
-            let Some(mut step) = Step::new(request, &self.namespace, self.latest) else { continue };
-            (self.latest, self.wave) = (Some(step.base()), self.wave.max(call.wave));
-            step.wave = self.wave;
-            step.down =
-                request.services().iter().filter(|it| self.down.contains(*it)).cloned().collect();
-            if let Request::Has { base, services } = request
-                && services.is_empty()
-            {
-                let down = self.mapping.services_of(*base).filter(|it| self.down.contains(*it));
-                step.down = down.map(str::to_owned).collect();
-            }
-            if let Request::Copy { base, from, .. } = request {
-                let others = self
-                    .mapping
-                    .services_of(*base)
-                    .filter(|it| it != from && !self.down.contains(*it));
-                step.alternatives = others.map(str::to_owned).collect();
-            }
-            return Some(step);
         }
     }
 }
