@@ -39,12 +39,26 @@ impl View<'_> {
         behind.retain(|service| facts.is_up(service) && !facts.is_current(service));
         let service = behind.first()?.clone();
         let mut actions = vec![Action::Leave(&behind - &only(lead.master))];
+        if behind.iter().any(|slave| self.rejects_master(lead, slave)) {
+            actions.push(Action::Leave(only(lead.master)));
+        }
         // The next look makes only the services of the row join, and not a majority without files. A
         // master invites no peer.
         let is_outnumbered = has_quorum(row, |peer| facts.lacks_file(peer));
         let unasked = if is_outnumbered { behind } else { &behind - row };
         actions.extend(unasked.into_iter().map(Action::Join));
         Some(Step::against(Hindrance::Behind { service }, actions))
+    }
+
+    /// Whether a service can't become a slave of this master, but could follow another peer.
+    ///
+    /// A service follows no master outside its stored peers and the row. So a peer without a file
+    /// stays behind for as long as a dropped service is the master, and that master refuses clients.
+    fn rejects_master(&self, lead: &Lead<'_>, slave: &str) -> bool {
+        let Self { facts, row, .. } = *self;
+        let knows_master = row.contains(lead.master)
+            || facts.stored(slave).is_some_and(|peers| peers.contains(lead.master));
+        !knows_master && row.iter().any(|peer| facts.is_current(peer))
     }
 
     /// The action that gives a receiver the database.

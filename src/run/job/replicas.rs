@@ -116,8 +116,12 @@ impl<O: Send + 'static> Replicas<O> {
         hanging::askable(&self.handle, self.id, services)
     }
 
+    fn names_silent(&self, request: &Request) -> bool {
+        self.handle.with(|state| request.services().iter().any(|service| state.is_silent(service)))
+    }
+
     /// The answers of the services that answer.
-    async fn ask(&self, request: Request) -> Result<BTreeMap<String, PeerAnswer>, Hindrance> {
+    async fn ask(&self, request: &Request) -> Result<BTreeMap<String, PeerAnswer>, Answer> {
         if request.services().is_empty() {
             return Ok(BTreeMap::new());
         }
@@ -126,7 +130,7 @@ impl<O: Send + 'static> Replicas<O> {
             Answer::Peers(peers) => peers,
             answer => {
                 hanging::find(&self.handle, self.id, request.services(), start, &answer).await;
-                return Err(Hindrance::failed(&request, answer));
+                return Err(answer);
             }
         };
         self.handle.lock(|exchange, state| {
@@ -149,7 +153,8 @@ impl<O: Send + 'static> Replicas<O> {
         request: Request,
         statuses: &[u16],
     ) -> Result<BTreeMap<String, PeerAnswer>, Hindrance> {
-        let peers = self.ask(request.clone()).await?;
+        let peers =
+            self.ask(&request).await.map_err(|answer| Hindrance::failed(&request, answer))?;
         match peers.iter().find(|(_, peer)| !statuses.contains(&peer.status)) {
             Some((name, peer)) => {
                 let answer = format!("{name} answered {}, {}", peer.status, peer.message);
@@ -201,7 +206,16 @@ impl<O: Send + 'static> Replicas<O> {
     pub(in crate::run) async fn masters(&self, services: &Peers) -> Result<Peers, Hindrance> {
         let request =
             self.request(|base| Request::Status { base, services: self.askable(services) });
-        let peers = self.ask(request).await?;
+        let peers = match self.ask(&request).await {
+            Ok(peers) => peers,
+            // Each service waits 20 s for an election without a result, and the proxy gives up first.
+            Err(answer)
+                if answer.cause() == Some(Cause::Timeout) && !self.names_silent(&request) =>
+            {
+                return Ok(Peers::new());
+            }
+            Err(answer) => return Err(Hindrance::failed(&request, answer)),
+        };
         let masters = peers.iter().filter_map(|(name, peer)| match peer.status {
             status::OK => Some(name),
             status::SLAVE => Some(&peer.message),

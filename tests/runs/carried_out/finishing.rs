@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use meta0::{Hindrance, Retention, Run, RunError, RunMark};
+use meta0::{Hindrance, PrefixMapping, Retention, Run, RunError, RunMark};
 
 use super::examples::{complete, mapping, moving, options, player, run};
 use super::player::Player;
 use super::schedule::Incident;
 use super::stage::Stage;
-use crate::namespace::{Damage, Faults, Release, Settings};
+use crate::namespace::{Damage, Faults, Namespace, PROXIES, Release, Request, Settings};
 
 const LONG: Duration = Duration::from_hours(1);
 
@@ -91,6 +91,48 @@ fn a_slave_that_follows_a_former_master_is_made_to_leave() {
     namespace.pass(Duration::from_secs(2));
     assert!(!namespace.jamming(subjects[0].base).is_empty());
     complete(&mut player, options(), false);
+}
+
+/// Clients create an unused base just before its second link, while `c` is down. Then `a` is the master
+/// of a base that it has lost, and `c` returns without a file.
+#[test]
+fn a_leaver_that_is_master_outside_the_row_is_made_to_leave() {
+    for release in Release::SUPPORTED {
+        let before = mapping(1, "");
+        let [joined, after] = ["A: a b c d", "A: b c d"].map(|rows| mapping(1, rows));
+        let settings = Settings { release, ..Settings::default() };
+        let mut player = player(&before, before.diff(&after).unwrap(), settings);
+        let base = player.stage.subjects[0].base;
+        let namespace = &mut player.stage.namespace;
+        for service in ["a:1", "b:1", "c:1"] {
+            namespace.delete_file(base, service);
+        }
+        namespace.stop("c:1");
+        link(namespace, &joined);
+        namespace.write(0, base).unwrap();
+        assert!(namespace.crown(base, 0));
+        link(namespace, &after);
+        namespace.load_prefixes(0);
+        namespace.start("c:1");
+        assert!(namespace.write(0, base).is_err());
+
+        let report = run(&mut player, &options()).unwrap();
+        assert!(report.is_complete(), "{release:?}: {report}");
+        player.stage.namespace.write(0, base).unwrap();
+        assert_eq!(player.stage.namespace.file(base, 2).unwrap().writes.len(), 2);
+    }
+}
+
+/// Links a whole mapping, as another run would, and announces it to `d` and to the proxies.
+fn link(namespace: &mut Namespace, mapping: &PrefixMapping) {
+    let mut post = |proxy, path, body: &str| {
+        assert_eq!(namespace.request(Request { proxy, method: "POST", path, body }).http, 204);
+    };
+    post(0, "/v3.0/NS/admin/meta0_force", &mapping.to_json());
+    for proxy in 0..PROXIES {
+        post(proxy, "/v3.0/cache/flush/high", "");
+    }
+    namespace.load_prefixes(3);
 }
 
 #[test]

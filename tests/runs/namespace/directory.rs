@@ -222,6 +222,12 @@ impl Namespace {
         lost
     }
 
+    /// A service loads its prefixes, as it does when it receives a base. It stays in all elections, and
+    /// its next periodic load sees no lost base.
+    pub(crate) fn load_prefixes(&mut self, service: Id) {
+        self.load(service);
+    }
+
     /// The periodic load. Only this one makes a service leave the elections of lost bases.
     pub(super) fn reload(&mut self, service: Id) {
         self.hosts[service].reloads_at = self.now + RELOAD;

@@ -3,6 +3,9 @@
 //! Services join a queue in `ZooKeeper`, each with the peers that it knows at that moment. The first
 //! one is the candidate, and asks its peers for their versions. All others are its slaves, whether
 //! or not they are among its peers, and even while it has no majority.
+//!
+//! A real service follows no master that is neither among its own peers nor in the row. Here, only a
+//! service without a file refuses such a master. A service with a file follows it, and so risks that file.
 
 use std::time::Duration;
 
@@ -190,11 +193,14 @@ impl Namespace {
     /// New slaves fetch the file of the first in the queue if they are behind. They keep their
     /// cached peers, and are slaves even if the fetch fails.
     fn follow(&mut self, base: usize) {
-        for place in 1..self.databases[base].queue.len() {
-            let database = &mut self.databases[base];
+        for slave in self.databases[base].queue.clone() {
             // A fetch that renames a file changes the queue.
-            let Some(&slave) = database.queue.get(place) else { return };
-            let first = database.queue[0];
+            let queue = &self.databases[base].queue;
+            let Some(&first) = queue.first() else { return };
+            if slave == first || !queue.contains(&slave) || !self.accepts(base, slave, first) {
+                continue;
+            }
+            let database = &mut self.databases[base];
             let member = database.member(slave);
             member.awaited_until = Duration::ZERO;
             if !std::mem::replace(&mut member.is_slave, true) {
@@ -204,6 +210,20 @@ impl Namespace {
                 }
             }
         }
+    }
+
+    /// A service without a file has the row as its peers. If these lack the first in the queue, it logs
+    /// `unknown master`, and drops out of the election.
+    fn accepts(&mut self, base: usize, slave: Id, first: Id) -> bool {
+        let database = &mut self.databases[base];
+        let has_only_row =
+            database.file(slave).is_none() && database.cached_peers(slave) == database.row;
+        if !has_only_row || database.row.has(first) {
+            return true;
+        }
+        database.dequeue(slave);
+        note!(self, "  {} doesn't know the master {}", self.address(slave), self.address(first));
+        false
     }
 
     /// A slave fetches the file of the first in the queue, whatever their versions.

@@ -266,6 +266,7 @@ impl Namespace {
         ask: impl Fn(&mut Self, usize, Id) -> Said,
     ) -> Reply {
         let (About { request, base, .. }, faults) = (about, self.settings.faults);
+        let is_master = self.settings.release == Release::Master;
         let services = self.services(about);
         if services.is_empty() {
             return Reply::error(503, 503, "Directory error: META0 partially missing");
@@ -292,6 +293,11 @@ impl Namespace {
                 503 if message == IO_ERRORS => return Reply::error(503, 503, IO_ERRORS),
                 431 => self.decache(request.proxy, *base, Prefix::First),
                 // Each service waits for the election, until the proxy gives up.
+                500 if is_master && takes >= 2 * self.settings.election_timeout => {
+                    let message = "Deadline reached: Timeout (19.7479s)";
+                    return Reply::error(503, 503, message)
+                        .after(3 * self.settings.election_timeout);
+                }
                 500 => {
                     takes = takes.min(2 * self.settings.election_timeout)
                         + self.settings.election_timeout;
