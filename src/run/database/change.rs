@@ -127,9 +127,8 @@ fn link_single(view: &View<'_>, lead: &Lead<'_>, survivor: &String) -> Decision 
     let View { facts, goal, row } = *view;
     let link = Link::check(facts, goal, &only(survivor))?;
     let mut actions = Vec::new();
-    // A master sends its file to a dropped peer, so an unchecked survivor would spoil the kept file.
-    let is_checked = facts.memory.checked.as_ref() == Some(survivor);
-    if goal.surplus(row).is_some() && !is_checked && survivor == lead.master {
+    // A master sends its file to a dropped peer, so the survivor would overwrite the kept file.
+    if goal.surplus(row).is_some() && survivor == lead.master {
         actions.push(Action::Leave(only(survivor)));
     }
     actions.push(Action::Link(link));

@@ -6,6 +6,7 @@
 //! | move | the receiver | the service that leaves, if it is up to date; otherwise another peer |
 //! | addition | the receiver | any peer |
 //! | reduction | the service that leaves, so the fetch only serves as a check | a peer that stays longest |
+//! | reduction to one replica | none, since the file of the service that leaves is kept | |
 //!
 //! The check misses some damage. But the file of the service that leaves only replaces itself, so a
 //! move keeps the number of whole files. A receiver always fetches from the master when it joins, so
@@ -65,12 +66,9 @@ fn for_reduction(
         if let Some(service) = facts.memory.renamed.first().cloned() {
             return Err(Hindrance::MayBeDamaged { service });
         }
-        // The last service to leave keeps its file. Only a fully checked file may replace that, and
-        // only if no service that left before could serve as the heir.
-        let mut earlier_leavers = goal.course.rows[0].difference(row);
-        if !goal.has_check_types || earlier_leavers.any(|service| facts.is_up(service)) {
-            return Ok(None);
-        }
+        // The last service to leave keeps its file. Even the full check misses pages that have lost
+        // writes, so a fetch could replace the only whole file.
+        return Ok(None);
     }
     if !is_fit(facts, leaver) {
         return Ok(None);

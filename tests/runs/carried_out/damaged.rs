@@ -17,7 +17,7 @@ use super::player::Player;
 use super::schedule::Incident;
 use super::stage::{ADDRESSES, Stage};
 use crate::depth;
-use crate::namespace::Damage::{self, Header, Hidden, Visible};
+use crate::namespace::Damage::{self, Header, Hidden, Silent, Visible};
 use crate::namespace::{Id, Namespace, Release, Set, Settings, Writes};
 
 use self::Peer::{Behind, Dead, Up};
@@ -65,7 +65,8 @@ enum Excuse {
     OnlyFile,
     /// All files fail the quick check, and OpenIO checks each while it replaces the first.
     AllFiles,
-    /// A release without the full check reduces the replicas to files with unseen damage.
+    /// The replicas are reduced to files with unseen damage: the release lacks the full check, or a pair
+    /// has no heir but its kept file.
     Unchecked,
 }
 
@@ -262,9 +263,11 @@ impl Case {
         if count_whole(&after) < if is_reduced { whole.min(1) } else { whole } {
             let on_disks = files(namespace, base, namespace.holders(base), spared);
             let is_unseen = after.contains(&Some(Hidden)) && self.peers.len() > 2;
+            let is_kept_whole = on_disks.contains(&None);
+            let lacks_full_check = !self.release.has_check_types();
             if is_reduced
-                && !self.release.has_check_types()
-                && (is_unseen || on_disks.contains(&None))
+                && (lacks_full_check && (is_unseen || is_kept_whole)
+                    || self.peers.len() == 2 && is_kept_whole)
             {
                 return Ok(Some(Excuse::Unchecked));
             }
@@ -343,6 +346,19 @@ fn the_losses_that_a_real_namespace_has_shown_do_not_occur() {
         Case::new(SINGLE, &[visible], 0),
     ]);
     assert_eq!(excuses, [(None, 7), (Some(Excuse::OnlyFile), 1)].into());
+}
+
+#[test]
+fn a_reduction_to_one_replica_never_overwrites_the_kept_file() {
+    let damages = [Visible, Hidden, Silent];
+    for (damage, master, release, writes) in iproduct!(damages, 0..2, Release::SUPPORTED, [0, 100])
+    {
+        let pair = Case::new(&["a b", "b"], &[Up(None), Up(Some(damage))], master);
+        let case = Case { release, writes, ..pair };
+        let (mut player, base) = case.set_up().unwrap();
+        assert!(case.carry_out(&mut player).unwrap().is_done, "{case:?}");
+        assert_eq!(player.stage.namespace.file(base, 0).unwrap().damage, None, "{case:?}");
+    }
 }
 
 #[test]

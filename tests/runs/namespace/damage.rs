@@ -9,7 +9,7 @@ use super::Namespace;
 use super::database::File;
 use super::set::{Id, Set};
 
-/// A zeroed page, by the weakest [`Check`] that finds it. The versions and the peers stay readable.
+/// A damaged page, by the weakest [`Check`] that finds it. The versions and the peers stay readable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Damage {
     /// Opening the file finds it.
@@ -18,6 +18,8 @@ pub(crate) enum Damage {
     Visible,
     /// Only the full check, or a query of this page, finds it.
     Hidden,
+    /// A page has missed writes. No check and no query fails.
+    Silent,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,7 +45,7 @@ impl Namespace {
     pub(super) fn fails(&mut self, base: usize, service: Id, check: Check) -> bool {
         let database = &mut self.databases[base];
         let weakest = match database.file(service).and_then(|file| file.damage) {
-            None => return false,
+            None | Some(Damage::Silent) => return false,
             Some(Damage::Header) => Check::Opening,
             Some(Damage::Visible) => Check::Quick,
             Some(Damage::Hidden) => Check::Full,
