@@ -18,8 +18,10 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) fetching: Option<Succession>,
     /// The services that were seen to have fetched a file.
     pub(in crate::run) fetchers: Peers,
-    /// The services that have renamed their files.
+    /// The peers that have renamed their files.
     pub(in crate::run) renamed: Peers,
+    /// The receivers that have renamed an old file, which says nothing about the files of the peers.
+    pub(in crate::run) renamed_outside: Peers,
     /// The services that have failed to send or to remove their files.
     pub(in crate::run) refused: Peers,
     /// The services of the row that were seen with a file.

@@ -7,6 +7,7 @@ use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Cause, PeerAnswer, Request};
 use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers};
 use crate::run::database::{Action, Copied, Memory, Raise, Succession, only};
+use crate::run::engine::Retry;
 use crate::run::report::{Damage, Hindrance};
 
 /// `up` are the services that answered in the look behind the action.
@@ -150,6 +151,13 @@ async fn copy(
             memory.checked = if overwrites { None } else { Some(sender) };
             Err(Hindrance::Unanswered { request: request.action().to_owned() })
         }
+        Some(Cause::Corrupt)
+            if overwrites && has_lost_old_file(replicas, &sender, &receiver).await =>
+        {
+            // The next copy finds no file in its way.
+            memory.renamed_outside.insert(receiver);
+            Err(failed)
+        }
         Some(Cause::Corrupt) => {
             memory.renamed.insert(sender.clone());
             if is_only_file {
@@ -169,6 +177,18 @@ async fn copy(
         }
         _ => Err(failed),
     }
+}
+
+/// Whether the file that has failed a copy was the old file of the receiver. The receiver opens that
+/// file last, and renames it if it can't be read. The answer doesn't tell the two services apart.
+async fn has_lost_old_file(
+    replicas: &Replicas<impl Send + 'static>,
+    sender: &str,
+    receiver: &str,
+) -> bool {
+    let both = &only(sender) | &only(receiver);
+    let files = Retry::brief().run(&replicas.handle, || replicas.files(&both)).await;
+    files.is_ok_and(|files| files.up == both && files.held == only(sender))
 }
 
 async fn fetch(

@@ -265,7 +265,7 @@ impl<D: Directory> Job<D> {
     /// Pursues the aim, and keeps the record of damage in the directory.
     async fn reach(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
         let result = self.pursue(patience).await;
-        self.outcome.renamed.clone_from(&self.memory.renamed);
+        self.outcome.renamed = &self.memory.renamed | &self.memory.renamed_outside;
         let damage = result.as_ref().err().and_then(Damage::of);
         let is_checking = matches!(self.memory.damage, Some(Damage::Checking(_)));
         if damage.is_some() {

@@ -8,7 +8,7 @@ use super::examples::{complete, mapping, moving, options, player, run};
 use super::player::Player;
 use super::schedule::Incident;
 use super::stage::Stage;
-use crate::namespace::{Damage, Faults, Namespace, PROXIES, Release, Request, Settings};
+use crate::namespace::{Damage, Faults, Namespace, PROXIES, Release, Request, Set, Settings};
 
 const LONG: Duration = Duration::from_hours(1);
 
@@ -187,6 +187,22 @@ fn a_single_replica_with_a_damaged_file_is_stuck_until_it_is_repaired() {
         namespace.restore_files(base, namespace.row(base), &file);
         complete(&mut player, options().repaired(true), false);
         assert!(player.stage.namespace.leftovers(base).is_empty());
+    }
+}
+
+#[test]
+fn a_damaged_old_file_of_the_receiver_is_not_blamed_on_the_sender() {
+    for (old, new) in [("A: a", "A: d"), ("A: a b c", "A: b c d")] {
+        let before = mapping(1, &format!("0: b c e|{old}"));
+        let plan = before.diff(&mapping(1, &format!("0: b c e|{new}"))).unwrap();
+        let mut player = player(&before, plan, Settings::default());
+        let base = player.stage.subjects[0].base;
+        let namespace = &mut player.stage.namespace;
+        let file = namespace.file(base, 0).unwrap().clone();
+        namespace.restore_files(base, Set::of(3), &file);
+        namespace.damage_file(base, 3, Damage::Header);
+        let report = complete(&mut player, options().remove_kept(true), false);
+        assert_eq!(report.renamed.keys().collect::<Vec<_>>(), ["d:1"], "{old}");
     }
 }
 

@@ -93,6 +93,10 @@ impl Namespace {
             self.settle(base);
             return Some(Reply::error(503, 511, "invalid or corrupt database file: (11)"));
         }
+        // The receiver opens its old file, to write the copy into it.
+        if self.fails(base, to, Check::Opening) {
+            return Some(Reply::error(503, 511, "invalid database file: (26)"));
+        }
         self.defects.full.has(to).then(|| Reply::error(500, 500, "Handler error"))
     }
 
