@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::deletion::Deletion;
 use super::reference::{self, DAMAGE};
 use super::state::{Containers, Handle, Known, SeenFiles};
+use super::system::{creation_time, is_initialized};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
 use crate::run::database::permit::Link;
@@ -73,7 +74,26 @@ impl InMeta1 {
         if old_row.is_empty() || self.row() != old_row {
             return Err(Hindrance::Foreign);
         }
+        // A rebuild has no claim that a deletion would remove.
+        if self.known(|known| known.claim.is_none()) && self.is_created_again().await {
+            return Err(Hindrance::Undeleted);
+        }
         Ok(())
+    }
+
+    /// Whether a file of the row belongs to a newer container than the one that was admitted.
+    async fn is_created_again(&self) -> bool {
+        let Some(admitted) = self.known(|known| known.created.clone()) else { return false };
+        // The creation may be under way.
+        self.handle().sleep(CLIENT_TIME).await;
+        for service in self.row() {
+            if let Ok(system) = self.replicas.system(&service).await
+                && is_initialized(&system)
+            {
+                return creation_time(&system).is_some_and(|created| created != admitted);
+            }
+        }
+        false
     }
 }
 

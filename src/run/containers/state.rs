@@ -107,6 +107,8 @@ pub(super) struct Known {
     pub(super) read: Option<Duration>,
     /// The files of the row when the container was admitted.
     pub(super) files: Option<SeenFiles>,
+    /// The creation time that its file had then.
+    pub(super) created: Option<String>,
     pub(super) kept: Peers,
     pub(super) damage: Option<Damage>,
     /// The claim, while a move has stored one.

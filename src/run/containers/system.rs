@@ -12,6 +12,11 @@ pub(super) fn is_initialized(system: &System) -> bool {
     system.get("sys.m2.init").is_some_and(|value| value != "0")
 }
 
+/// The time at which the container was created. It tells containers with the same name apart.
+pub(super) fn creation_time(system: &System) -> Option<String> {
+    system.get("sys.m2.ctime").cloned()
+}
+
 /// The outcome for a container whose sharding has not ended: a new master would abort the sharding.
 /// `time` is in seconds since 1970.
 pub(super) fn sharding(system: &System, time: u64) -> Option<Outcome> {

@@ -96,7 +96,8 @@ pub enum Hindrance {
     /// A [proxy has missed its flush](crate::RunReport::unflushed). With a single replica, its clients
     /// could write to a second copy.
     Unflushed,
-    /// A client has deleted the container during its move, but the container is in use again.
+    /// A client has deleted the container during its move or its rebuild, but the container is in use
+    /// again.
     Undeleted,
     /// A file has failed its check. The database works, but a check of its other files could rename
     /// them all. It stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
@@ -210,7 +211,7 @@ impl fmt::Display for Hindrance {
                 f.write_str("a single replica can't move while a proxy misses its flush")
             }
             Self::Undeleted => {
-                f.write_str("a client deleted the container during its move, but it exists again")
+                f.write_str("a client has just deleted the container, but it exists again")
             }
             Self::NoFile => f.write_str("no service that is up has a file"),
             Self::ClientsRunning => {

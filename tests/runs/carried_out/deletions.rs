@@ -141,6 +141,32 @@ fn a_container_that_is_created_again_after_its_claim_does_not_count_as_damaged()
 }
 
 #[test]
+fn a_container_that_is_created_again_during_a_rebuild_does_not_count_as_damaged() {
+    let rebuild = || of(maintenance(Operation::Rebuild { service: None }), [0]);
+    let lacking_a_file = || {
+        let mut player = player(1);
+        player.stage.namespace.write(0, base(0)).unwrap();
+        player.stage.namespace.delete_file(base(0), "c:1");
+        player
+    };
+    let mut player = lacking_a_file();
+    outcomes(&mut player, rebuild());
+    let mut noticed = 0;
+    for (requests, time) in iproduct!(0..player.routes.len(), [0, 400]) {
+        let mut player = lacking_a_file();
+        let takes = Duration::from_millis(time);
+        let sequel = Sequel::Recreated((0..3).collect());
+        player.stage.namespace.reference(base(0)).deletion =
+            Some(Deletion::Planned { requests, takes, sequel });
+        let first = outcomes(&mut player, rebuild());
+        noticed += usize::from(matches!(first[0], Outcome::Stuck { .. }));
+        let properties = &player.stage.namespace.reference(base(0)).properties;
+        assert!(properties.is_empty(), "{requests}, {time}: {first:?} {properties:?}");
+    }
+    assert!(noticed > 0);
+}
+
+#[test]
 fn a_new_container_that_inherits_the_copy_is_named_and_keeps_its_writes() {
     let (copy, link) = (requests_before("admin/copy"), requests_before("reference/force"));
     let others = depth::pick(

@@ -38,6 +38,8 @@ pub(crate) struct Rdir {
 /// What meta1 has of a container beside its row.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Reference {
+    /// How often the container was created again. It stands for the time of its creation.
+    pub(super) creations: u32,
     pub(crate) properties: BTreeMap<String, String>,
     pub(crate) has_second_sequence: bool,
     /// Whether the reference itself is gone.

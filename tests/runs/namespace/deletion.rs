@@ -92,6 +92,7 @@ impl Namespace {
             }
         }
         if let Sequel::Recreated(services) = sequel {
+            database.reference.creations += 1;
             (row, database.loaded) = (services, (0..Set::CAPACITY).collect());
         }
         if sequel != Sequel::Deleted && database.row.is_empty() {

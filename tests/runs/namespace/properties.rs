@@ -48,7 +48,8 @@ impl Namespace {
             write!(system, r#""sys.peers":"{peers}","#).unwrap();
         }
         if self.settings.has_containers && !file.writes.is_empty() {
-            system.push_str(r#""sys.m2.init":"1","#);
+            let created = self.databases[base].reference.creations;
+            write!(system, r#""sys.m2.init":"1","sys.m2.ctime":"{created}","#).unwrap();
         }
         let (user, admin, users) = (user.join(","), file.admin, file.users);
         Said::done(format!(

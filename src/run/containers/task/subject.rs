@@ -11,7 +11,7 @@ use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index::{self, Change};
 use crate::run::containers::reference;
 use crate::run::containers::state::{Containers, Handle, Known, SeenFiles};
-use crate::run::containers::system::{System, is_initialized, sharding};
+use crate::run::containers::system::{System, creation_time, is_initialized, sharding};
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Damage, Hindrance, Retention};
@@ -150,6 +150,8 @@ impl<'a> Subject<'a> {
         }
         for service in &holders {
             if let Some(system) = self.content(service).await? {
+                self.handle
+                    .with(|state| state.own.reference(self.id).created = creation_time(&system));
                 return self.refuse_sharding(&system);
             }
         }
