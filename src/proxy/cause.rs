@@ -42,6 +42,8 @@ impl Cause {
             READ_TIMEOUT => Self::Timeout,
             // The receiver of a copy has the same deadline as the proxy, and can notice it first.
             _ if has("Timeout (") || has("Deadline reached") => Self::Timeout,
+            // Up to OpenIO 7, it then names no time.
+            502 if message.ends_with("Timeout") => Self::Timeout,
             _ if has("partially") => Self::PartialMapping,
             NO_BASE if is_failed_stat(message) => Self::Inaccessible,
             511 => Self::Corrupt,
@@ -89,6 +91,8 @@ mod tests {
             (503, "no quorum [a:1/503/IO errors reported]", Cause::Other),
             (503, "Deadline reached: read", Cause::Timeout),
             (503, "not an answer of OpenIO: Deadline reached", Cause::NoProxy),
+            (502, "DB_PIPEFROM: Timeout", Cause::Timeout),
+            (6, "Timeout", Cause::Unreachable),
             (500, "Handler error", Cause::CannotWrite),
             (500, "failed to check base", Cause::Internal),
             (30, "mkdir(/srv/11) error : 30", Cause::CannotWrite),

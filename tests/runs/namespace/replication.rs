@@ -199,9 +199,11 @@ impl Namespace {
         if is_late || self.dice.chance(faults.late_copies) {
             let takes = timeout + self.dice.time_up_to(timeout);
             self.start_job(takes, work);
-        } else if self.settings.release == Release::Master {
+        } else {
             // The receiver has the same deadline as the proxy, and can notice it first.
-            return Reply::error(500, 502, "Timeout (30.0000s) to the source").after(timeout);
+            let is_master = self.settings.release == Release::Master;
+            let message = if is_master { "Timeout (30.0000s) to the source" } else { "Timeout" };
+            return Reply::error(500, 502, message).after(timeout);
         }
         self.network_error(7, "Read timeout").after(timeout)
     }
