@@ -157,20 +157,20 @@ pub(super) async fn update(
 ) -> Result<(), Hindrance> {
     let lacks_index = |replicas: &[Index]| change == Change::Add && replicas.is_empty();
     let mut replicas = find(handle, service).await?;
-    let mut failures = write(handle, &replicas, entry, change).await;
-    if !failures.is_empty() || lacks_index(&replicas) {
+    let mut written = write(handle, &replicas, entry, change).await;
+    if written.has_lost_replica || !written.failures.is_empty() || lacks_index(&replicas) {
         // The index may have got a new replica, which must not miss this change.
         let latest = find_again(handle, service).await?;
         if latest != replicas {
             replicas = latest;
-            failures = write(handle, &replicas, entry, change).await;
+            written = write(handle, &replicas, entry, change).await;
         }
     }
     if lacks_index(&replicas) {
         return Err(unassigned(handle, service));
     }
-    if let Some(failure) = failures.first() {
-        if failures.len() == replicas.len() {
+    if let Some(failure) = written.failures.first() {
+        if written.failures.len() == replicas.len() {
             return Err(failure.clone());
         }
         skip(handle, service, failure);
@@ -178,28 +178,35 @@ pub(super) async fn update(
     Ok(())
 }
 
-/// Sends a change to each replica. Returns the failures.
-async fn write(
-    handle: &Handle,
-    replicas: &[Index],
-    entry: &IndexEntry,
-    change: Change,
-) -> Vec<Hindrance> {
+/// The result of a change on all replicas of an index.
+#[derive(Default)]
+struct Written {
+    failures: Vec<Hindrance>,
+    has_lost_replica: bool,
+}
+
+/// Sends a change to each replica.
+async fn write(handle: &Handle, replicas: &[Index], entry: &IndexEntry, change: Change) -> Written {
     let start = handle.with(|state| state.own.time);
     let time = start.saturating_add(handle.now().as_secs());
     let creates_index = handle.with(|state| state.own.creates_index);
-    let mut failures = Vec::new();
+    let mut written = Written::default();
     for index in replicas {
         let request = match change {
             Change::Add => index.push(entry, time, creates_index),
             Change::Delete => index.delete(entry),
         };
         match ask(handle, index, request).await {
-            Ok(None) if change == Change::Add => failures.push(lost(handle, index)),
-            // A lost replica has no entry to delete.
-            Ok(_) => {}
-            Err(failure) => failures.push(failure),
+            Ok(Some(_)) => {}
+            Ok(None) => {
+                written.has_lost_replica = true;
+                // A lost replica has no entry to delete.
+                if change == Change::Add {
+                    written.failures.push(lost(handle, index));
+                }
+            }
+            Err(failure) => written.failures.push(failure),
         }
     }
-    failures
+    written
 }

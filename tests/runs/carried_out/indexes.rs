@@ -7,7 +7,7 @@ use meta0::meta2::{ContainerOutcome as Outcome, Maintenance, Operation};
 
 use super::containers::{base, maintenance, moving, of, outcomes, play, player};
 use super::examples::options;
-use crate::namespace::{RDIRS, container_url};
+use crate::namespace::{RDIRS, Rdir, container_url};
 use crate::notation::digits;
 
 fn indexing(service: &str) -> Maintenance {
@@ -109,6 +109,22 @@ fn the_successor_of_a_failed_replica_gets_the_next_entry() {
     let containers = [0; 8].into_iter().chain([1]);
     outcomes(&mut player, of(indexing("a:1"), containers).rate(NonZeroU32::MIN));
     assert!(player.stage.namespace.indexed(2, base(1)).has(0));
+}
+
+#[test]
+fn the_successor_of_a_lost_replica_gets_the_next_deletion() {
+    let mut player = player(2);
+    outcomes(&mut player, of(moving("a:1", Some("d:1")), 0..2));
+    let assigned_at = player.stage.namespace.now() + Duration::from_secs(5);
+    let rdirs = &mut player.stage.namespace.rdirs;
+    let mut successor = Rdir { address: "r2:1".to_owned(), assigned_at, ..rdirs[0].clone() };
+    successor.indexes.get_mut("a:1").unwrap().insert(container_url(base(1)), base(1).cid());
+    rdirs.push(successor);
+    rdirs[0].indexes.remove("a:1");
+    let cleaning = maintenance(Operation::Index { service: "a:1".to_owned(), remove_stray: true });
+    let containers = [0; 8].into_iter().chain([1]);
+    outcomes(&mut player, of(cleaning, containers).rate(NonZeroU32::MIN));
+    assert!(!player.stage.namespace.indexed(2, base(1)).has(0));
 }
 
 #[test]
