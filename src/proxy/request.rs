@@ -259,7 +259,11 @@ impl Request {
             | Self::Announce { .. }
             | Self::Vacuum { .. }
             | Self::Admin(
-                ElectionLeave(_) | ElectionStatus(_) | GetProperties(_) | ProxyFlushLowCache,
+                ElectionLeave(_)
+                | ElectionStatus(_)
+                | GetProperties(_)
+                | ProxyFlushLowCache
+                | AdminRequest::ServiceGetLiveConfig { .. },
             )
             | Self::Directory(Directory::List { .. } | Directory::GetProperties { .. }) => false,
             Self::Directory(Directory::SetProperties { properties, flush, .. }) => {

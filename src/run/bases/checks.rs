@@ -10,7 +10,7 @@ use crate::plan::{Peers, Plan};
 use crate::proxy::status::BAD_REQUEST;
 use crate::proxy::{Answer, Cause, Request};
 use crate::run::engine::Retry;
-use crate::run::engine::checks::{ask, check_services};
+use crate::run::engine::checks::{ask, check_services, find_unchecking};
 use crate::run::report::{Preview, RunError};
 
 /// The number of prefixes at which the keys of the mapping are tested.
@@ -44,6 +44,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
     }
     let services = services_of_plan(plan, &mapping);
     let (down, hanging) = check_services(handle, &services).await?;
+    find_unchecking(handle, &services).await;
     check_keys(handle, &mapping).await?;
     if let Some(base) = plan.changed_bases().next()
         && let Some(service) = services.difference(&down).next()

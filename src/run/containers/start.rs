@@ -9,7 +9,7 @@ use super::reference;
 use super::state::{Handle, List};
 use crate::cluster::Digits;
 use crate::proxy::{Answer, Index, Meta2Request, Request};
-use crate::run::engine::checks::{ask, check_services};
+use crate::run::engine::checks::{ask, check_services, find_unchecking};
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunError};
 
@@ -68,6 +68,7 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
     if let Operation::Move { from, .. } = &*operation {
         let is_open = handle.with(|state| state.own.services.is_open(from));
         workload.open_source = is_open && !workload.down.contains(from);
+        find_unchecking(handle, &handle.with(|state| state.own.services.names())).await;
     }
 
     let Counted { source, first } = match list {

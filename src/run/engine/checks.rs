@@ -5,8 +5,11 @@ use super::hanging::{info, note};
 use super::state::Handle;
 use crate::plan::Peers;
 use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
-use crate::proxy::{Answer, Cause, Request};
+use crate::proxy::{AdminRequest, Answer, Cause, Request};
 use crate::run::report::RunError;
+
+/// The setting that chooses how a service checks a file before it sends the file. 0 is no check.
+const CHECK_TYPE_KEY: &str = "sqliterepo.dump.check_type";
 
 /// Whether an answer says nothing about its request. It can be the page of a load balancer.
 fn is_inconclusive(answer: &Answer) -> bool {
@@ -100,6 +103,32 @@ fn note_features<O: Send>(handle: &Handle<O>, version: &str) {
         state.services.lack_vacuum |= lacks_vacuum;
         state.services.lack_check_types |= !has_check_types;
     });
+}
+
+/// Records the services that may send a copy without checking their file. Call it after
+/// [`check_services`].
+pub(in crate::run) async fn find_unchecking<O: Send>(handle: &Handle<O>, services: &Peers) {
+    if handle.with(|state| state.services.lack_check_types) {
+        return;
+    }
+    let dead = handle.with(|state| state.services.dead.clone());
+    let up = services - &dead;
+    let settings_of =
+        |service: &String| AdminRequest::ServiceGetLiveConfig { service: service.clone() };
+    let requests = up.iter().map(|service| (0, settings_of(service).into())).collect();
+    let answers = handle.send_all_to(requests).await;
+    // The setting of a service that doesn't answer is unknown.
+    let mut unchecking = dead;
+    for (service, answer) in up.into_iter().zip(answers) {
+        let check_type = answer.properties().and_then(|settings| settings.get(CHECK_TYPE_KEY));
+        if is_inconclusive(&answer)
+            || is_down(&answer)
+            || check_type.is_some_and(|value| value == "0")
+        {
+            unchecking.insert(service);
+        }
+    }
+    handle.with(|state| state.services.unchecking = unchecking);
 }
 
 /// Whether a service hangs, and the proxy doesn't avoid it yet.

@@ -67,6 +67,8 @@ pub(in crate::run) struct Services {
     pub(in crate::run) lack_vacuum: bool,
     /// Whether any service has only the quick check of a file.
     pub(in crate::run) lack_check_types: bool,
+    /// The services whose copies don't show that their files are readable.
+    pub(in crate::run) unchecking: Peers,
     /// Whether a load reaches any peer, and a read starts an election, as up to OpenIO 7. Only the
     /// checks of a plan find this out.
     pub(in crate::run) lack_direct_requests: bool,

@@ -137,18 +137,21 @@ async fn copy(
     let failed = Hindrance::Failed {
         message: format!("admin/copy from {sender} to {receiver} failed: {answer}"),
     };
+    // After a copy without a check, the move needs a fetch that asks for one.
+    let is_unchecked = replicas.handle.with(|state| state.services.unchecking.contains(&sender));
+    let checked = if is_unchecked { None } else { Some(sender.clone()) };
     match answer.cause() {
         None if answer == Answer::Done => {
             memory.copies.insert(receiver, Copied::Done);
-            memory.passed.insert(sender.clone());
-            memory.checked = Some(sender);
+            memory.checked = checked;
+            memory.passed.extend(memory.checked.clone());
             Ok(())
         }
         Some(Cause::Timeout) => {
             replicas.handle.with(|state| state.report.slow_copies += 1);
             memory.copies.insert(receiver, Copied::Slow { overwrites });
             // The receiver becomes a peer only if a look shows that the file has arrived.
-            memory.checked = if overwrites { None } else { Some(sender) };
+            memory.checked = if overwrites { None } else { checked };
             Err(Hindrance::Unanswered { request: request.action().to_owned() })
         }
         Some(Cause::Corrupt)

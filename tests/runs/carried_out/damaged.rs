@@ -15,7 +15,7 @@ use super::examples::{mapping, options, player};
 use super::judge::{Verdict, fail};
 use super::player::Player;
 use super::schedule::Incident;
-use super::stage::{ADDRESSES, Stage};
+use super::stage::{ADDRESSES, Stage, Subject};
 use crate::depth;
 use crate::namespace::Damage::{self, Header, Hidden, Silent, Visible};
 use crate::namespace::{Id, Namespace, Release, Set, Settings, Writes};
@@ -358,6 +358,29 @@ fn a_reduction_to_one_replica_never_overwrites_the_kept_file() {
         let (mut player, base) = case.set_up().unwrap();
         assert!(case.carry_out(&mut player).unwrap().is_done, "{case:?}");
         assert_eq!(player.stage.namespace.file(base, 0).unwrap().damage, None, "{case:?}");
+    }
+}
+
+#[test]
+fn a_copy_without_a_check_does_not_count_as_checked() {
+    for is_container in [false, true] {
+        let peers = [Up(Some(Visible)), Up(None), Up(None)];
+        let case = Case { is_container, ..Case::new(MOVE, &peers, 0) };
+        let (mut player, base) = case.set_up().unwrap();
+        player.stage.namespace.defects.unchecking = (0..6).collect();
+        if !is_container {
+            // The load of another base spares this one an early fetch, which would need a second fetch.
+            let Stage { namespace, plan, subjects, .. } = &mut player.stage;
+            *plan = namespace.mapping().diff(&mapping(1, "A: b c d|B: b c d")).unwrap();
+            subjects.push(Subject {
+                base: namespace.mapping().digits().base(11).unwrap(),
+                ..subjects[0]
+            });
+        }
+        let mut told = Told::default();
+        case.command(&mut player, &options(), None, &mut told).unwrap();
+        assert!(told.is_done, "{case:?}");
+        assert_eq!(player.stage.namespace.file(base, 3).unwrap().damage, None, "{case:?}");
     }
 }
 

@@ -43,6 +43,8 @@ impl Namespace {
 
     /// Returns whether the service has renamed its file. The others react in [`Self::settle`].
     pub(super) fn fails(&mut self, base: usize, service: Id, check: Check) -> bool {
+        let is_skipped = check == Check::Quick && self.defects.unchecking.has(service);
+        let check = if is_skipped { Check::Opening } else { check };
         let database = &mut self.databases[base];
         let weakest = match database.file(service).and_then(|file| file.damage) {
             None | Some(Damage::Silent) => return false,

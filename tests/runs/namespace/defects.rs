@@ -27,6 +27,8 @@ pub(crate) struct Defects {
     pub(crate) deaf: Option<(Id, Duration)>,
     /// The services that confirm the removal of a file, and can't delete it.
     pub(crate) immutable: Set,
+    /// The services with `sqliterepo.dump.check_type=0`. They check a file only if a fetch asks for it.
+    pub(crate) unchecking: Set,
     /// The services that reject all requests because of errors of their disks.
     pub(super) failing: Set,
     /// The frozen services that still answer the requests which need no disk.
@@ -71,7 +73,7 @@ impl Namespace {
     /// Whether a frozen service answers a request all the same.
     pub(super) fn needs_no_disk(&self, service: Id, request: Request<'_>) -> bool {
         self.defects.hung.has(service)
-            && ["forward/info", "forward/version", "admin/debug", "admin/leave"]
+            && ["forward/info", "forward/version", "forward/config", "admin/debug", "admin/leave"]
                 .contains(&request.route())
     }
 

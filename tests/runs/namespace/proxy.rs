@@ -109,9 +109,8 @@ impl Namespace {
                 Reply::no_content()
             }
             ("POST", "cache/flush/low") => Reply::no_content(),
-            ("GET", "forward/info" | "forward/version") | ("POST", "forward/flush") => {
-                self.forward(request)
-            }
+            ("GET", "forward/info" | "forward/version" | "forward/config")
+            | ("POST", "forward/flush") => self.forward(request),
             ("GET", "conscience/list") => self.conscience(request),
             ("GET", "admin/meta0_list") => Reply::new(200, self.list()),
             ("POST", "admin/meta0_force") => self.start_link(request.body),
@@ -167,6 +166,10 @@ impl Namespace {
         let body = match request.route() {
             "forward/flush" => return Reply::no_content(),
             "forward/version" => release.name().to_owned(),
+            "forward/config" => {
+                let check_type = u8::from(!self.defects.unchecking.has(service));
+                format!(r#"{{"sqliterepo.dump.check_type":"{check_type}"}}"#)
+            }
             _ if release <= Release::V4_8 => format!(r#"{{"replication":"{mode}"}}"#),
             _ => format!(r#"{{"replication":"{mode}","version":"{}"}}"#, release.name()),
         };
